@@ -7,7 +7,7 @@
 export interface MissingVoter {
   /** The code of the error at its address; undefined if a node answers there. */
   readonly errorCode: string | undefined;
-  /** A program at its address has closed a TLS connection, as a node does that does not trust the client. */
+  /** The voter may be running, and refuse the certificate of this client. */
   readonly mayDistrust: boolean;
   /** The voter runs in another incarnation of the same cluster. */
   readonly isOtherIncarnation: boolean;

@@ -68,7 +68,7 @@ export function incomingQuorumLive(input: CheckInput): Verdict {
   if (ready.length < needed) return fail(message);
   const cannotElect = `${message}, but they do not reach each other, and could not elect a leader`;
   if (splitsVoters(input)) return fail(cannotElect);
-  // A change that keeps all voters does not depend on such links more than the cluster does now.
+  // Only the removal of a voter can make the cluster depend more on a flapping link.
   const flapping = except(now.voters, target.voters).length > 0 ? flappingLinksOf(facts, ready) : [];
   const canLead = (id: number) => ready.length - flapping.filter((pair) => pair.includes(id)).length >= needed;
   return ready.some(canLead) ? ok(message) : fail(`${message}, but their links keep breaking`);

@@ -26,8 +26,6 @@ export interface Outcome {
   readonly quorums: readonly QuorumSet[];
   /** Whether writes continue, after an election if the leader is down. */
   readonly writes: boolean;
-  /** Whether writes continue only over links that keep breaking. */
-  readonly isUnsteady: boolean;
   readonly keepsLeader: boolean;
   /** Voters that can win an election, ascending. */
   readonly winners: readonly number[];
@@ -48,12 +46,9 @@ export function judgeSituation(situation: Situation): Outcome {
   const canHandOver = electable.length > 0 && willing.length === 0;
   const winners = canHandOver ? possibleLeaders({ ...situation, leader: 0 }) : willing;
   const keepsLeader = leader !== 0 && live.has(leader) && hasMajority;
-  const writes = keepsLeader || winners.length > 0;
-  const canLeadOver = (links: Situation) => possibleLeaders(links).length > 0;
   return {
     quorums: quorumSets(sets, live),
-    writes,
-    isUnsteady: writes && canLeadOver(situation) && !canLeadOver(withSteadyLinks(situation)),
+    writes: keepsLeader || winners.length > 0,
     keepsLeader,
     winners,
     ...margin,
@@ -90,7 +85,13 @@ function leaderlessLosses(actual: Situation): number[][] {
   return [leaders, ...dividingLosses(situation, tolerance(situation.sets, situation.live))];
 }
 
-function withSteadyLinks({ brokenLinks = [], flappingLinks = [], ...situation }: Situation): Situation {
+/** Whether every possible leader needs a link that keeps breaking. */
+export function isUnsteady(situation: Situation): boolean {
+  return possibleLeaders(situation).length > 0 && possibleLeaders(withSteadyLinks(situation)).length === 0;
+}
+
+/** The same situation, with the flapping links counted as broken. */
+export function withSteadyLinks({ brokenLinks = [], flappingLinks = [], ...situation }: Situation): Situation {
   return { ...situation, brokenLinks: [...brokenLinks, ...flappingLinks] };
 }
 

@@ -10,7 +10,7 @@ const silentIntervalsMax = 2;
 const unansweredMax = 4;
 /** The base round trip is the shortest of this many. Fewer could all be slowed by the start of a process. */
 const baseSamples = { min: 4, max: 10 };
-/** One or two silences may be an outage and its aftermath. */
+/** A link keeps breaking from this many silences in a row. */
 const flapsMin = 3;
 
 /**
@@ -82,7 +82,7 @@ export class Silences {
   /** @param electionTimeoutMs a shorter silence does no harm, and does not count */
   constructor(private readonly electionTimeoutMs: number) {}
 
-  /** Records that a frame has arrived. @param baseRttMs one lost packet adds this much silence, and does not count */
+  /** Records that a frame has arrived. One more round trip is allowed, so that a single lost packet does not count. */
   heard(nowMs: number, baseRttMs = 0): void {
     const { heardAtMs = nowMs } = this;
     this.heardAtMs = nowMs;

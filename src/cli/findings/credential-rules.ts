@@ -91,7 +91,7 @@ export function restartProblem(id: number, view: ClusterView): string | undefine
   return status.credentialsProblem ?? (peer && `it and ${peer.name} do not trust each other’s authority`);
 }
 
-/** Open connections survive this, so it does no harm until one of them breaks. */
+/** Whether the first node would refuse the certificate of the second on a new connection. */
 function distrusts({ credentials: own }: NodeStatus, { credentials: other }: NodeStatus): boolean {
   if (own === undefined || !other?.issuers.length) return false;
   return !other.issuers.some((issuer) => own.authorities.includes(issuer));

@@ -78,12 +78,9 @@ export const identityRules: Rules = {
 
   /** After a recovery the endpoints no longer name the lost nodes, so only their attempts to connect reveal them. */
   *oldNodes({ view }) {
-    const addresses = new Set(
-      statusesOf(view).flatMap(({ earlierNodes }) => earlierNodes.map(({ address }) => address)),
-    );
-    const unseen = [...addresses].filter(
-      (address) => address && !view.strangers.some((node) => node.address === address),
-    );
+    const refused = statusesOf(view).flatMap(({ earlierNodes }) => earlierNodes);
+    const isUnseen = (address: string) => address !== '' && !view.strangers.some((node) => node.address === address);
+    const unseen = [...new Set(refused.map(({ address }) => address))].filter(isUnseen);
     if (unseen.length === 0) return;
     yield {
       id: 'old-node-running',

@@ -4,6 +4,7 @@ import { notSecured } from '../../base/peer-facts.js';
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
+import { withSteadyLinks } from '../../membership/what-if.js';
 import { readClocks } from '../cluster/clocks.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { situationOf, usesTls } from '../cluster/configuration.js';
@@ -75,7 +76,7 @@ export const networkRules: Rules = {
     }
   },
 
-  /** Such a link is often up at the moment of a check. */
+  /** A flapping link is often up at the moment of a check. */
   *flappingLinks({ view, members }) {
     for (const { a, b, flaps } of flappingLinks(view)) {
       if (![a, b].every((end) => members.some(({ id }) => id === end))) continue;
@@ -219,10 +220,8 @@ function dialEffect(from: readonly number[], leads: boolean, view: ClusterView):
 
 /** Whether every live member has a steady link to node `id`, and can open another connection to it. */
 export function isReachedByAll(id: number, view: ClusterView): boolean {
-  const { live, brokenLinks = [], flappingLinks = [] } = situationOf(view);
-  const isCut = [...brokenLinks, ...flappingLinks].some(
-    (pair) => pair.includes(id) && pair.every((end) => live.has(end)),
-  );
+  const { live, brokenLinks = [] } = withSteadyLinks(situationOf(view));
+  const isCut = brokenLinks.some((pair) => pair.includes(id) && pair.every((end) => live.has(end)));
   return !isCut && dialFailures(id, view).length === 0;
 }
 

@@ -5,7 +5,7 @@ import { cutHint } from '../../base/lost-quorum.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { STOPPED, tolerance } from '../../membership/tolerance.js';
-import { judgeSituation, type Situation, smallLosses, without } from '../../membership/what-if.js';
+import { isUnsteady, judgeSituation, type Situation, smallLosses, without } from '../../membership/what-if.js';
 import { describeCuts } from '../../membership/words.js';
 import { statusesOf } from '../cluster/cluster-data.js';
 import { shortageOf, situationOf, writeSituationOf } from '../cluster/configuration.js';
@@ -55,7 +55,7 @@ function worstTolerance(situations: readonly Situation[]): number | null {
 
 function verdictOf(tolerates: number | null, required: number, situations: readonly Situation[]) {
   if (tolerates === null) return 'writes-stop';
-  if (situations.some((situation) => judgeSituation(situation).isUnsteady)) return 'unsteady';
+  if (situations.some(isUnsteady)) return 'unsteady';
   if (tolerates < required) return 'too-little-margin';
   return tolerates === 0 ? 'no-margin' : 'safe';
 }
@@ -168,7 +168,7 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
     return no(`a majority needs node ${drained}, which is drained: raftctl node undrain ${drained}`);
   if (!after.writes)
     return no('no remaining node can lead: see raftctl status for paused elections, low disks and broken links');
-  if (judgeSituation(without(now, ids)).isUnsteady && ids.some((id) => votes(id, view) && now.live.has(id)))
+  if (isUnsteady(without(now, ids)) && ids.some((id) => votes(id, view) && now.live.has(id)))
     return no('the remaining majority needs a link that keeps breaking: see raftctl doctor');
   for (const id of view.etcd ? [] : ids) {
     const problem = restartProblem(id, view);

@@ -216,12 +216,8 @@ export class Connection {
       await this.settle(performance.now() + this.settings.timeoutMs, client);
       if (signal?.aborted) return;
       const call = client.makeServerStreamRequest(...codecOf(method), request, this.#headers);
-      yield* this.#responses(
-        call,
-        method.path,
-        signal,
-        whileServerAnswers(call, () => this.#dial()),
-      );
+      const messages = whileServerAnswers<Response>(call, () => this.#dial());
+      yield* this.#responses(call, method.path, signal, messages);
     } finally {
       client.close();
     }

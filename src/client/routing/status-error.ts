@@ -167,7 +167,7 @@ export function hasHungUp({ code, message, changed }: RaftctlError): boolean {
   return code === 'E_CONN_REFUSED' && (changed === 'unknown' || message.includes(hungUp));
 }
 
-/** Whether the node at an address may be running, and refuse the certificate of this client. */
+/** Whether this error may come from a running node that refuses the certificate of this client. */
 export function mayDistrust(error: RaftctlError | undefined, usesTls: boolean): boolean {
   return usesTls && error !== undefined && hasHungUp(error);
 }

@@ -54,12 +54,15 @@ export function dialFailures(facts: Succession, target: number): { from: number;
   ];
 }
 
-/** The members whose link to `target` keeps breaking, unless their other links show that the fault is on their side. */
+/**
+ * The members whose link to `target` keeps breaking. A member is left out if the fault may be its own: it has several
+ * such links, and at least as many as `target`.
+ */
 function unsteadyPeers(facts: Succession, target: number): number[] {
   const pairs = flappingLinksOf(facts, facts.staying);
   const peersOf = (id: number) => pairs.flatMap(([a, b]) => (a === id ? b : b === id ? a : []));
   const peers = peersOf(target);
-  return peers.filter((peer) => peersOf(peer).length < Math.max(2, peers.length));
+  return peers.filter((peer) => peersOf(peer).length === 1 || peersOf(peer).length < peers.length);
 }
 
 /** Whether a live member has not yet found out if it can dial `target`. */

@@ -45,7 +45,7 @@ function forceConfiguration(txn: StateTxn, before: AppliedMark, after: AppliedMa
   skipRevisions(txn, index - before.index);
   const members = forced.members.map(({ id, name, address, zone }) => Member.create({ id, name, address, zone }));
   applyMembership(txn, { index, before: before.confState, after: confState, context: { members, atMs } });
-  // Their directories belong to the old incarnation, so removed voters can no longer return with them.
+  // Removed voters can no longer return, because their data directories belong to the old incarnation.
   for (const { member, removedIndex, removedMs } of readTombstones(txn)) {
     if (member !== undefined) addTombstone(txn, { ...member, instance: undefined }, removedIndex, removedMs);
   }
