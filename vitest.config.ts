@@ -17,22 +17,22 @@ const shared = {
   setupFiles: ['test/setup.ts'],
 };
 
-/** Tests of code without I/O. */
-const core = ['test/{base,membership,raft,state-machine,transcripts,wire}/**/*.test.ts'];
-
 /** In a shared process, a fake clock would also run the timers that earlier files have left, such as grpc-js's. */
 const withFakeClock = readdirSync('test', { recursive: true, encoding: 'utf8' })
   .map((file) => `test/${file}`)
   .filter((file) => file.endsWith('.test.ts') && readFileSync(file, 'utf8').includes('useFakeTimers'));
 
-/** Files that fake the clock, mock modules or measure memory. Each needs its own process. */
+/** Files that fake the clock, mock modules, or measure or fill the memory. Each needs its own process. */
 const alone = [
   ...withFakeClock,
   'test/base/renewed-map.test.ts',
   'test/bench/core.test.ts',
+  'test/control/call-layout.test.ts',
   'test/daemon/run-daemon.test.ts',
+  'test/raft/public-api.test.ts',
   'test/simulation/cluster/cluster.test.ts',
   'test/storage/simulated-disk.test.ts',
+  'test/tidy.test.ts',
 ];
 
 /** Tests that only `npm run test:all` runs: fault campaigns, exhaustive searches, overload, and many process starts. */
@@ -66,8 +66,6 @@ const long = [
   'test/end-to-end/{draining-rolling-restart,full-disk,kv-watch,recipes,support-bundle,watch}.test.ts',
 ];
 
-const endToEnd = ['test/end-to-end/*.test.ts'];
-
 export default defineConfig({
   test: {
     // The Raft core has no I/O, so its own tests and the transcripts can reach all of it.
@@ -77,20 +75,14 @@ export default defineConfig({
       reporter: ['text'],
       thresholds: { lines: 98, branches: 95 },
     },
+    // Each project transforms and loads the sources again, so there are as few as possible.
     projects: [
-      { test: { ...shared, name: 'core', include: core, exclude: [...alone, ...long] } },
       {
         // The examples import the package by name. Test them against the sources, not against the last build.
         resolve: { alias: { 'raftctl/raft': fileURLToPath(new URL('src/raft/index.ts', import.meta.url)) } },
-        test: {
-          ...shared,
-          name: 'unit',
-          include: ['test/**/*.test.ts'],
-          exclude: [...core, ...alone, ...endToEnd, ...long],
-        },
+        test: { ...shared, name: 'short', include: ['test/**/*.test.ts'], exclude: [...alone, ...long] },
       },
       { test: { ...shared, name: 'alone', include: alone, isolate: true } },
-      { test: { ...shared, name: 'end-to-end', include: endToEnd, exclude: long } },
       // These run last and with fewer workers, because their nodes need the processors.
       {
         test: { ...shared, name: 'long', include: long, maxWorkers: 2, maxConcurrency: 2, sequence: { groupOrder: 1 } },

@@ -20,10 +20,10 @@ scp() { ssh; }
 cd() { :; }
 for program in raftctl npm mkdir cp sed node; do eval "$program() { echo 1; }"; done`;
 
-/** Runs a block in a shell without `set -e`. */
+/** Runs a block in a shell without `set -e`. Without `--norc`, bash reads ~/.bashrc, because its stdin is a socket. */
 function run(block: string, failing: number) {
   const env = { PATH: process.env['PATH'], FAILING: String(failing) };
-  const { status } = spawnSync('bash', ['-c', `${standIns}\n${block}`], { cwd: folder, env });
+  const { status } = spawnSync('bash', ['--norc', '-c', `${standIns}\n${block}`], { cwd: folder, env });
   return { status, calls: readFileSync(join(folder, 'calls')).length };
 }
 

@@ -32,7 +32,7 @@ export function temporaryFolder(): { path: string; remove(): void } {
  * @param setup shell commands to run first, in the same process
  */
 export function startBinary(args: readonly string[], home: string, input = '', setup = ':'): ChildProcess {
-  const command = ['-c', `${setup}; exec "$@"`, 'bash', process.execPath, binary, ...args];
+  const command = ['--norc', '-c', `${setup}; exec "$@"`, 'bash', process.execPath, binary, ...args];
   const child = spawn('bash', command, {
     cwd: home,
     env: { PATH: process.env['PATH'], HOME: home, XDG_CONFIG_HOME: home, NO_COLOR: '1' },

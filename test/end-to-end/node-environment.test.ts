@@ -79,7 +79,7 @@ test('a node that has lost its terminal serves, and stops cleanly', async () => 
 test('a node accepts a Kubernetes volume that it can access only through fsGroup', async ({ skip }) => {
   // A user and a group without a name, as in a pod.
   const user = 'setpriv --reuid 12345 --regid 12345 --groups 23456';
-  const isPossible = spawnSync('bash', ['-c', `${user} test -r '${binary}'`]).status === 0;
+  const isPossible = spawnSync('sh', ['-c', `${user} test -r '${binary}'`]).status === 0;
   if (!isPossible) skip('this takes root, and a checkout that all users can read');
   chmodSync(folder.path, 0o755);
   const volume = join(folder.path, 'volume');

@@ -197,7 +197,8 @@ export class EtcdCluster {
 
   /** Runs a bash script, such as a hint, in which `raftctl` and `etcdctl` reach this cluster. */
   shell(script: string): Promise<CommandRun> {
-    return finish(this.#spawn('bash', ['-c', `raftctl() { '${process.execPath}' '${binary}' "$@"; }\n${script}`]));
+    const raftctl = `raftctl() { '${process.execPath}' '${binary}' "$@"; }`;
+    return finish(this.#spawn('bash', ['--norc', '-c', `${raftctl}\n${script}`]));
   }
 
   async stop(): Promise<void> {

@@ -87,7 +87,7 @@ export class Site {
 
   /** Runs shell commands in the working directory of the nodes. */
   async shell(commands: string): Promise<void> {
-    await promisify(execFile)('bash', ['-ec', commands], { cwd: this.folder.path });
+    await promisify(execFile)('bash', ['--norc', '-ec', commands], { cwd: this.folder.path });
   }
 
   async close(): Promise<void> {

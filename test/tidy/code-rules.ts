@@ -9,10 +9,9 @@ export function forbiddenGlobals(tree: SourceTree): string[] {
   return eachFile(tree, (source, report) => {
     const area = areaOf(source.fileName);
     if (area === undefined) return;
-    const declared = declaredNames(source);
     walk(source, (node) => {
       const name = globalName(node);
-      if (name !== undefined && !declared.has(name) && area.forbiddenGlobals.includes(name))
+      if (name !== undefined && area.forbiddenGlobals.includes(name) && !declaredNames(source).has(name))
         report(node, `${area.path} must not use ${name}`);
       if (area.synchronous && isAsynchronous(node)) report(node, `${area.path} must not use async and await`);
     });
