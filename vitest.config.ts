@@ -29,13 +29,15 @@ const alone = [
   'test/bench/core.test.ts',
   'test/control/call-layout.test.ts',
   'test/daemon/run-daemon.test.ts',
-  'test/raft/public-api.test.ts',
   'test/simulation/cluster/cluster.test.ts',
   'test/storage/simulated-disk.test.ts',
   'test/tidy.test.ts',
 ];
 
-/** Tests that only `npm run test:all` runs: fault campaigns, exhaustive searches, overload, and many process starts. */
+/**
+ * Tests that only `npm run test:all` runs: fault campaigns, exhaustive searches, overload, runs of the compiler, and
+ * many process starts.
+ */
 const long = [
   'test/etcd/*.test.ts',
   'test/{bit-rot,help,monitoring,power-cut}/*.test.ts',
@@ -47,8 +49,8 @@ const long = [
   'test/cli/{bad-arguments,bad-files}.test.ts',
   'test/storage/{damage,kill}.test.ts',
   'test/docs/{client,pages,tour,tutorial}.test.ts',
-  'test/raft/quorum/every-configuration.test.ts',
-  'test/membership/single-steps.test.ts',
+  'test/raft/{quorum/every-configuration,confchange/joint-is-simple-steps,public-api}.test.ts',
+  'test/membership/{single-steps,transition}.test.ts',
   'test/embed/{cluster,programs}.test.ts',
   'test/torture/torture.test.ts',
   'test/upgrade/upgrade.test.ts',
