@@ -68,10 +68,18 @@ export function incomingQuorumLive(input: CheckInput): Verdict {
   if (ready.length < needed) return fail(message);
   const cannotElect = `${message}, but they do not reach each other, and could not elect a leader`;
   if (splitsVoters(input)) return fail(cannotElect);
-  // Only the removal of a voter can make the cluster depend more on a flapping link.
-  const flapping = except(now.voters, target.voters).length > 0 ? flappingLinksOf(facts, ready) : [];
-  const canLead = (id: number) => ready.length - flapping.filter((pair) => pair.includes(id)).length >= needed;
-  return ready.some(canLead) ? ok(message) : fail(`${message}, but their links keep breaking`);
+  if (hasSteadyMajority(facts, ready, needed)) return ok(message);
+  // A cluster that already depends on a flapping link may grow, because more voters can end that.
+  const live = now.voters.filter((id) => facts.live.has(id));
+  const wasSteady = hasSteadyMajority(facts, live, majority(now.voters.length));
+  const isWorse = wasSteady || except(now.voters, target.voters).length > 0;
+  return isWorse ? fail(`${message}, but their links keep breaking`) : ok(message);
+}
+
+/** Whether one of these voters reaches `needed` of them, itself included, without a flapping link. */
+function hasSteadyMajority(facts: PlanningFacts, voters: readonly number[], needed: number): boolean {
+  const flapping = flappingLinksOf(facts, voters);
+  return voters.some((id) => voters.length - flapping.filter((pair) => pair.includes(id)).length >= needed);
 }
 
 function whyNotLive(facts: PlanningFacts, id: number): string {

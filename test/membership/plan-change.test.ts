@@ -134,3 +134,23 @@ describe('a better target', () => {
     );
   });
 });
+
+describe('a promotion over a link that keeps breaking', () => {
+  const verdict = (voters: number[], learner: number, flapping: number[]) => {
+    const ids = [...voters, learner];
+    const linksOf = (from: number) =>
+      ids.filter((id) => id !== from).map((id) => ({ id, flaps: flapping.includes(id) ? 3 : undefined }));
+    const distances = new Map(ids.map((id) => [id, linksOf(id)]));
+    const { checks } = plan(healthy({ voters, learners: [learner] }, { distances }), { voters: ids }).plan;
+    return checks.find(({ id }) => id === 'incoming-quorum-live')?.message;
+  };
+
+  it('is refused if every write would then depend on that link', () => {
+    expect(verdict([1], 2, [2])).toContain('their links keep breaking');
+  });
+
+  it('is allowed if a majority does not need that link, or if the voters already depend on such a link', () => {
+    expect(verdict([1, 2], 3, [3])).not.toContain('keep breaking');
+    expect(verdict([1, 2], 3, [2, 3])).not.toContain('keep breaking');
+  });
+});
