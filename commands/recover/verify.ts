@@ -1,7 +1,7 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { defaultContext, isClusterNamed } from '../../src/cli/command/connection.js';
-import { probeAddresses, silenceWarning } from '../../src/cli/recovery/old-members.js';
+import { probeAddresses, silenceWarning, unknownAddresses } from '../../src/cli/recovery/old-members.js';
 import { readSealed } from '../../src/cli/recovery/plan-command.js';
 import { checkRecovery, recoveryError } from '../../src/cli/recovery/recover.js';
 import { renderTable } from '../../src/cli/terminal/table.js';
@@ -9,7 +9,7 @@ import { renderTable } from '../../src/cli/terminal/table.js';
 export default class RecoverVerify extends ClusterCommand<typeof RecoverVerify> {
   static override summary = 'step 4: check that a recovered cluster matches its plan';
   static override description =
-    'Start the nodes first. This command changes nothing. Without endpoints it uses the addresses in the plan. Exits with 5 if the cluster does not match, or if it finds that lost nodes run as a second cluster.';
+    'Start the nodes first. This command changes nothing. Without endpoints it uses the addresses in the plan. Exits with 5 if the cluster does not match, or if lost nodes run as a second cluster, or may do so.';
   static override examples = [
     'raftctl recover verify rec.json',
     'raftctl recover verify rec.json --endpoints 10.0.0.1:7400',
@@ -26,12 +26,11 @@ export default class RecoverVerify extends ClusterCommand<typeof RecoverVerify> 
     const implied = isClusterNamed(this.flags) ? {} : context === undefined ? { endpoints } : { context };
     if ('endpoints' in implied) this.values = { ...this.values, endpoints };
     const probing = probeAddresses(plan.lost, { ...this.flags, ...implied });
-    const [view, { found, silent }] = await Promise.all([this.view(), probing]);
-    const unanswered = [...silent, ...found.filter(({ reason }) => reason !== null).map(({ address }) => address)];
+    const [view, probed] = await Promise.all([this.view(), probing]);
     const known = [...view.nodes, ...view.strangers].map(({ address }) => address);
-    const unchecked = unanswered.filter((address) => !known.includes(address));
+    const unchecked = unknownAddresses(probed).filter((address) => !known.includes(address));
     if (unchecked.length > 0) this.caution(silenceWarning(unchecked));
-    const checks = checkRecovery(plan, view, found);
+    const checks = checkRecovery(plan, view, probed);
     this.fail(recoveryError(checks));
     const ok = checks.every((check) => check.ok);
     const rows = checks.map((check) => [check.id, check.ok ? 'ok' : 'FAIL', check.message]);

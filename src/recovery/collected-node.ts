@@ -54,6 +54,8 @@ export interface CollectedNode {
   readonly incarnation: number;
   /** Set if the node has learned that the cluster was recovered without it, to this incarnation. */
   readonly supersededBy?: number | undefined;
+  /** Set if the node has found that it has lost entries. It no longer votes, but its log may still be the longest. */
+  readonly hasLostEntries?: true;
   readonly nodeId: number;
   /** Random id of the data directory. */
   readonly instance: string;

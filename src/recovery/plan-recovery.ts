@@ -126,7 +126,7 @@ function checkRisks(base: CollectedNode, survivors: readonly CollectedNode[], ac
 }
 
 function planSurvivor(node: CollectedNode, base: CollectedNode, { voters }: ConfState) {
-  const { nodeId, log, hardState, logDigest } = node;
+  const { nodeId, log, hardState, logDigest, hasLostEntries } = node;
   return {
     id: nodeId,
     last: log.last,
@@ -134,6 +134,7 @@ function planSurvivor(node: CollectedNode, base: CollectedNode, { voters }: Conf
     commit: hardState.commit,
     role: voters.includes(nodeId) ? 'voter' : 'learner',
     isBase: node === base,
+    ...(hasLostEntries && { hasLostEntries }),
     dropped: droppedEntries(log, base.log),
     content: contentDigest(node),
     logDigest,

@@ -28,7 +28,7 @@ export interface RestoredMember extends NamedNode {
 export interface RecoveryPlan extends Plan {
   /** Whether `lastConfiguration` was the newest on all survivors. */
   readonly agreed: boolean;
-  /** The majorities that a commit needs, and how many voters of each survive. */
+  /** The majorities that a commit needs, and how many voters of each survive and can still vote. */
   readonly quorums: readonly Readonly<{ voters: readonly number[]; needed: number; surviving: number }>[];
   readonly survivors: readonly PlannedSurvivor[];
   readonly lost: readonly NamedNode[];
@@ -54,6 +54,8 @@ export interface PlannedSurvivor extends RestoredMember {
   readonly commit: number;
   /** Whether its log is kept. All other survivors are rebuilt from it. */
   readonly isBase: boolean;
+  /** As in `CollectedNode`. The recovery lets it vote again. */
+  readonly hasLostEntries?: true;
   /** Its entries that the base lacks. No survivor knew them to be committed. */
   readonly dropped: EntryRange | null;
   /** `contentDigest`, and SHA-256 of the log alone. `recover apply` compares the directory with them. */

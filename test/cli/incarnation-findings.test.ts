@@ -30,6 +30,11 @@ describe('a later incarnation', () => {
     ]);
   });
 
+  test('does not warn of an old node whose address a member has taken over', () => {
+    const earlierNodes = [{ id: 9, address: '10.0.0.3:7400', incarnation: 1 }];
+    expect(examined(saying({ ...steady(), incarnation: 7 }, 1, { earlierNodes })).findings).toEqual([]);
+  });
+
   test.each([
     ['has missed the plan', 1, 'apply the plan to it'],
     ['has applied another plan', 69_000, 'two different plans'],

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
-import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
+import { checkRecovery, recoveryPlanText } from '../../src/cli/recovery/recover.js';
 import { loadStyle } from '../../src/cli/terminal/style.js';
 import { visibleLength } from '../../src/cli/terminal/table.js';
 import { planRecovery } from '../../src/recovery/index.js';
 import { collected, request } from '../recovery/collected.js';
+import { saying, steady } from './views.js';
 
 test('a recovery plan is coloured, escaped and wrapped for the terminal', async () => {
   const survivors = [
@@ -19,4 +20,17 @@ test('a recovery plan is coloured, escaped and wrapped for the terminal', async 
   expect(text).toContain('node 2 from the snapshot of node 1');
   expect(text).toContain('! make sure that the lost nodes are stopped');
   expect(text).not.toMatch(/\bn\d\b/);
+});
+
+test('a recovery is not verified while an old node dials a survivor, and hides its status', () => {
+  const plan = planRecovery([collected({ id: 1, terms: [1] })], request([2, 3, 4, 5]));
+  const address = '10.0.0.5:7400';
+  const view = saying(steady(), 1, { earlierNodes: [{ id: 5, address, incarnation: 0 }] });
+  const isAbsent = (probed: Parameters<typeof checkRecovery>[2]) =>
+    checkRecovery({ ...plan, lost: plan.lost.slice(-1) }, view, probed).find(({ id }) => id === 'lost-absent')?.ok;
+  const refusing = { address, node: null, clusterId: null, incarnation: 0, leader: null, reason: 'no credentials' };
+  expect(isAbsent({ found: [refusing], silent: [] })).toBe(false);
+  expect(isAbsent({ found: [], silent: [address] })).toBe(false);
+  // The node has been stopped since: nothing listens there.
+  expect(isAbsent({ found: [], silent: [] })).toBe(true);
 });

@@ -186,6 +186,18 @@ describe('a plan that is applied to both survivors', () => {
     expect((await applyRecovery(plan, { dataDir: base, planId })).lifted).toEqual([]);
   });
 
+  test('puts a survivor that has lost entries back into service', async () => {
+    const { base, other } = await survivors();
+    const store = await openStore({ dataDir: base, nodeId: 1, stateMachine: 'kv', logger: silentLogger });
+    await store.noteFindings({ lost: { first: 8, last: 9, byOthers: false } });
+    await store.close();
+    const collected = await Promise.all([base, other].map((dataDir) => collectNode(dataDir, now)));
+    const plan = planRecovery(collected, wish);
+    expect(plan).toMatchObject({ base: 1, quorums: [{ surviving: 1 }] });
+    await applyRecovery(plan, { dataDir: base, planId });
+    expect(await collectNode(base, now)).not.toHaveProperty('hasLostEntries');
+  });
+
   test('restores the record of a surviving member that the base was removing', async () => {
     const base = await stoppedNode(1, { terms: [1], commit: 2, term: 2, more: [removeNode(3, 2, 3)] });
     const other = await stoppedNode(3, { terms: [1], commit: 2, term: 1 });

@@ -158,6 +158,18 @@ describe('refusals', () => {
     expect(plan.lost).toEqual([]);
   });
 
+  test('a node that has lost entries does not count towards a quorum, but its log may be kept', () => {
+    const config = voters(1, 2, 3);
+    const lagging = collected({ id: 2, terms: [1], commit: 2, config });
+    const longest = collected({ id: 3, terms: [1, 1, 1], commit: 4, config });
+    expect(refusal(() => planRecovery([lagging, longest], request([1])))).toContain('the quorum is not lost');
+    expect(planRecovery([lagging, { ...longest, hasLostEntries: true }], request([1]))).toMatchObject({
+      base: 3,
+      quorums: [{ needed: 2, surviving: 1 }],
+      start: { confState: voters(2, 3) },
+    });
+  });
+
   test('an uncommitted configuration does not count as a quorum', () => {
     const shrinking = collected({ id: 1, terms: [1, 1], commit: 2, changes: { 3: voters(1, 2, 3) } });
     const plan = planRecovery([shrinking, n2], request([3, 4, 5]));

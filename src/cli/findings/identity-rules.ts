@@ -76,11 +76,8 @@ export const identityRules: Rules = {
     };
   },
 
-  /** After a recovery the endpoints no longer name the lost nodes, so only their attempts to connect reveal them. */
   *oldNodes({ view }) {
-    const refused = statusesOf(view).flatMap(({ earlierNodes }) => earlierNodes);
-    const isUnseen = (address: string) => address !== '' && !view.strangers.some((node) => node.address === address);
-    const unseen = [...new Set(refused.map(({ address }) => address))].filter(isUnseen);
+    const unseen = unseenOldNodes(view);
     if (unseen.length === 0) return;
     yield {
       id: 'old-node-running',
@@ -246,4 +243,19 @@ function incarnationAdvice(address: string, other: number, own: number): string[
 function rivalsOf({ strangers, ledBy, clusterId, incarnation }: ClusterView) {
   if (ledBy === undefined) return [];
   return strangers.filter((node) => node.hasLeader && node.clusterId === clusterId && node.incarnation !== incarnation);
+}
+
+/**
+ * The addresses of nodes from before a recovery that have recently dialled a member, and are not in the view. The
+ * endpoints no longer name such nodes. An address at which a member now runs has been taken over, and does not count.
+ */
+export function unseenOldNodes(view: ClusterView): string[] {
+  const statuses = statusesOf(view);
+  const seen = [
+    ...view.strangers,
+    ...view.nodes.filter(({ status }) => status !== undefined),
+    ...statuses.flatMap(({ links }) => links.filter(({ connected }) => connected)),
+  ].map(({ address }) => address);
+  const dialling = new Set(statuses.flatMap(({ earlierNodes }) => earlierNodes.map(({ address }) => address)));
+  return [...dialling].filter((address) => address !== '' && !seen.includes(address));
 }

@@ -20,7 +20,7 @@ export interface Answering {
 }
 
 /** The result of `probeAddresses`. An address at which nothing listens is in neither list. */
-interface Probed {
+export interface Probed {
   readonly found: readonly Answering[];
   /** Addresses without any answer. Their machines may be switched off, or only cut off. */
   readonly silent: readonly string[];
@@ -100,6 +100,11 @@ async function probe(client: Client, address: string): Promise<Probed> {
   }
 }
 
+/** The addresses at which a node may be running unseen: they are silent, or their program does not identify itself. */
+export function unknownAddresses({ found, silent }: Probed): string[] {
+  return [...silent, ...found.filter(({ reason }) => reason !== null).map(({ address }) => address)];
+}
+
 /** Silence is not a reason to refuse, because lost machines are silent too. */
 export function silenceWarning(silent: readonly string[]): Warning {
   const message = `no status from ${silent.join(', ')}; make sure that no node runs there, or there may be two clusters`;
@@ -168,7 +173,7 @@ export function checkQuorumLost(
   if (facts.length > 0 && !accepted.includes(RUNNING_NODE)) {
     throw new RaftctlError('E_REFUSED', 'a node in --lost is running, and may have writes that the survivors lack', {
       facts,
-      hint: `start the survivors if that makes a majority; otherwise stop it, and collect it too unless it is fenced or has lost entries; to give up its writes: --accept-risk ${RUNNING_NODE}`,
+      hint: `start the survivors if that makes a majority; otherwise stop it, and collect it too unless it is fenced; to give up its writes: --accept-risk ${RUNNING_NODE}`,
     });
   }
   const warnings = facts.map((fact): Warning => ({ code: 'W_STILL_RUNNING', message: `${fact}, but counts as lost` }));

@@ -4,11 +4,12 @@ import type { ClusterView } from '../../client/index.js';
 import type { RecoveredNode } from '../../daemon/offline/recover.js';
 import type { CollectedNode, EntryRange, PlannedSurvivor, RecoveryPlan } from '../../recovery/index.js';
 import { isMember } from '../cluster/configuration.js';
+import { unseenOldNodes } from '../findings/identity-rules.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, type TableOptions, usualWidth } from '../terminal/table.js';
 import { formatIds } from '../terminal/units.js';
-import type { Answering } from './old-members.js';
+import { type Probed, unknownAddresses } from './old-members.js';
 
 /** The summary of `recover collect`, and the next step. */
 export function collectedText({ nodeId, log, hardState, incarnation, configurations }: CollectedNode, file: string) {
@@ -91,16 +92,18 @@ function nodeText({ id, name }: Pick<PlannedSurvivor, 'id' | 'name'>): string {
   return name === `n${id}` ? `node ${id}` : `node ${id} "${name}"`;
 }
 
-function survivorText({ id, name, last, lastTerm, commit }: PlannedSurvivor): string {
-  return `${nodeText({ id, name })} (last ${last}, term ${lastTerm}, commit ${commit})`;
+function survivorText({ id, name, last, lastTerm, commit, hasLostEntries }: PlannedSurvivor): string {
+  const note = hasLostEntries ? ': has lost entries, so it could not vote' : '';
+  return `${nodeText({ id, name })} (last ${last}, term ${lastTerm}, commit ${commit})${note}`;
 }
 
-function quorumText({ quorums }: RecoveryPlan): string {
+function quorumText({ quorums, lost }: RecoveryPlan): string {
   const sets = quorums.map(
     ({ voters, needed, surviving }) => `${surviving} of ${voters.length} voters left, ${needed} needed`,
   );
   const isGone = quorums.some(({ needed, surviving }) => surviving < needed);
-  return `${sets.join('; ')}: ${isGone ? 'no quorum without them' : 'the terms are too far apart to elect a leader'}`;
+  const gone = lost.length === 0 ? 'no quorum' : 'no quorum without them';
+  return `${sets.join('; ')}: ${isGone ? gone : 'the terms are too far apart to elect a leader'}`;
 }
 
 function baseText({ survivors, base }: RecoveryPlan): string {
@@ -169,13 +172,9 @@ export interface RecoveryCheck {
   readonly message: string;
 }
 
-/** Compares a running cluster with its recovery plan. @param found the programs at the addresses in the plan */
-export function checkRecovery(
-  plan: RecoveryPlan,
-  view: ClusterView,
-  found: readonly Answering[] = [],
-): RecoveryCheck[] {
-  return [nodesUp, incarnations, configuration, leader, lost].map((check) => check(plan, view, found));
+/** Compares a running cluster with its recovery plan. @param probed what runs at the addresses of the lost nodes */
+export function checkRecovery(plan: RecoveryPlan, view: ClusterView, probed: Probed): RecoveryCheck[] {
+  return [nodesUp, incarnations, configuration, leader, lost].map((check) => check(plan, view, probed));
 }
 
 function nodesUp({ survivors }: RecoveryPlan, { nodes }: ClusterView): RecoveryCheck {
@@ -214,16 +213,18 @@ function leader({ incarnation }: RecoveryPlan, view: ClusterView): RecoveryCheck
   return { id: 'leader', ok, message: `node ${found.id} leads in term ${found.hardState?.term ?? 0}` };
 }
 
-function lost(plan: RecoveryPlan, view: ClusterView, found: readonly Answering[]): RecoveryCheck {
+function lost(plan: RecoveryPlan, view: ClusterView, probed: Probed): RecoveryCheck {
   const fail = (message: string): RecoveryCheck => ({ id: 'lost-absent', ok: false, message });
   const back = plan.lost.filter(({ id }) => isMember(id, view.confState)).map(({ id }) => id);
   if (back.length > 0) return fail(`node ${back.join(',')} is a member again`);
-  const probed = found
+  const answering = probed.found
     .filter(({ incarnation }) => incarnation !== view.incarnation)
     .map((one) => ({ ...one, id: one.node, hasLeader: one.leader !== null }));
-  const others = [...view.strangers, ...probed].filter(({ clusterId }) => clusterId === plan.clusterId);
+  const others = [...view.strangers, ...answering].filter(({ clusterId }) => clusterId === plan.clusterId);
   const rivals = new Set(others.filter(({ hasLeader }) => hasLeader).map(({ address }) => address));
   if (rivals.size > 0) return fail(`a second cluster with a leader runs at ${[...rivals].join(', ')}`);
+  const hidden = unseenOldNodes(view).filter((address) => unknownAddresses(probed).includes(address));
+  if (hidden.length > 0) return fail(`old nodes at ${hidden.join(', ')} dial a survivor: they may be a second cluster`);
   const up = plan.lost.filter(({ id }) => others.some((node) => node.id === id)).map(({ id }) => id);
   const gone = formatIds(plan.lost.map(({ id }) => id));
   const running = up.length === 0 ? '' : `; still running: ${up.join(',')}`;

@@ -17,7 +17,7 @@ export function collectNode(dataDir: string, now: Date): Promise<CollectedNode> 
 
 /** Like `collectNode`, for a directory that is already open. */
 export function collectFrom(directory: OfflineDirectory, now: Date): Promise<CollectedNode> {
-  const { nodeId, clusterId, incarnation, supersededBy, instance, stateMachine } = directory.identity;
+  const { nodeId, clusterId, incarnation, supersededBy, lost, instance, stateMachine } = directory.identity;
   if (clusterId === '') {
     throw new RaftctlError('E_NOT_BOOTSTRAPPED', `node ${nodeId} belongs to no cluster: it has nothing to recover`);
   }
@@ -26,6 +26,7 @@ export function collectFrom(directory: OfflineDirectory, now: Date): Promise<Col
     return {
       ...{ clusterId, clusterName: bootstrapSpec?.name ?? '', incarnation, nodeId, instance, stateMachine },
       ...(supersededBy === undefined ? {} : { supersededBy }),
+      ...(lost && { hasLostEntries: true }),
       dataDir: directory.path,
       collectedAt: now.toISOString(),
       hardState,
