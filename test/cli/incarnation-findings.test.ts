@@ -66,3 +66,11 @@ describe('a later incarnation', () => {
     ]);
   });
 });
+
+test('the data of a node that has lost entries is to be kept while there is no leader', () => {
+  const lost = { first: 8, last: 9, byOthers: false };
+  const firstStep = (view: ClusterView) =>
+    examined(saying(view, 1, { lost })).findings.find(({ id }) => id === 'lost-entries')?.next[0];
+  expect(firstStep(leaderless())).toContain('keep its data');
+  expect(firstStep(steady())).toContain('raftctl member replace 1');
+});

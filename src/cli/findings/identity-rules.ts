@@ -187,7 +187,8 @@ export const identityRules: Rules = {
     }
   },
 
-  *lostEntries({ members }) {
+  *lostEntries({ view, members }) {
+    const keep = view.ledBy === undefined ? ['keep its data until there is a leader: a recovery may need it'] : [];
     for (const { id, name, lost, log, lastSeenMs } of members) {
       if (lost === null) continue;
       const cause = lost.byOthers
@@ -199,7 +200,7 @@ export const identityRules: Rules = {
         severity: 'acts-now',
         what: `${describeLoss(name, lost)}: replace it`,
         evidence: [cause, `its log ends at ${log?.last ?? 0}; it no longer votes or replicates`],
-        next: [...(lost.byOthers ? ['raftctl offline copy --help'] : []), replaceCommand(id)],
+        next: [...keep, ...(lost.byOthers ? ['raftctl offline copy --help'] : []), replaceCommand(id)],
         nodes: [id],
         checks: { members: 'fail' },
         forMs: lastSeenMs,
