@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import type { Server as HttpServer } from 'node:http';
 import { parseAddress } from '../base/address.js';
 import { assert } from '../base/assert.js';
 import { deferred } from '../base/deferred.js';
@@ -27,7 +26,7 @@ import { describeSettings, LogTail } from './diagnostics.js';
 import { IntervalTicker, monotonicClock, processMemoryBytes, processorTimeMs } from './host.js';
 import { loadStateMachine } from './load-state-machine.js';
 import { openTraceFile, type TraceFile } from './log.js';
-import { monitoringServer } from './monitoring/http-server.js';
+import { type MonitoringServer, monitoringServer } from './monitoring/http-server.js';
 import { addKvMetrics } from './monitoring/kv-metrics.js';
 import { PrometheusMetrics } from './monitoring/metrics.js';
 import { Announcer, dialLeases, forwardAudit, peerTls } from './peers.js';
@@ -110,7 +109,7 @@ class RunningDaemon implements Daemon {
   #sweeper: KvSweeper | undefined;
   #etcd: EtcdServices | undefined;
   #announcer: Announcer | undefined;
-  #metricsServer: HttpServer | undefined;
+  #metricsServer: MonitoringServer | undefined;
   #trace: TraceFile | undefined;
   #stopping: Promise<void> | undefined;
 
@@ -160,7 +159,7 @@ class RunningDaemon implements Daemon {
       const page = this.#prometheus.page(() => node.status(), logger);
       const reasons = () => (this.#stopping === undefined ? whyNotReady(node.status()) : ['it is stopping']);
       this.#metricsServer = monitoringServer(page, reasons, logger);
-      this.metricsAddress = withPort(metrics, await listenOn(this.#metricsServer, metrics));
+      this.metricsAddress = withPort(metrics, await listenOn(this.#metricsServer.server, metrics));
     }
     await node.start();
     if (stateMachine.name === 'kv') this.#sweeper = new KvSweeper(node, logger);
@@ -322,7 +321,7 @@ class RunningDaemon implements Daemon {
     this.#control?.endStreams();
     await this.#step('transport', () => Promise.race([this.#transport.close(), expired]));
     await this.#server.close(Math.max(0, Math.min(shutdownMs, deadlineMs - monotonicClock())));
-    this.#metricsServer?.close().closeAllConnections();
+    this.#metricsServer?.close();
     await this.#step('store', () => store.close());
     await this.#step('trace', () => this.#trace?.close());
     logger.info('stopped');

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { Registry } from 'prom-client';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -56,6 +57,18 @@ test('a node is live without a cluster or a leader, but not ready', async () => 
   await peer.stop();
   await expect.poll(() => get(node, '/readyz')).toEqual([503, 'not ready: it knows no leader\n']);
   expect((await fetch(`http://${node.metricsAddress}/livez`, { method: 'HEAD' })).status).toBe(200);
+});
+
+test('a caller that pipelines requests is cut off, because each page takes time from Raft', async () => {
+  const node = await start(1);
+  const socket = connect(Number(node.metricsAddress?.split(':')[1]), '127.0.0.1');
+  let answers = '';
+  socket.on('data', (chunk) => (answers += chunk)).on('error', () => {});
+  const request = 'GET /metrics HTTP/1.1\r\nHost: n1\r\n';
+  socket.write(`${`${request}\r\n`.repeat(20)}${request}Connection: close\r\n\r\n`);
+  await new Promise((resolve) => socket.once('close', resolve));
+  expect(answers.split('HTTP/1.1 200').length - 1).toBeLessThanOrEqual(1);
+  expect(await get(node, '/livez')).toEqual([200, 'ok\n']);
 });
 
 test('a node counts single and streamed writes, and a closed watch is not a failure', async () => {

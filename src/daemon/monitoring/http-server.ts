@@ -1,10 +1,12 @@
-import { createServer, type Server } from 'node:http';
-import type { Socket } from 'node:net';
+import type { RequestListener } from 'node:http';
+import { createServer, type Server } from 'node:net';
 import { prometheusContentType } from 'prom-client';
 import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { QuietLog } from '../../base/quiet-log.js';
 import { type ConnectionLimits, ConnectionTable } from '../connections/connection-table.js';
+import { HttpConnections } from '../connections/http-connections.js';
+import { ReadPacer } from '../connections/read-pacer.js';
 import { monotonicClock } from '../host.js';
 
 /** Idle connections are evicted for new ones. */
@@ -25,15 +27,22 @@ interface Page {
 
 const ok: Page = { status: 200, text: 'ok\n' };
 
+export interface MonitoringServer {
+  readonly server: Server;
+  /** Stops listening, and closes all connections. */
+  close(): void;
+}
+
 /**
  * Serves `/livez`, `/readyz` and `/metrics`. None of them waits for a peer. A node is live while its event loop runs:
  * a restart cannot bring back a quorum, and a node that fails exits by itself.
+ * Any caller may use this port, so it has the limits and the pacing of the node's own port.
  */
 export function monitoringServer(
   metrics: () => Promise<string>,
   whyNotReady: () => readonly string[],
   logger: Logger,
-): Server {
+): MonitoringServer {
   const quietLog = new QuietLog(logger, monotonicClock);
   const pageAt = async (method = '', url = ''): Promise<Page> => {
     if (method !== 'GET' && method !== 'HEAD')
@@ -57,12 +66,21 @@ export function monitoringServer(
     quietLog.warn('failed', 'a request to the metrics port failed', { error: messageOf(error) });
     return { status: 500, text: 'the log of the node has the reason\n' };
   };
-  const server = createServer({ requestTimeout: 10_000 }, async (request, response) => {
+  const respond: RequestListener = async (request, response) => {
     const { status, text, headers } = await pageAt(request.method, request.url).catch(failed);
     response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8', ...headers }).end(text);
-  });
+  };
   const connections = new ConnectionTable(connectionLimits, monotonicClock, (from, reason) =>
     quietLog.warn(reason, 'connection for metrics refused', { from, reason }),
   );
-  return server.on('connection', (socket: Socket) => connections.add(socket));
+  const pacer = new ReadPacer(monotonicClock);
+  const http = new HttpConnections(respond, pacer);
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+    for (const part of [connections, pacer, http]) part.add(socket);
+  });
+  const close = () => {
+    server.close();
+    for (const socket of connections.sockets()) socket.destroy();
+  };
+  return { server, close };
 }
