@@ -64,6 +64,9 @@ export function isInstance(text: string): boolean {
   return /^[0-9a-f]{32}$/.test(text);
 }
 
+/** The id of the check for a removed voter that returns with another data directory. */
+export const ID_REUSE = 'id-reuse';
+
 /** The reason for refusing a node whose data directory is not the `known` one. */
 export function otherInstance(id: number, instance: string | undefined, known: string): string {
   const [now, before] = [instance ?? 'unknown', known].map((text) => text.slice(0, shownCharacters));

@@ -149,8 +149,8 @@ export class Client {
   }
 
   /** Refuses new or moved nodes that could never take part. @returns those that do not answer */
-  checkJoiners(joiners: readonly Joiner[]): Promise<readonly Joiner[]> {
-    return checkJoiners(this.#context, joiners);
+  checkJoiners(joiners: readonly Joiner[], acceptRisks?: readonly string[]): Promise<readonly Joiner[]> {
+    return checkJoiners(this.#context, joiners, acceptRisks);
   }
 
   /** Runs a membership change and yields its events, the plan first. The signal ends the events, not the change. */

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { isEndpoint } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
-import { formatMismatch, sameReleaseHint } from '../base/peer-facts.js';
+import { formatMismatch, ID_REUSE, sameReleaseHint } from '../base/peer-facts.js';
 import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import { type ListMembersResponse, type Member, MemberServiceService } from '../gen/raftctl/v1/member.js';
 import { type ClusterView, viewCluster } from './cluster-view.js';
@@ -39,14 +39,19 @@ export async function statusIfUp(
 
 /**
  * Checks new nodes before a change is requested. Once the change is in the log, a wrong node can only be removed.
+ * @param acceptRisks as in the request
  * @returns the nodes that are not running yet; the change may start, and waits for them
- * @throws RaftctlError E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE; E_REFUSED for another data format, or
- * a `--join` that does not reach the cluster
+ * @throws RaftctlError E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE; E_REFUSED for another data format, a former
+ * voter with another data directory, or a `--join` that does not reach the cluster
  */
-export async function checkJoiners(context: ClientContext, joiners: readonly Joiner[]): Promise<readonly Joiner[]> {
+export async function checkJoiners(
+  context: ClientContext,
+  joiners: readonly Joiner[],
+  acceptRisks: readonly string[] = [],
+): Promise<readonly Joiner[]> {
   if (joiners.length === 0) return [];
   const cluster = await callAny(context, unary(MemberServiceService.listMembers, {}));
-  const up = await Promise.all(joiners.map((joiner) => checkJoiner(context, joiner, cluster)));
+  const up = await Promise.all(joiners.map((joiner) => checkJoiner(context, joiner, cluster, acceptRisks)));
   return joiners.filter((_, place) => !up[place]);
 }
 
@@ -55,6 +60,7 @@ async function checkJoiner(
   context: ClientContext,
   { id, address }: Joiner,
   cluster: ListMembersResponse,
+  acceptRisks: readonly string[],
 ): Promise<boolean> {
   const { clusterId, dataFormat } = cluster;
   // The leader explains an invalid address.
@@ -71,9 +77,20 @@ async function checkJoiner(
   }
   const mismatch = formatMismatch(`node ${id}`, status.dataFormat, 'the cluster', dataFormat);
   if (mismatch !== undefined) throw new RaftctlError('E_REFUSED', mismatch, { hint: sameReleaseHint });
+  if (!acceptRisks.includes(ID_REUSE)) checkReturning({ ...status, address }, cluster);
   if (status.clusterId !== '') await checkHistory(context, status, cluster);
   else if (clusterId !== '' && !hasHadData(id, cluster)) await checkSeeds(context, { ...status, address }, clusterId);
   return true;
+}
+
+/** The leader checks this too, but knows the directory of a new node only if that was started with `--join`. */
+function checkReturning({ id, address, instance }: NodeStatus, { members, removed }: ListMembersResponse): void {
+  const before = removed.find(({ member }) => member?.id === id)?.member?.instance;
+  if (members.some((member) => member.id === id) || !before || !instance || before === instance) return;
+  throw new RaftctlError('E_REFUSED', `node ${id} at ${address} was a voter, and now has another data directory`, {
+    facts: ['it has forgotten its votes and entries', 'nothing was changed'],
+    hint: `start it with an unused id and an empty directory; or accept the risk: --accept-risk ${ID_REUSE}`,
+  });
 }
 
 /** Whether a member has had data. If it was wiped since, its `--join` always fails, which must not block a change. */

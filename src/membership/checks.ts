@@ -1,12 +1,12 @@
 import type { ErrorCode } from '../base/error-codes.js';
 import { RaftctlError } from '../base/errors.js';
+import { ID_REUSE } from '../base/peer-facts.js';
 import { counted } from '../base/words.js';
 import { CheckStatus, type PlanCheck } from '../gen/raftctl/v1/member.js';
 import type { CheckInput, Verdict } from './check-input.js';
 import * as cluster from './cluster-checks.js';
 import * as nodes from './node-checks.js';
 import { electionTimeout } from './placement/election-timeout.js';
-import { ID_REUSE } from './target.js';
 
 /** The checks in display order. Scripts rely on their ids. */
 const checks = {

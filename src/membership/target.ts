@@ -1,5 +1,5 @@
 import { RaftctlError, usageError } from '../base/errors.js';
-import { noKnownAddress } from '../base/peer-facts.js';
+import { ID_REUSE, noKnownAddress } from '../base/peer-facts.js';
 import {
   type ConfChangeSingle,
   ConfChangeTransition,
@@ -12,9 +12,6 @@ import type { PlanningFacts } from './planning-facts.js';
 
 /** Every member costs the leader a stream, and many voters make writes slow. */
 const MEMBERS_MAX = 64;
-
-/** The id of the check for a removed voter that returns with another data directory. */
-export const ID_REUSE = 'id-reuse';
 
 /** Voters and learners: disjoint and ascending. */
 export interface TargetSets {

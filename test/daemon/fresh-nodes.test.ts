@@ -117,6 +117,23 @@ test('a waiting node may be added right after its seed has formed a new cluster'
   expect(await clientOf(seed).checkJoiners(peers)).toEqual([]);
 });
 
+test('a removed voter with an empty directory is refused before the change, even without --join', async () => {
+  const members = await Promise.all([daemons.start(1), daemons.start(2), daemons.start(3)]);
+  await bootstrap(...members);
+  await daemons.writeOnLeader(members, 'a');
+  const client = clientOf(members[0], members[1]);
+  const removal = { voters: { ids: [1, 2] }, requestId: 'removal' };
+  for await (const _ of client.changeMembers(ChangeMembersRequest.create(removal)));
+  await waitUntil(async () => (await client.listMembers()).removed.length === 1, { interval: 50 });
+  const peers = [{ id: 3, address: members[2].address }];
+  expect(await client.checkJoiners(peers)).toEqual([]);
+
+  await members[2].stop();
+  await daemons.start(3, { dataDir: join(daemons.folder, 'empty'), listen: members[2].address });
+  await expect(client.checkJoiners(peers)).rejects.toThrow('now has another data directory');
+  expect(await client.checkJoiners(peers, ['id-reuse'])).toEqual([]);
+});
+
 test('a node whose seed is fresh too can be bootstrapped', async () => {
   const info = vi.spyOn(daemons.logger, 'info');
   const seed = await daemons.start(1);

@@ -57,8 +57,9 @@ const seedsMax = 3;
  * Checks the new nodes of a request, and returns lines that say how to start those that do not answer.
  * @throws RaftctlError as `Client.checkJoiners`
  */
-export async function checkNewNodes(client: Client, { peers, voters }: ChangeMembersRequest): Promise<string[]> {
-  const silent = await client.checkJoiners(peers);
+export async function checkNewNodes(client: Client, request: ChangeMembersRequest): Promise<string[]> {
+  const { peers, voters, acceptRisks } = request;
+  const silent = await client.checkJoiners(peers, acceptRisks);
   if (silent.length === 0) return [];
   const [{ members, removed }, { clusterId }] = await Promise.all([client.listMembers(), client.whoAmI()]);
   const known = [...members, ...removed.flatMap(({ member }) => member ?? [])];

@@ -81,7 +81,7 @@ export async function* openChange(
   request: ChangeMembersRequest,
   signal: AbortSignal,
 ): AsyncGenerator<ChangeMembersResponse> {
-  await wire.checkJoiners(request.peers);
+  await wire.checkJoiners(request.peers, request.acceptRisks);
   try {
     yield* wire.changeMembers(request, signal);
   } catch (thrown) {
