@@ -43,7 +43,7 @@ const long = [
   'test/{bit-rot,help,monitoring,power-cut}/*.test.ts',
   'test/embedding/file-storage.test.ts',
   'test/maelstrom/router-run.test.ts',
-  'test/etcd-api/streams.test.ts',
+  'test/etcd-api/{one-way-link,streams}.test.ts',
   'test/node/regions.test.ts',
   'test/client/{long-lived,store}.test.ts',
   'test/cli/{bad-arguments,bad-files}.test.ts',

@@ -200,6 +200,7 @@ class RunningDaemon implements Daemon {
       (leader, onLost) =>
         new ForwardStream(leader.address, channels.take(leader), this.store.identity.instance, (reason) => {
           log.warn(leader.address, 'writes cannot be passed to the leader', { address: leader.address, reason });
+          this.#transport.retestDial(leader.id);
           onLost();
         }),
       () => channels.keep(distantSuccessors(node.status())),
@@ -217,11 +218,19 @@ class RunningDaemon implements Daemon {
       logger: this.logger,
       dialLeases: ({ id, address }) =>
         dialLeases(address, this.store.identity.instance, peerTls(this.credentials.tls, id)),
+      onLeaderSilent: ({ id }) => this.#transport.retestDial(id),
+      canForward: () => this.#canForward(node),
       clusterId: () => this.store.identity.clusterId,
     });
     this.#etcd = addEtcdServices(this.#server.dispatcher, context);
     if (this.#prometheus && node.stateMachine === 'kv') addKvMetrics(this.#prometheus.registry, node, this.#etcd);
     this.#server.serveHttp(etcdGateway(this.#server.dispatcher, context));
+  }
+
+  /** False if writes cannot reach the leader, although Raft works over a connection that the leader has opened. */
+  #canForward(node: RaftNode): boolean {
+    if (node.isLeader() || this.relay.isForwarding) return true;
+    return !this.#transport.links().some(({ id, dialError }) => dialError && id === node.leader()?.id);
   }
 
   #listen(): Promise<number> {

@@ -43,7 +43,11 @@ export class Availability {
     // "No leader" comes last, because etcd's Go client then ends its watches and tries no other node.
     if (this.#missesLeader(call)) return Promise.reject(noLeader());
     // A client may repeat a write after these errors, so a write that has begun must not get them.
-    if (call.hasOneResponse && effect === 'changes') return undefined;
+    if (call.hasOneResponse && effect === 'changes') {
+      return need !== 'entries' || this.context.canForward()
+        ? undefined
+        : Promise.reject(absentError('cannot-forward'));
+    }
     this.#calls.set(call, need);
     call.stream.on('cancelled', () => this.#calls.delete(call));
     return undefined;

@@ -24,6 +24,10 @@ interface Parts {
   readonly config: NodeConfig;
   readonly logger: Logger;
   readonly dialLeases: (leader: LeaderHint) => LeaseLine;
+  /** Called if a leader that this node still follows has not answered on a `LeaseLine`. */
+  readonly onLeaderSilent: (leader: LeaderHint) => void;
+  /** False if this node is known to have no way of passing writes to its leader. */
+  readonly canForward: () => boolean;
   /** raftctl's id of the cluster, in hexadecimal. Empty until the node is a member. */
   readonly clusterId: () => string;
 }
@@ -37,6 +41,8 @@ export class EtcdContext {
   readonly config: NodeConfig;
   readonly logger: Logger;
   readonly dialLeases: Parts['dialLeases'];
+  readonly onLeaderSilent: Parts['onLeaderSilent'];
+  readonly canForward: Parts['canForward'];
   readonly #memberId: string;
   #clusterId = '0';
 
@@ -48,6 +54,8 @@ export class EtcdContext {
     this.config = parts.config;
     this.logger = parts.logger;
     this.dialLeases = parts.dialLeases;
+    this.onLeaderSilent = parts.onLeaderSilent;
+    this.canForward = parts.canForward;
     this.#memberId = String(parts.node.id);
   }
 

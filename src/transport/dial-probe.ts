@@ -43,7 +43,7 @@ export class DialProbe {
 
   /** Stops trusting an earlier success, and dials again in the next interval. */
   retest(): void {
-    if (!this.hasFailed) this.restart();
+    if (!this.hasFailed && !this.isUntested) this.restart();
   }
 
   /** Forgets the results, for example because the peer has a new address. */

@@ -123,6 +123,11 @@ export class GrpcTransport implements Transport {
     for (const link of this.peers.values()) link.pingNow();
   }
 
+  /** Tests soon whether a peer takes new connections. Call it if another connection to that peer has failed. */
+  retestDial(id: number): void {
+    this.peers.get(id)?.retestDial();
+  }
+
   /** Ends all connections to peers, so that each passes a new handshake. */
   reconnect(reason: string): void {
     for (const upload of this.uploads) upload.abort(new RaftctlError('E_TLS', reason));

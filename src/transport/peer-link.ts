@@ -164,6 +164,10 @@ export class PeerLink {
     if (this.state.kind === 'live') this.state.live.pingNow();
   }
 
+  retestDial(): void {
+    if (this.state.kind === 'live') this.state.live.probe.retest();
+  }
+
   status(): LinkStatus {
     const { latest } = this;
     const live = this.isLive ? latest : undefined;

@@ -83,3 +83,14 @@ test('a peer that wants to lead again is tested at once, although an earlier dia
   await two.until(() => two.link(1).declinesLeadership === false);
   expect(two.link(1).dialUntested).toBe(true);
 });
+
+test('a peer is tested again on request, although requests keep coming', async () => {
+  const [one, two] = [await nodes.make(1).start(), await nodes.make(2).start()];
+  two.transport.setPeers([one.member, two.member]);
+  await two.until(() => two.link(1).connected);
+
+  two.transport.retestDial(1);
+  expect(two.link(1).dialUntested).toBe(true);
+  const requests = setInterval(() => two.link(1).dialUntested && two.transport.retestDial(1), 1);
+  await two.until(() => !two.link(1).dialUntested).finally(() => clearInterval(requests));
+});

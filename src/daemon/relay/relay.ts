@@ -48,6 +48,8 @@ export class Relay {
   #window = new SessionWindow();
   #leader: LeaderHint | undefined;
   #route: Route | undefined;
+  /** The route on which the leader has last answered. */
+  #provenRoute: Pick<Route, 'proposeMany'> | undefined;
   #sentBytes = 0;
   /** Nothing is sent during the pause before a retry. */
   #pause: { readonly timer: NodeJS.Timeout; readonly reason: RaftctlError } | undefined;
@@ -66,6 +68,11 @@ export class Relay {
 
   get leader(): LeaderHint | undefined {
     return this.node.leader();
+  }
+
+  /** Whether there is an open stream on which the leader has answered. */
+  get isForwarding(): boolean {
+    return this.#route !== undefined && this.#route === this.#provenRoute;
   }
 
   /** The listener runs inside the node's loop. It must be fast and must not throw. */
@@ -201,9 +208,10 @@ export class Relay {
       if (this.leader !== undefined) this.renewSpares();
     }, sparesMs).unref();
     const target = this.#target();
-    target.proposeMany(proposals, (outcome, at) =>
-      this.#onOutcome(batch[at] as Pending, outcome, target === this.node),
-    );
+    target.proposeMany(proposals, (outcome, at) => {
+      if ('result' in outcome) this.#provenRoute = target;
+      this.#onOutcome(batch[at] as Pending, outcome, target === this.node);
+    });
   }
 
   /** Without a leader, this node refuses the proposals and gives the reason. */

@@ -12,10 +12,18 @@ const retryMs = 50;
 /** How long a check waits for a leader: this many election timeouts, and at least `patienceMsMin`. */
 const patienceElections = 10;
 const patienceMsMin = 10_000;
+/**
+ * The same for a leader that stays in office: a dead one would have been noticed by then. Only this node's connection
+ * to it is broken, so clients must try another node while their leases last.
+ */
+const sameLeaderElections = 3;
+const sameLeaderMsMin = 3000;
 
 interface Waiting extends LeaseCheck {
   readonly call: Pick<Call, 'isFinished'>;
-  readonly untilMs: number;
+  readonly sinceMs: number;
+  /** The term of the leader at that time, if there was one. */
+  readonly term: number | undefined;
   resolve(time: LeaseTime): void;
   reject(error: RaftctlError): void;
 }
@@ -39,13 +47,12 @@ export class LeaseRouter {
 
   /** Checks resolve in order. @throws RaftctlError E_CONN_TIMEOUT, E_OVERLOADED */
   check({ id, renew }: LeaseCheck, call: Waiting['call']): Promise<LeaseTime> {
-    const { electionTicks, tickMs } = this.context.config;
-    const untilMs = performance.now() + Math.max(patienceMsMin, patienceElections * electionTicks * tickMs);
+    const [sinceMs, term] = [performance.now(), this.context.node.leader()?.term];
     return new Promise((resolve, reject) => {
       if (this.#waiting.length >= waitingMax) {
         throw new RaftctlError('E_OVERLOADED', `${waitingMax} renewals are waiting already`, { retryable: true });
       }
-      this.#waiting.push({ id, renew, call, untilMs, resolve, reject });
+      this.#waiting.push({ id, renew, call, sinceMs, term, resolve, reject });
       if (!this.#isRunning) void this.#run();
     });
   }
@@ -73,9 +80,18 @@ export class LeaseRouter {
   }
 
   #dropLate(reason: string): void {
-    const nowMs = performance.now();
+    const { node, config, onLeaderSilent } = this.context;
+    const [nowMs, leader] = [performance.now(), node.leader()];
+    const hasWaited = ({ sinceMs }: Waiting, elections: number, msMin: number) =>
+      nowMs - sinceMs >= Math.max(msMin, elections * config.electionTicks * config.tickMs);
+    const isCutOff =
+      leader !== undefined &&
+      leader.id !== node.id &&
+      this.#waiting.some((one) => one.term === leader.term && hasWaited(one, sameLeaderElections, sameLeaderMsMin));
+    if (isCutOff) onLeaderSilent(leader);
     const error = new RaftctlError('E_CONN_TIMEOUT', `the leader did not answer: ${reason}`, { retryable: true });
-    const isLate = ({ call, untilMs }: Waiting) => call.isFinished || untilMs <= nowMs;
+    const isLate = (one: Waiting) =>
+      isCutOff || one.call.isFinished || hasWaited(one, patienceElections, patienceMsMin);
     for (const { reject } of this.#waiting.filter(isLate)) reject(error);
     this.#waiting = this.#waiting.filter((one) => !isLate(one));
   }

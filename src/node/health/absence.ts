@@ -32,11 +32,15 @@ interface Facts {
   memberById(id: number): Member | undefined;
 }
 
-const messages: Record<Absence, string> = {
+/** A node that cannot forward refuses only writes. */
+type Refusal = Absence | 'cannot-forward';
+
+const messages: Record<Refusal, string> = {
   joining: 'this node has not joined its cluster yet',
   removed: 'this node is not a member of its cluster',
   'out-of-service': 'this node is out of service',
   stalled: 'this node does not keep up with its leader',
+  'cannot-forward': 'this node cannot connect to its leader',
 };
 
 /** Undefined if the node applies entries, or only waits for an election or a bootstrap. */
@@ -64,7 +68,7 @@ function isStalled(context: Facts): boolean {
 }
 
 /** Refuses a call. Clients repeat it on another node, so it must not be a write that may have been applied. */
-export function absentError(absence: Absence): RaftctlError {
+export function absentError(absence: Refusal): RaftctlError {
   const hint = absence === 'removed' ? 'raftctl member list' : 'raftctl doctor';
   return new RaftctlError('E_NO_LEADER', messages[absence], { retryable: true, hint });
 }
