@@ -33,7 +33,9 @@ spec:
   # restarts one pod at a time, but may begin while another pod is down. So
   # change the template only after `raftctl wait healthy`.
   podManagementPolicy: Parallel
-  minReadySeconds: 5
+  # DNS may give a pod's old address for 30 s. Two pods that both have new
+  # addresses cannot find each other meanwhile, so the third must not stop yet.
+  minReadySeconds: 35
   selector:
     matchLabels: { app.kubernetes.io/name: raftctl }
   template:
@@ -59,6 +61,8 @@ spec:
       containers:
         - name: node
           image: raftctl
+          # The image's default. With this line, `apply` undoes a patch of it.
+          command: [raftctl, node, start]
           env:
             - name: POD
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
