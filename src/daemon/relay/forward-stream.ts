@@ -1,4 +1,4 @@
-import { type ClientDuplexStream, Metadata, type ServiceError } from '@grpc/grpc-js';
+import { type ClientDuplexStream, connectivityState, Metadata, type ServiceError } from '@grpc/grpc-js';
 import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { commandsMax, instanceKey } from '../../control/index.js';
@@ -8,6 +8,8 @@ import type { OutcomeListener, Proposal, ProposalResult } from '../../node/api.j
 
 /** Payload bytes in one message. A larger proposal gets its own. */
 const messageBytesMax = 256 * 1024;
+/** Connecting takes four round trips with TLS. If packets are dropped, TCP would keep trying for minutes. */
+const connectMs = 4000;
 
 /** One stream of proposals from this node to the leader. It never retries. */
 export class ForwardStream {
@@ -35,6 +37,11 @@ export class ForwardStream {
     this.#stream.on('data', (response: ForwardResponse) => this.#receive(response));
     this.#stream.on('error', ({ details }: ServiceError) => lose(details));
     this.#stream.on('end', () => lose('it was closed'));
+    const isConnected = () => client.getChannel().getConnectivityState(false) === connectivityState.READY;
+    setTimeout(
+      () => this.#isClosed || isConnected() || lose(`no connection within ${connectMs} ms`),
+      connectMs,
+    ).unref();
   }
 
   /** As `NodeApi.proposeMany`: each proposal gets exactly one outcome. */

@@ -22,8 +22,6 @@ const sameLeaderMsMin = 3000;
 interface Waiting extends LeaseCheck {
   readonly call: Pick<Call, 'isFinished'>;
   readonly sinceMs: number;
-  /** The term of the leader at that time, if there was one. */
-  readonly term: number | undefined;
   resolve(time: LeaseTime): void;
   reject(error: RaftctlError): void;
 }
@@ -33,6 +31,8 @@ export class LeaseRouter {
   #waiting: Waiting[] = [];
   #isRunning = false;
   #route: { readonly leader: LeaderHint; readonly line: LeaseLine } | undefined;
+  /** The term of the leader that this node follows, and since when it has done so without a gap. */
+  #led: { readonly term: number | undefined; readonly sinceMs: number } = { term: undefined, sinceMs: 0 };
 
   constructor(
     private readonly context: EtcdContext,
@@ -41,18 +41,19 @@ export class LeaseRouter {
     const { node } = context;
     // A leader that hangs must not hold up the checks after its successor is known.
     node.onStatusChange(() => {
-      if (this.#route !== undefined && this.#route.leader.term !== node.leader()?.term) this.disconnect();
+      const term = node.leader()?.term;
+      if (term !== this.#led.term) this.#led = { term, sinceMs: performance.now() };
+      if (this.#route !== undefined && this.#route.leader.term !== term) this.disconnect();
     });
   }
 
   /** Checks resolve in order. @throws RaftctlError E_CONN_TIMEOUT, E_OVERLOADED */
   check({ id, renew }: LeaseCheck, call: Waiting['call']): Promise<LeaseTime> {
-    const [sinceMs, term] = [performance.now(), this.context.node.leader()?.term];
     return new Promise((resolve, reject) => {
       if (this.#waiting.length >= waitingMax) {
         throw new RaftctlError('E_OVERLOADED', `${waitingMax} renewals are waiting already`, { retryable: true });
       }
-      this.#waiting.push({ id, renew, call, sinceMs, term, resolve, reject });
+      this.#waiting.push({ id, renew, call, sinceMs: performance.now(), resolve, reject });
       if (!this.#isRunning) void this.#run();
     });
   }
@@ -82,12 +83,12 @@ export class LeaseRouter {
   #dropLate(reason: string): void {
     const { node, config, onLeaderSilent } = this.context;
     const [nowMs, leader] = [performance.now(), node.leader()];
-    const hasWaited = ({ sinceMs }: Waiting, elections: number, msMin: number) =>
+    const hasWaited = ({ sinceMs }: { sinceMs: number }, elections: number, msMin: number) =>
       nowMs - sinceMs >= Math.max(msMin, elections * config.electionTicks * config.tickMs);
     const isCutOff =
       leader !== undefined &&
       leader.id !== node.id &&
-      this.#waiting.some((one) => one.term === leader.term && hasWaited(one, sameLeaderElections, sameLeaderMsMin));
+      [this.#led, this.#waiting[0]].every((one) => one && hasWaited(one, sameLeaderElections, sameLeaderMsMin));
     if (isCutOff) onLeaderSilent(leader);
     const error = new RaftctlError('E_CONN_TIMEOUT', `the leader did not answer: ${reason}`, { retryable: true });
     const isLate = (one: Waiting) =>
