@@ -16,6 +16,7 @@ import { Consistency } from '../gen/raftctl/v1/proposal.js';
 import { type NodeApi, type ProposalResult, turnOf } from '../node/api.js';
 import type { StateView } from '../node/ports.js';
 import {
+  answerLeaseKeys,
   answerRange,
   answerReadOnlyTxn,
   answerTxn,
@@ -136,6 +137,11 @@ export class KvStore {
 
   async revoke(id: string, call?: StoreCall): Promise<number> {
     return (await this.#command({ $case: 'revoke', value: { id, serial: 0 } }, call)).revision;
+  }
+
+  /** The keys of a lease. A long list is read in slices, so it may miss or include changes during the call. */
+  async leaseKeys(id: string, call?: StoreCall): Promise<Uint8Array[]> {
+    return (await this.#read((view) => answerLeaseKeys(view, id), call)).keys;
   }
 
   /** A hash of this node's pairs at a revision; 0 for the current one. */

@@ -5,9 +5,15 @@ import { nameProblem } from '../base/limits.js';
 import { isInstance } from '../base/peer-facts.js';
 import type { Member } from '../gen/raftctl/v1/member.js';
 import { Consistency, type Session } from '../gen/raftctl/v1/proposal.js';
+import { limitedReader, type MessageInput } from '../wire/index.js';
 
 const clientIdBytesMax = 64;
 const addressCharsMax = 300;
+/**
+ * About 100,000 fields, enough for the largest transaction. An empty element of a list takes 2 bytes, but 500 in memory.
+ * So a message full of them would block the node for seconds.
+ */
+const requestNumbersMax = 200_000;
 
 /** The E_USAGE error for an invalid field. All checks in this file throw it. */
 export function badField(field: string, must: string): RaftctlError {
@@ -93,9 +99,10 @@ export function readConsistency(consistency: Consistency): Consistency {
 }
 
 /** Decodes a request. @throws RaftctlError E_USAGE; grpc-js itself would answer INTERNAL and drop the reason */
-export function decodeRequest<Request>(decode: (bytes: Buffer) => Request, bytes: Buffer): Request {
+export function decodeRequest<Request>(decode: (input: MessageInput) => Request, bytes: Uint8Array): Request {
   try {
-    return decodeStrictly(() => decode(bytes));
+    const input = bytes.length > requestNumbersMax ? limitedReader(bytes, requestNumbersMax) : bytes;
+    return decodeStrictly(() => decode(input));
   } catch (error) {
     throw new RaftctlError('E_USAGE', `the request cannot be decoded: ${messageOf(error)}`);
   }

@@ -8,7 +8,7 @@ import type { Sliced } from '../state-machine/index.js';
 /** `from` identifies the connection. */
 export type ReadCall = CallOptions & { readonly caller?: { readonly from: string } };
 
-type Answer = Partial<RangeResponse & PutResponse & DeleteRangeResponse & TxnResponse>;
+type Answer = Partial<RangeResponse & PutResponse & DeleteRangeResponse & TxnResponse & { keys: Uint8Array[] }>;
 
 /** Memory for the unfinished responses of a node. One more read may run outside this limit. */
 const sharedBytesMax = 32 * 1024 * 1024;
@@ -143,8 +143,9 @@ async function pause(call: ReadCall): Promise<void> {
 }
 
 /** The approximate size of a response. */
-function bytesOf({ kvs, prevKv, prevKvs, responses = [] }: Answer): number {
+function bytesOf({ kvs, prevKv, prevKvs, responses = [], keys = [] }: Answer): number {
   let bytes = 0;
+  for (const key of keys) bytes += key.length;
   for (const { key, value } of kvs ?? prevKvs ?? (prevKv ? [prevKv] : [])) bytes += key.length + value.length;
   for (const { response } of responses) bytes += response ? bytesOf(response.value) : 0;
   return bytes;

@@ -1,5 +1,6 @@
 import { decodeRequest } from '../control/request-checks.js';
 import type { Call } from '../control/server/call.js';
+import type { MessageInput } from '../wire/index.js';
 
 /** A stream is not read while this many of its requests are unanswered. */
 const unansweredMax = 1024;
@@ -13,7 +14,7 @@ const unansweredMax = 1024;
  */
 export function serveRequests<Request>(
   { stream, signal }: Pick<Call, 'stream' | 'signal'>,
-  decode: (bytes: Buffer) => Request,
+  decode: (input: MessageInput) => Request,
   answer: (request: Request) => Promise<void> | undefined,
 ): Promise<void> {
   return new Promise((resolve, reject) => {

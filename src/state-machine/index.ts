@@ -19,7 +19,15 @@
  * Read next: `StateMachine` in src/node/ports.ts, and src/node/state/sessions.ts, which filters out retries.
  */
 export { CustomMachine, codecOf } from './custom-machine.js';
-export { answerRange, answerReadOnlyTxn, answerTxn, hashPairs, headerOf, type Sliced } from './kv/answers.js';
+export {
+  answerLeaseKeys,
+  answerRange,
+  answerReadOnlyTxn,
+  answerTxn,
+  hashPairs,
+  headerOf,
+  type Sliced,
+} from './kv/answers.js';
 export { isSwept, skipKvRevisions } from './kv/compaction.js';
 export { readEvents, type StoredEvent } from './kv/history.js';
 export { KvMachine } from './kv/machine.js';

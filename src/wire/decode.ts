@@ -1,13 +1,30 @@
 import { BinaryReader, getTextEncoding } from '@bufbuild/protobuf/wire';
 
+/** An encoded message, or a reader of it. */
+export type MessageInput = BinaryReader | Uint8Array;
+
 /** The decoder of a generated message type. */
 interface MessageDecoder<T> {
-  decode(input: BinaryReader | Uint8Array, length?: number): T;
+  decode(input: MessageInput, length?: number): T;
 }
 
-/** Decodes a message with a `LightReader`. @throws Error for malformed bytes */
-export function decode<T>(codec: MessageDecoder<T>, bytes: Uint8Array): T {
-  return codec.decode(new LightReader(bytes));
+/** Decodes a message, with a `LightReader` unless a reader is given. @throws Error for malformed bytes */
+export function decode<T>(codec: MessageDecoder<T>, input: MessageInput): T {
+  return codec.decode(input instanceof Uint8Array ? new LightReader(input) : input);
+}
+
+/** A reader that throws a RangeError after `numbersMax` varints. Each tag, length and integer is one. */
+export function limitedReader(bytes: Uint8Array, numbersMax: number): BinaryReader {
+  const reader = new BinaryReader(bytes);
+  let left = numbersMax;
+  const counted =
+    <T>(read: () => T) =>
+    () => {
+      if (--left < 0) throw new RangeError('it has too many fields');
+      return read.call(reader);
+    };
+  const { uint32, uint64, int64 } = reader;
+  return Object.assign(reader, { uint32: counted(uint32), uint64: counted(uint64), int64: counted(int64) });
 }
 
 /** Like `decode`, but returns undefined for invalid bytes. */

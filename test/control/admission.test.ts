@@ -8,6 +8,7 @@ import { Callers, Dispatcher } from '../../src/control/index.js';
 import { Admission, defaultAdmissionLimits, rankOf } from '../../src/control/server/admission.js';
 import { unary, watch } from '../../src/control/server/handler.js';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
+import { framed } from '../fuzz/wire-client.js';
 import { RecordingLogger } from './control-server.js';
 
 /** Only the paths matter. Calls wait until a test answers them. */
@@ -35,7 +36,7 @@ let close = () => {};
 afterEach(() => close());
 
 async function start(limits: Partial<typeof defaultAdmissionLimits> = {}, bytesAtStart = 0) {
-  const pacer = { isRefusing: false, spent: 0, spend: () => void pacer.spent++ };
+  const pacer = { isRefusing: false, spent: 0, spend: () => void pacer.spent++, schedule: (run: () => void) => run() };
   const refused: string[] = [];
   const memory = { bytes: bytesAtStart, reads: 0 };
   const cut: string[] = [];
@@ -115,6 +116,18 @@ async function until(reached: () => boolean): Promise<void> {
 
 const overloaded = { code: status.RESOURCE_EXHAUSTED, error: 'E_OVERLOADED' };
 const ok = { code: status.OK, error: undefined };
+
+test('a large request waits for a turn with time left, and a small one does not', async () => {
+  const { pacer, session, waiting } = await start();
+  const queued: (() => void)[] = [];
+  pacer.schedule = (run) => void queued.push(run);
+  begin(session, paths.put).end(framed(Buffer.alloc(5000)));
+  await until(() => queued.length === 1);
+  void call(session, paths.put);
+  await until(() => waiting.length === 1);
+  queued[0]?.();
+  await until(() => waiting.length === 2);
+});
 
 test('refuses calls over the limit, and admits more after some have ended', async () => {
   const { admission, session, waiting, refused } = await start({ callsMax: 2 });

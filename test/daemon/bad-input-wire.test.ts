@@ -115,16 +115,22 @@ describe('bad input, what is around the messages', () => {
     ['13: a message of two gigabytes', lie(2 ** 31), {}, status.RESOURCE_EXHAUSTED],
     ['13: a message that is longer than its call', lie(full.length + 1), {}, undefined],
     ['13: two messages where there is one', Buffer.concat([framed(full), framed(full)]), {}, undefined],
+    [
+      '13: two million fields',
+      framed(Buffer.concat([full, Buffer.alloc(4e6, '7800', 'hex')])),
+      {},
+      status.INVALID_ARGUMENT,
+    ],
     ['10: GET with a message', framed(full), { ':method': 'GET' }, undefined],
     ['10: PUT with a message', framed(full), { ':method': 'PUT' }, undefined],
     ['14: a compressed flag without an encoding', framed(full, true), {}, undefined],
     ['14: a compression that is not known', framed(full, true), { 'grpc-encoding': 'br' }, status.UNIMPLEMENTED],
-    ['14: bytes that do not unpack', framed(full, true), { 'grpc-encoding': 'gzip' }, status.INTERNAL],
+    ['14: bytes that do not unpack', framed(full, true), { 'grpc-encoding': 'gzip' }, status.UNIMPLEMENTED],
     [
       '14: a gigabyte in a megabyte',
       framed(gzipSync(Buffer.alloc(64 * 1024 * 1024)), true),
       { 'grpc-encoding': 'gzip' },
-      status.RESOURCE_EXHAUSTED,
+      status.UNIMPLEMENTED,
     ],
   ])('bad input %s changes nothing and ends', async (_, raw, headers, code) => {
     const end = await call({ path: put, raw, headers, timeoutMs: 20_000 });

@@ -13,7 +13,7 @@ async function start(limits: Partial<typeof defaultHttpLimits>) {
   const requests = new EventEmitter();
   const connections = new HttpConnections(
     ({ url = '' }, response) => requests.emit(url, url === '/' ? response.end() : response),
-    { spend: () => {} },
+    { defer: (run) => setImmediate(run) },
     { ...defaultHttpLimits, firstRequestMs: never, idleMs: never, bodyMs: never, ...limits },
   );
   const server = createServer((socket) => connections.add(socket));
@@ -31,6 +31,20 @@ test.each([
 ])('a connection is closed if it %s', async (_, limits, sent) => {
   const received = await untilClosed((await start(limits)).address, sent);
   expect(received.split('200 OK').length - 1).toBeLessThanOrEqual(2);
+});
+
+test('the input of a connection is parsed in slices, which wait for their turns', async () => {
+  const { address, requests } = await start({});
+  const socket = connect(Number(address.split(':')[1]), '127.0.0.1').on('error', () => {});
+  onTestFinished(() => void socket.destroy());
+  const sizes: number[] = [];
+  const received = new Promise((resolve) =>
+    requests.on('/open', ({ req }) => req.on('data', (chunk: Buffer) => sizes.push(chunk.length)).on('end', resolve)),
+  );
+  socket.write(`POST /open HTTP/1.1\r\nContent-Length: 50000\r\n\r\n${'a'.repeat(50_000)}`);
+  await received;
+  expect(sizes.reduce((sum, size) => sum + size)).toBe(50_000);
+  expect(Math.max(...sizes)).toBeLessThanOrEqual(4096);
 });
 
 test('a connection is closed if it sends tiny chunks', async () => {

@@ -137,6 +137,18 @@ test('new connections wait for a turn with time, in the order in which they came
   expect(taken).toHaveLength(6);
 });
 
+test('deferred tasks that never end do not starve the callers', async () => {
+  const { far } = await caller('a');
+  const task = () => {
+    clockMs += costMs;
+    if (!seen.includes('a')) pacer.defer(task);
+  };
+  pacer.defer(task);
+  expect(clockMs).toBe(0);
+  far.write('x');
+  await expect.poll(() => seen).toContain('a');
+});
+
 test('callers are refused from when they wait too long until they wait a short time only', async () => {
   const callers = await callersNamed('caller', 20);
   for (const { far } of callers) far.write('x');

@@ -233,3 +233,21 @@ test('a node without a quorum ends and refuses the watches that need one', async
   expect(await open()).toContain('no leader');
   await watch(client, 'other');
 });
+
+test('the keys of a lease come whole and in order, although they are read in slices', async () => {
+  const { daemons, leader } = await start([1]);
+  const [kv, leases] = [daemons.clientOf(KVClient, leader), daemons.clientOf(LeaseClient, leader)];
+  const keys = Array.from({ length: 2500 }, (_, at) => `k${10_000 + at}`);
+  const attach = async (ID: string, names: string[]) => {
+    await unary(leases, LeaseService.leaseGrant, { ID, TTL: '600' });
+    const puts = names.map((key) => PutRequest.create({ key: bytes(key), lease: ID }));
+    for (let at = 0; at < puts.length; at += 125) {
+      const success = puts.slice(at, at + 125).map((value) => ({ request: { $case: 'requestPut', value } as const }));
+      await unary(kv, KVService.txn, TxnRequest.create({ success }));
+    }
+  };
+  await attach('1', keys);
+  await attach('2', ['of another lease']);
+  const answer = await unary(leases, LeaseService.leaseTimeToLive, { ID: '1', keys: true });
+  expect(answer.keys.map(text)).toEqual(keys);
+});

@@ -5,14 +5,14 @@ import { toStatus } from '../../src/control/error-status.js';
 import type { WireEnd } from './wire-client.js';
 
 /**
- * Errors that grpc-js returns before our code runs. It uses INTERNAL for failed decompression and invalid timeouts. All
+ * Errors that grpc-js returns before our code runs. It uses INTERNAL for invalid timeouts. All
  * other errors must have a raftctl code.
  */
 const libraryRefusals: ReadonlyMap<number, RegExp> = new Map([
   [status.RESOURCE_EXHAUSTED, /larger than|metadata of a call/i],
-  [status.UNIMPLEMENTED, /does not implement|unsupported encoding|request message|compressed/i],
+  [status.UNIMPLEMENTED, /does not implement|request message|compressed/i],
   [status.DEADLINE_EXCEEDED, /^Deadline exceeded$/],
-  [status.INTERNAL, /^(Failed to decompress message|Invalid grpc-timeout value)/],
+  [status.INTERNAL, /^Invalid grpc-timeout value/],
   [status.CANCELLED, /./],
 ]);
 

@@ -12,6 +12,7 @@ import { RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { clusterIdKey, permissionOf } from '../../base/permissions.js';
 import { QuietLog } from '../../base/quiet-log.js';
+import type { MessageInput } from '../../wire/index.js';
 import { authorize, type Denial, denialOf } from '../callers/authorization.js';
 import type { Callers } from '../callers/callers.js';
 import { callerError, overloaded, stopping, toStatus } from '../error-status.js';
@@ -195,17 +196,20 @@ export class Dispatcher {
 
   /** Reads the only message of a call. */
   #receive(call: Call, onMessage: (message: Buffer) => void): void {
+    const { admission } = this.options;
     let message: Buffer | undefined;
-    this.options.admission.awaitRequest(call);
+    admission.awaitRequest(call);
     call.stream.on('data', (bytes: Buffer) => {
       if (message === undefined) message = bytes;
       else call.refuse(notOneMessage);
     });
     call.stream.on('end', () => {
       if (call.isFinished) return;
-      if (message === undefined) call.refuse(notOneMessage);
-      else if (this.options.admission.admitRequest(call, message.length)) onMessage(message);
+      const whole = message;
       message = undefined;
+      if (whole === undefined) call.refuse(notOneMessage);
+      else if (admission.admitRequest(call, whole.length))
+        admission.paceRequest(call, whole.length, () => onMessage(whole));
     });
   }
 
@@ -219,7 +223,9 @@ export class Dispatcher {
       if (method.responseStream) this.#startStream(call, handler);
       else this.#startUnary(call, handler);
       if (method.requestStream) this.options.admission.meterStream(call);
-      call.succeed(await handler.run(message && decodeRequest(method.requestDeserialize, message), call));
+      // The generated decoders take a reader too, although their type in the method says otherwise.
+      const decode = method.requestDeserialize as (input: MessageInput) => unknown;
+      call.succeed(await handler.run(message && decodeRequest(decode, message), call));
     } catch (thrown) {
       const { logger } = this.options;
       const error = callerError(isAbort(thrown) && call.signal.aborted ? call.signal.reason : thrown, logger);

@@ -24,7 +24,7 @@ import {
 } from '../../gen/raftctl/v1/register.js';
 import type { NodeApi } from '../../node/api.js';
 import { KvError } from '../../state-machine/index.js';
-import { decode, encode, type MessageCodec } from '../../wire/index.js';
+import { decode, encode, type MessageCodec, type MessageInput } from '../../wire/index.js';
 import { KvStore } from '../kv-store.js';
 import { badField, checkSession, decodeRequest, readConsistency } from '../request-checks.js';
 import type { Call } from '../server/call.js';
@@ -40,7 +40,7 @@ export const kvDefinition: KvServiceService = {
 /** The server's half of a method definition, with the codecs of src/wire. */
 export function pooledCodecs<In, Out>(request: Parameters<typeof decode<In>>[0], response: MessageCodec<Out>) {
   return {
-    requestDeserialize: (bytes: Buffer) => decode(request, bytes),
+    requestDeserialize: (input: MessageInput) => decode(request, input),
     responseSerialize: (message: Out) => {
       const bytes = encode(response, message);
       return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes);
@@ -113,7 +113,7 @@ async function transact(node: NodeApi, { request, session }: TransactRequest, ca
     // A read does not enter the log, so it would not open the caller's session.
     query: () => Promise.reject(badField('request', 'must have a put or a deletion')),
   });
-  const txn = decodeRequest((bytes) => decode(TxnRequest, bytes), Buffer.from(request));
+  const txn = decodeRequest((input) => decode(TxnRequest, input), Buffer.from(request));
   const answer = await store.txn(txn, call).catch(rethrowAsFinal);
   const response = encode(TxnResponse, answer);
   if (response.length <= txnResponseBytesMax) return { response, duplicate };

@@ -18,8 +18,8 @@ const refusedMax = 64;
 const Tag = { firstTag: 0x08, commands: 0x12 } as const;
 
 /** @throws Error if the message is malformed or has too many commands */
-export function decodeProposalBatch(bytes: Uint8Array): ProposalBatch {
-  const reader = new BinaryReader(bytes);
+export function decodeProposalBatch(input: BinaryReader | Uint8Array): ProposalBatch {
+  const reader = input instanceof Uint8Array ? new BinaryReader(input) : input;
   const commandReader = new CommandReader();
   const commands: (Proposal | RaftctlError)[] = [];
   let refused = 0;

@@ -1,4 +1,3 @@
-import type { RequestListener } from 'node:http';
 import type { Http2Session } from 'node:http2';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
@@ -15,11 +14,11 @@ import type { DaemonOptions } from '../daemon-options.js';
 import { memoryUsage, monotonicClock, openFilesMax } from '../host.js';
 import type { CallMetrics } from '../monitoring/call-metrics.js';
 import { fitToFiles } from './connection-table.js';
-import { HttpConnections } from './http-connections.js';
+import { HttpConnections, type HttpHandler } from './http-connections.js';
 import { superviseSessions } from './http2-sessions.js';
 import { http2ServersOf, superviseStreams } from './http2-streams.js';
 import { defaultListenerLimits, Listener } from './listener.js';
-import { ReadPacer } from './read-pacer.js';
+import { nameOf, ReadPacer } from './read-pacer.js';
 import { ReceiveWindows, strangerStreamsMax } from './receive-window.js';
 
 /** There is no maximum connection age, because peers keep their connections. */
@@ -79,8 +78,9 @@ export class GrpcServer {
       tls && { tls, withoutCertificate: credentials.tokens !== undefined, allowTls12, isMember },
       (socket, protocol) => {
         this.#pacer.add(socket);
-        if (protocol === 'http/1.1' && this.#http !== undefined) this.#http.add(socket);
-        else this.#injector.injectConnection(socket);
+        if (protocol !== 'http/1.1' || this.#http === undefined) return this.#injector.injectConnection(socket);
+        this.#pacer.exempt(nameOf(socket));
+        this.#http.add(socket);
       },
       (from, reason, code) => {
         log.warn(`${networkOf(hostOf(from))} ${reason}`, 'connection refused', { from, reason });
@@ -118,7 +118,7 @@ export class GrpcServer {
   }
 
   /** Also answers HTTP/1.1 on the same port. */
-  serveHttp(handle: RequestListener): void {
+  serveHttp(handle: HttpHandler): void {
     this.#http = new HttpConnections(handle, this.#pacer);
   }
 

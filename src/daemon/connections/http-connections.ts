@@ -1,6 +1,7 @@
-import { createServer, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { nameOf, type ReadPacer } from './read-pacer.js';
+import type { Duplex } from 'node:stream';
+import { PacedStream, type Pacer } from './paced-stream.js';
 
 export const defaultHttpLimits = {
   /** Time for the headers of the first request, and of each later one. */
@@ -17,7 +18,11 @@ const chunkBytesMin = 512;
 /** TCP probes find a watcher whose machine has gone. */
 const keepAliveMs = 30_000;
 
+/** @param socket the caller's socket. `request.socket` is only a stream, without addresses or a certificate. */
+export type HttpHandler = (request: IncomingMessage, response: ServerResponse, socket: Socket) => void;
+
 interface Connection {
+  readonly socket: Socket;
   /** Responses that have not left yet, oldest first. */
   readonly open: Set<ServerResponse>;
   timer?: NodeJS.Timeout;
@@ -25,16 +30,16 @@ interface Connection {
 
 /**
  * The HTTP/1.1 connections of a node's port. They need their own timers, because Node enforces timeouts only for a
- * server that listens. No limit relies on backpressure, because the pacer resumes sockets that Node has paused.
+ * server that listens.
  */
 export class HttpConnections {
   readonly #server = createServer({ maxHeaderSize: 8 * 1024, keepAliveTimeout: 0, requireHostHeader: false });
-  readonly #connections = new Map<Socket, Connection>();
+  readonly #connections = new Map<Duplex, Connection>();
   #isDraining = false;
 
   constructor(
-    private readonly handle: RequestListener,
-    private readonly pacer: Pick<ReadPacer, 'spend'>,
+    private readonly handle: HttpHandler,
+    private readonly pacer: Pacer,
     private readonly limits = defaultHttpLimits,
   ) {
     // Node would answer an unknown `Expect` itself, outside all limits.
@@ -42,47 +47,44 @@ export class HttpConnections {
   }
 
   add(socket: Socket): void {
-    const connection: Connection = { open: new Set() };
-    this.#connections.set(socket, connection);
+    const connection: Connection = { socket, open: new Set() };
+    const stream = new PacedStream(socket.setKeepAlive(true, keepAliveMs), this.pacer);
+    this.#connections.set(stream, connection);
     socket.once('close', () => {
       clearTimeout(connection.timer);
-      this.#connections.delete(socket);
+      this.#connections.delete(stream);
     });
-    closeAfter(this.limits.firstRequestMs, socket, connection);
-    this.#server.emit('connection', socket.setKeepAlive(true, keepAliveMs));
+    closeAfter(this.limits.firstRequestMs, connection);
+    this.#server.emit('connection', stream);
   }
 
   /** Closes idle connections now, and the others after their responses. */
   drain(): void {
     this.#isDraining = true;
-    for (const [socket, { open }] of this.#connections) {
+    for (const { socket, open } of this.#connections.values()) {
       if (open.size === 0) socket.destroy();
       for (const response of open) if (!response.headersSent) response.setHeader('connection', 'close');
     }
   }
 
   readonly #onRequest = (request: IncomingMessage, response: ServerResponse): void => {
-    const { socket } = request;
-    const name = nameOf(socket);
-    this.pacer.spend(name);
-    const connection = this.#connections.get(socket);
-    if (connection === undefined || socket.destroyed || isPipelining(connection)) {
-      socket.destroy();
+    const connection = this.#connections.get(request.socket);
+    if (connection === undefined || connection.socket.destroyed || isPipelining(connection)) {
+      request.socket.destroy();
       return;
     }
-    const { open } = connection;
+    const { socket, open } = connection;
     open.add(response);
-    closeAfter(this.limits.bodyMs, socket, connection);
+    closeAfter(this.limits.bodyMs, connection);
     let bytes = 0;
     request.on('data', (chunk: Buffer) => {
-      this.pacer.spend(name);
       bytes += Math.max(chunk.length, chunkBytesMin);
-      if (bytes > this.limits.bodyBytesMax) socket.destroy();
+      if (bytes > this.limits.bodyBytesMax) request.socket.destroy();
     });
     const onProgress = () => {
       if (!request.complete || [...open].some((other) => !other.req.complete)) return;
       if (open.size === 0 && this.#isDraining) socket.destroySoon();
-      else if ([...open].every((other) => other.writableEnded)) closeAfter(this.limits.idleMs, socket, connection);
+      else if ([...open].every((other) => other.writableEnded)) closeAfter(this.limits.idleMs, connection);
       // The dispatcher limits the time of a call.
       else clearTimeout(connection.timer);
     };
@@ -91,7 +93,7 @@ export class HttpConnections {
       open.delete(response);
       onProgress();
     });
-    this.handle(request, response);
+    this.handle(request, response, socket);
   };
 }
 
@@ -101,7 +103,8 @@ function isPipelining({ open }: Connection): boolean {
   return open.size > 1 || earlier?.writableEnded === false;
 }
 
-function closeAfter(timeoutMs: number, socket: Socket, connection: Connection): void {
+function closeAfter(timeoutMs: number, connection: Connection): void {
+  const { socket } = connection;
   clearTimeout(connection.timer);
   if (!socket.destroyed) connection.timer = setTimeout(() => socket.destroy(), timeoutMs).unref();
 }

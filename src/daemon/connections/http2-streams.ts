@@ -1,5 +1,5 @@
 import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
-import type { Server } from '@grpc/grpc-js';
+import { type Server, status } from '@grpc/grpc-js';
 import { limitTimeout } from '../../control/index.js';
 
 /**
@@ -31,6 +31,7 @@ function skipUnusableStreams(server: Http2Server): void {
   server.removeAllListeners('stream').on('stream', (stream, headers) => {
     if (stream.closed || stream.destroyed) stream.on('error', () => {}).destroy();
     else if (headers[':method'] !== 'POST') reset(stream, 'the method is not POST');
+    else if (hasEncoding(headers)) refuseEncoding(stream);
     else for (const listener of listeners) listener(stream, headers);
   });
 }
@@ -46,9 +47,22 @@ function dropIllegalHeaders(headers: IncomingHttpHeaders): void {
 /** Runs after grpc-js has taken the stream. */
 function superviseStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
   stream.on('close', releaseCall);
-  if ((headers['grpc-encoding'] ?? 'identity') === 'identity') {
-    stream.prependOnceListener('data', refuseCompressed);
-  }
+  if (!hasEncoding(headers)) stream.prependOnceListener('data', refuseCompressed);
+}
+
+function hasEncoding(headers: IncomingHttpHeaders): boolean {
+  return (headers['grpc-encoding'] ?? 'identity') !== 'identity';
+}
+
+/** grpc-js would unpack all messages of a call at once, outside every limit. etcd takes no compression either. */
+function refuseEncoding(stream: ServerHttp2Stream): void {
+  const headers = {
+    'content-type': 'application/grpc',
+    'grpc-status': status.UNIMPLEMENTED,
+    'grpc-message': 'requests must not be compressed',
+    'grpc-accept-encoding': 'identity',
+  };
+  stream.on('error', () => {}).respond(headers, { endStream: true });
 }
 
 /** The first byte of a stream is the compressed flag of its first message. */

@@ -81,7 +81,7 @@ export class ReadPacer {
     });
   }
 
-  /** Stops pacing the connection of a peer. */
+  /** Stops pausing a connection: that of a peer, or one that uses `defer` for its input. */
   exempt(name: string): void {
     const paced = this.#byName.get(name);
     if (paced === undefined) return;
@@ -108,11 +108,17 @@ export class ReadPacer {
   /** Runs a task now if the turn has time left, or else in a later turn, in order. */
   schedule(run: () => void): void {
     if (this.#isExhausted || this.#waiting.length > 0) {
-      this.#waiting.push(run);
+      this.defer(run);
       return;
     }
     this.spend();
     run();
+  }
+
+  /** Runs a task after the sockets have had their share of a turn, in order. So it cannot starve them. */
+  defer(run: () => void): void {
+    this.#waiting.push(run);
+    this.#awaitEndOfTurn();
   }
 
   /** Charges the elapsed time to the current connection, and switches to the next. */

@@ -73,10 +73,10 @@ export function monitoringServer(
   const connections = new ConnectionTable(connectionLimits, monotonicClock, (from, reason) =>
     quietLog.warn(reason, 'connection for metrics refused', { from, reason }),
   );
-  const pacer = new ReadPacer(monotonicClock);
-  const http = new HttpConnections(respond, pacer);
+  const http = new HttpConnections(respond, new ReadPacer(monotonicClock));
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
-    for (const part of [connections, pacer, http]) part.add(socket);
+    connections.add(socket);
+    http.add(socket);
   });
   const close = () => {
     server.close();

@@ -1,5 +1,5 @@
-import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import { isIP } from 'node:net';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { isIP, type Socket } from 'node:net';
 import { status } from '@grpc/grpc-js';
 import { hostOf, isLoopback } from '../../base/address.js';
 import { whyNotReady } from '../../base/readiness.js';
@@ -46,8 +46,8 @@ const noUsers = "raftctl: etcd's users and roles are not supported (hint: raftct
 type Page = readonly [status: number, text: string, type?: string];
 
 /** Answers HTTP/1.1 as etcd does: its methods as JSON below `/v3/`, and a few pages that need no credentials. */
-export function etcdGateway(dispatcher: Dispatcher, context: EtcdContext): RequestListener {
-  const call = (route: string, request: IncomingMessage, response: ServerResponse) => {
+export function etcdGateway(dispatcher: Dispatcher, context: EtcdContext) {
+  const call = (route: string, request: IncomingMessage, response: ServerResponse, socket: Socket) => {
     response.setHeader('content-type', 'application/json');
     const refuse = (code: status, details: string) => sendError(response, { code, details });
     const entry = dispatcher.entryOf(`/etcdserverpb.${routes.get(route)}`);
@@ -58,14 +58,14 @@ export function etcdGateway(dispatcher: Dispatcher, context: EtcdContext): Reque
     const timeout = request.headers['grpc-timeout'];
     const timeoutMs = timeout === undefined ? Infinity : parseTimeout(String(timeout));
     if (Number.isNaN(timeoutMs)) return refuse(status.INVALID_ARGUMENT, `invalid grpc-timeout: ${timeout}`);
-    const stream = new HttpCall(entry.method, request, response, Date.now() + timeoutMs, context.logger);
+    const stream = new HttpCall(entry.method, request, response, socket, Date.now() + timeoutMs, context.logger);
     entry.begin(stream, entry.method.responseStream ? undefined : stream.respond);
   };
-  return (request, response) => {
+  return (request: IncomingMessage, response: ServerResponse, socket: Socket) => {
     const [path = '', query] = (request.url ?? '').split('?');
-    const refusal = refusalOfBrowser(request, context);
+    const refusal = refusalOfBrowser(request, socket, context);
     const route = /^\/v3(?:beta)?\/(.*)/.exec(path)?.[1];
-    if (refusal === undefined && route !== undefined) return call(route, request, response);
+    if (refusal === undefined && route !== undefined) return call(route, request, response, socket);
     const [code, text, type] = refusal ?? pageAt(request.method, path, new URLSearchParams(query), context);
     response.statusCode = code;
     response.setHeader('content-type', type ?? 'text/plain; charset=utf-8').end(text);
@@ -76,7 +76,11 @@ export function etcdGateway(dispatcher: Dispatcher, context: EtcdContext): Reque
  * A web page can send requests to its visitor's machine, even with the visitor's certificate. Browsers add `Origin` to
  * each POST. A page whose name was rebound to a loopback address also reveals that name in `Host`.
  */
-function refusalOfBrowser({ headers, socket }: IncomingMessage, { scheme, node }: EtcdContext): Page | undefined {
+function refusalOfBrowser(
+  { headers }: IncomingMessage,
+  socket: Socket,
+  { scheme, node }: EtcdContext,
+): Page | undefined {
   if (headers.origin !== undefined) return [403, 'requests from web pages are refused: send no Origin header\n'];
   if (scheme === 'https' || headers.host === undefined || !isLoopback(socket.localAddress ?? '')) return undefined;
   const host = hostOf(headers.host).toLowerCase();

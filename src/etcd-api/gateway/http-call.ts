@@ -1,4 +1,5 @@
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
+import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { TLSSocket } from 'node:tls';
@@ -44,11 +45,11 @@ export class HttpCall extends Duplex {
     private readonly method: MethodDefinition<unknown, unknown>,
     private readonly request: IncomingMessage,
     private readonly response: ServerResponse,
+    private readonly socket: Socket,
     private readonly deadlineMs: number,
     private readonly logger: Logger,
   ) {
     super({ objectMode: true });
-    const { socket } = request;
     this.#peer = `${socket.remoteAddress}:${socket.remotePort}`;
     for (const [header, key] of metadataOfHeader) {
       // Metadata throws on other characters.
@@ -82,7 +83,7 @@ export class HttpCall extends Duplex {
   }
 
   getAuthContext() {
-    const { socket } = this.request;
+    const { socket } = this;
     const certificate = socket instanceof TLSSocket && socket.authorized ? socket.getPeerCertificate() : undefined;
     // A resumed session counts as authorized even without a certificate.
     return certificate?.raw === undefined ? {} : { sslPeerCertificate: certificate };

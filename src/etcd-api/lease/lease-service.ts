@@ -5,7 +5,7 @@ import { type Handlers, unary, watch } from '../../control/server/handler.js';
 import { requireMember } from '../../control/services/propose-stream.js';
 import { LeaseKeepAliveRequest, type LeaseService, type LeaseStatus } from '../../gen/etcdserverpb/etcd.js';
 import type { LeaseClockServiceService } from '../../gen/raftctl/v1/lease.js';
-import { leaseKeys, readLeases, readRevisions } from '../../state-machine/index.js';
+import { readLeases, readRevisions } from '../../state-machine/index.js';
 import type { EtcdContext } from '../context.js';
 import { serveRequests } from '../request-stream.js';
 import type { LeaseClock } from './lease-clock.js';
@@ -18,7 +18,7 @@ const sliceLeases = 1000;
 
 /** etcd's Lease service. Grants and revocations go through the log. The leader answers for the time. */
 export function leaseService(context: EtcdContext, router: LeaseRouter): Handlers<LeaseService> {
-  const { node, store, config } = context;
+  const { store, config } = context;
   const ttlSecondsMin = Math.ceil((ttlElectionsMin * config.electionTicks * config.tickMs) / 1000);
   return {
     leaseGrant: unary('changes', async (request, call) => {
@@ -36,7 +36,7 @@ export function leaseService(context: EtcdContext, router: LeaseRouter): Handler
     leaseTimeToLive: unary('reads', async ({ ID, keys: wantsKeys }, call) => {
       // The keys are read first: a lease that ends meanwhile is then reported as ended, and not as empty.
       await store.sync(call);
-      const keys = wantsKeys ? [...leaseKeys(node.machineView(), ID)] : [];
+      const keys = wantsKeys ? await store.leaseKeys(ID, call) : [];
       const { ttlSeconds, remainingMs } = await router.check({ id: ID, renew: false }, call);
       if (ttlSeconds === 0) return { header: context.header(), ID, TTL: -1, grantedTTL: 0, keys: [] };
       return { header: context.header(), ID, TTL: Math.floor(remainingMs / 1000), grantedTTL: ttlSeconds, keys };

@@ -18,7 +18,7 @@ import type { KvPosition, KvRevisions } from '../../gen/raftctl/v1/store.js';
 import type { StateView } from '../../node/ports.js';
 import { encode } from '../../wire/index.js';
 import { checkRevision, endOf, type Found, type KeyRange, keysBefore, keyValueOf } from './history.js';
-import { type Change, NO_BYTES, readChange, readRevisions } from './records.js';
+import { type Change, leaseKeys, NO_BYTES, readChange, readRevisions } from './records.js';
 import { KvError } from './refusals.js';
 import { checkTxnRevision, holdsFor, holdsForNoKey } from './txn.js';
 
@@ -72,6 +72,28 @@ export function* hashPairs(view: StateView, wanted: number): Sliced<Record<'hash
   checkRevision(revisions, wanted);
   const revision = wanted > 0 ? wanted : revisions.revision;
   return { hash: yield* new Answer(view, revision).hash(), revision, compacted: revisions.compacted };
+}
+
+/** The keys of a lease, in order. Leases have no history, so each slice sees the keys of its own moment. */
+export function* answerLeaseKeys(view: StateView, id: string): Sliced<{ keys: Uint8Array[] }> {
+  const keys: Uint8Array[] = [];
+  let bytes = 0;
+  let next: Uint8Array | undefined = NO_BYTES;
+  while (next !== undefined) {
+    const from: Uint8Array = next;
+    const goal = keys.length + SLICE_WORK / RECORD_WORK;
+    next = undefined;
+    for (const key of leaseKeys(view, id, from)) {
+      if (keys.length === goal) {
+        next = key;
+        break;
+      }
+      keys.push(key);
+      bytes += key.length + PAIR_BYTES;
+    }
+    if (next !== undefined) yield bytes;
+  }
+  return { keys };
 }
 
 /** The rest of a `KvTxnOutcome`. */

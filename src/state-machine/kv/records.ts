@@ -132,10 +132,10 @@ export function* readLeases(view: StateView, afterSerial = 0): Generator<KvLease
   }
 }
 
-/** The keys of a lease, in order. */
-export function* leaseKeys(view: StateView, id: string): Generator<Uint8Array> {
+/** The keys of a lease, in order, beginning with the key `from`. */
+export function* leaseKeys(view: StateView, id: string, from: Uint8Array = NO_BYTES): Generator<Uint8Array> {
   const start = leaseKey(Table.leased, id);
-  for (const { key } of view.range(restOfTable(start))) {
+  for (const { key } of view.range(restOfTable(Buffer.concat([start, from])))) {
     if (!start.equals(key.subarray(0, start.length))) return;
     yield key.subarray(start.length);
   }
