@@ -8,7 +8,6 @@ import { Callers, Dispatcher } from '../../src/control/index.js';
 import { Admission, defaultAdmissionLimits, rankOf } from '../../src/control/server/admission.js';
 import { unary, watch } from '../../src/control/server/handler.js';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
-import { framed } from '../fuzz/wire-client.js';
 import { RecordingLogger } from './control-server.js';
 
 /** Only the paths matter. Calls wait until a test answers them. */
@@ -36,7 +35,12 @@ let close = () => {};
 afterEach(() => close());
 
 async function start(limits: Partial<typeof defaultAdmissionLimits> = {}, bytesAtStart = 0) {
-  const pacer = { isRefusing: false, spent: 0, spend: () => void pacer.spent++, schedule: (run: () => void) => run() };
+  const pacer = {
+    isRefusing: false,
+    spent: 0,
+    spend: () => void pacer.spent++,
+    runOrDefer: (run: () => void) => run(),
+  };
   const refused: string[] = [];
   const memory = { bytes: bytesAtStart, reads: 0 };
   const cut: string[] = [];
@@ -117,16 +121,17 @@ async function until(reached: () => boolean): Promise<void> {
 const overloaded = { code: status.RESOURCE_EXHAUSTED, error: 'E_OVERLOADED' };
 const ok = { code: status.OK, error: undefined };
 
-test('a large request waits for a turn with time left, and a small one does not', async () => {
-  const { pacer, session, waiting } = await start();
+test('a request that the pacer defers runs later, unless its caller has gone', async () => {
+  const { admission, pacer, session, waiting } = await start();
   const queued: (() => void)[] = [];
-  pacer.schedule = (run) => void queued.push(run);
-  begin(session, paths.put).end(framed(Buffer.alloc(5000)));
-  await until(() => queued.length === 1);
-  void call(session, paths.put);
-  await until(() => waiting.length === 1);
-  queued[0]?.();
-  await until(() => waiting.length === 2);
+  pacer.runOrDefer = (run) => void queued.push(run);
+  const [gone] = [1, 2].map(() => begin(session, paths.put).end(emptyMessage));
+  await until(() => queued.length === 2);
+  expect(waiting).toEqual([]);
+  gone?.destroy();
+  await until(() => admission.openCalls === 1);
+  for (const run of queued) run();
+  expect(waiting).toHaveLength(1);
 });
 
 test('refuses calls over the limit, and admits more after some have ended', async () => {

@@ -17,7 +17,7 @@ test('keeps the fast layout of calls if a garbage collection follows each of the
   setFlagsFromString('--allow-natives-syntax');
   const isFast: (object: object) => boolean = runInNewContext('(object) => %HasFastProperties(object)');
   const admission = new Admission({
-    pacer: { isRefusing: false, spend: () => {}, schedule: (run) => run() },
+    pacer: { isRefusing: false, spend: () => {}, runOrDefer: (run) => run() },
     messageMemory: () => 0,
     onCall: () => undefined,
     strangerBytes: () => undefined,

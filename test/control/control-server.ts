@@ -53,7 +53,7 @@ type ClientConstructor<C extends Client> = new (
 
 /** Surroundings of an `Admission` without any load. */
 export const unloaded = {
-  pacer: { isRefusing: false, spend() {}, schedule: (run: () => void) => run() },
+  pacer: { isRefusing: false, spend() {}, runOrDefer: (run: () => void) => run() },
   messageMemory: () => 0,
   onCall: () => undefined,
   strangerBytes: () => undefined,

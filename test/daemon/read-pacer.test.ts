@@ -137,6 +137,18 @@ test('new connections wait for a turn with time, in the order in which they came
   expect(taken).toHaveLength(6);
 });
 
+test('requests beyond the time of a turn are deferred, and their connections alternate', async () => {
+  const request = (name: string) =>
+    pacer.runOrDefer(() => {
+      seen.push(name);
+      clockMs += 40;
+    }, name);
+  pacer.spend();
+  for (const name of 'aaaaab') request(name);
+  expect(seen.join('')).toBe('aa');
+  await expect.poll(() => seen.join('')).toBe('aaabaa');
+});
+
 test('deferred tasks that never end do not starve the callers', async () => {
   const { far } = await caller('a');
   const task = () => {

@@ -41,12 +41,14 @@ const strangerBytesMax = 32 * 1024;
 /** Intervals at which all open calls, and the incomplete requests of strangers, are checked. */
 const sweepMs = 100;
 const strangerCheckMs = 10;
-/** Decoding a request up to this size takes a few milliseconds at worst. */
-const quickRequestBytesMax = 2048;
 
 /** The connections under the calls. `from` is the HOST:PORT of the remote end. */
 interface AdmissionOptions {
-  readonly pacer: { readonly isRefusing: boolean; spend(from: string): void; schedule(run: () => void): void };
+  readonly pacer: {
+    readonly isRefusing: boolean;
+    spend(from: string): void;
+    runOrDefer(run: () => void, from: string): void;
+  };
   /** Bytes of all buffers, including garbage. */
   messageMemory(): number;
   /** Tells the connection about a call. Returns the reason if the connection is over a limit. */
@@ -132,10 +134,9 @@ export class Admission {
     return false;
   }
 
-  /** Runs a large request only in a turn with time left. One packet can complete all requests of a connection. */
-  paceRequest(call: Call, bytes: number, run: () => void): void {
-    if (bytes <= quickRequestBytesMax) run();
-    else this.options.pacer.schedule(() => call.isFinished || call.stream.cancelled || run());
+  /** Runs an admitted request when the pacer allows it, unless its call has ended by then. */
+  paceRequest(call: Call, run: () => void): void {
+    this.options.pacer.runOrDefer(() => call.isFinished || call.stream.cancelled || run(), call.caller.from);
   }
 
   /** Reports each message of a stream of requests to the pacer. */

@@ -208,8 +208,7 @@ export class Dispatcher {
       const whole = message;
       message = undefined;
       if (whole === undefined) call.refuse(notOneMessage);
-      else if (admission.admitRequest(call, whole.length))
-        admission.paceRequest(call, whole.length, () => onMessage(whole));
+      else if (admission.admitRequest(call, whole.length)) admission.paceRequest(call, () => onMessage(whole));
     });
   }
 

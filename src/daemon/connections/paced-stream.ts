@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import type { ReadPacer } from './read-pacer.js';
+import { nameOf, type ReadPacer } from './read-pacer.js';
 
 export type Pacer = Pick<ReadPacer, 'defer'>;
 
@@ -26,7 +26,7 @@ export class PacedStream extends Duplex {
   }
 
   override _read(): void {
-    this.#state = 'wanted';
+    if (this.#state === 'idle') this.#state = 'wanted';
     this.#schedule();
   }
 
@@ -50,13 +50,16 @@ export class PacedStream extends Duplex {
   #schedule(): void {
     if (this.#state !== 'wanted') return;
     this.#state = 'scheduled';
-    this.pacer.defer(() => {
-      const { socket } = this;
-      if (socket.destroyed) return;
-      // A read of 0 bytes finds the end of the input, or asks for more.
-      const slice: Buffer | null = socket.read(Math.min(sliceBytes, socket.readableLength));
-      this.#state = slice === null ? 'wanted' : 'idle';
-      if (slice !== null) this.push(slice);
-    });
+    this.pacer.defer(() => this.#feed(), nameOf(this.socket));
+  }
+
+  #feed(): void {
+    const { socket } = this;
+    if (socket.destroyed) return;
+    // A read of 0 bytes finds the end of the input, or asks for more.
+    const slice: Buffer | null = socket.read(Math.min(sliceBytes, socket.readableLength));
+    this.#state = slice === null ? 'wanted' : 'idle';
+    // The next `_read` comes only after the pacer's turn, so ask for the next slice now.
+    if (slice !== null && this.push(slice)) this._read();
   }
 }

@@ -35,6 +35,8 @@ interface Queue {
 
 /** A connection that uses more of a turn counts as busy. */
 const quietMs = 2;
+/** Under ordinary load, the last read of a turn ends less than this much too late. */
+const overrunMs = 50;
 
 /**
  * Shares the event loop between callers and the node's own work. Node reads all ready sockets before it runs timers, so
@@ -53,7 +55,8 @@ export class ReadPacer {
   #turn = 0;
   #current: Paced | undefined;
   #currentSinceMs = 0;
-  #waiting: (() => void)[] = [];
+  /** The deferred tasks of each connection, in the order of its next turn. New connections share one queue. */
+  readonly #waiting = new Map<string | undefined, (() => void)[]>();
   #turnEndsMs: number | undefined;
   #awaitsEndOfTurn = false;
   #isExhausted = false;
@@ -105,9 +108,9 @@ export class ReadPacer {
     }
   }
 
-  /** Runs a task now if the turn has time left, or else in a later turn, in order. */
+  /** Runs a task for a new connection now if the turn has time left, or else in a later turn, in order. */
   schedule(run: () => void): void {
-    if (this.#isExhausted || this.#waiting.length > 0) {
+    if (this.#isExhausted || this.#waiting.has(undefined)) {
       this.defer(run);
       return;
     }
@@ -115,9 +118,17 @@ export class ReadPacer {
     run();
   }
 
-  /** Runs a task after the sockets have had their share of a turn, in order. So it cannot starve them. */
-  defer(run: () => void): void {
-    this.#waiting.push(run);
+  /** Runs a request now, unless the turn is far over its time. One read can complete thousands of requests. */
+  runOrDefer(run: () => void, name: string): void {
+    if (this.clock() < (this.#turnEndsMs ?? Infinity) + overrunMs) run();
+    else this.defer(run, name);
+  }
+
+  /** Runs a task after the sockets have had their share of a turn, so that it cannot starve them. Connections alternate. */
+  defer(run: () => void, name?: string): void {
+    const tasks = this.#waiting.get(name) ?? [];
+    tasks.push(run);
+    this.#waiting.set(name, tasks);
     this.#awaitEndOfTurn();
   }
 
@@ -164,7 +175,7 @@ export class ReadPacer {
     this.#updateRefusing(now);
     this.#resumeBatch();
     this.#runWaiting(now);
-    if (this.#busy.paused.size + this.#quiet.paused.size + this.#waiting.length > 0) this.#awaitEndOfTurn();
+    if (this.#busy.paused.size + this.#quiet.paused.size + this.#waiting.size > 0) this.#awaitEndOfTurn();
   }
 
   #updateRefusing(now: number): void {
@@ -189,9 +200,13 @@ export class ReadPacer {
   }
 
   #runWaiting(now: number): void {
-    let count = 0;
-    while (count < this.#waiting.length && this.clock() < now + this.limits.turnMs) this.#waiting[count++]?.();
-    this.#waiting.splice(0, count);
+    for (const [name, tasks] of this.#waiting) {
+      if (this.clock() >= now + this.limits.turnMs) return;
+      const run = tasks.shift();
+      this.#waiting.delete(name);
+      if (tasks.length > 0) this.#waiting.set(name, tasks);
+      run?.();
+    }
   }
 
   #drop(paced: Paced): void {
