@@ -85,25 +85,16 @@ describe('a new voter that never arrives', () => {
     await remove(foreign);
   });
 
-  test('with a removed id and an empty disk stays a learner, and is refused if it has announced itself', async () => {
+  test('with a removed id and an empty disk is refused before anything changes', async () => {
     await cluster.startNode(emptied);
     await cluster.succeed(['member', 'add', '--yes', cluster.address(emptied), '--voter'], old);
     await remove(emptied);
     await cluster.kill(emptied);
     cluster.wipe(emptied);
     await cluster.startNode(emptied);
-    await expectHeld(await add(emptied, '--stall', '1s'), emptied);
-    await remove(emptied);
-
-    await cluster.kill(emptied);
-    await cluster.startNode(emptied, ['--join', cluster.endpoints(old)]);
-    const refused = await cluster.until(
-      'announced with its new disk',
-      () => add(emptied, '--dry-run'),
-      ({ exitCode }) => exitCode !== 0,
-    );
+    const refused = await add(emptied);
     expect([refused.exitCode, refused.json.errors[0]?.code]).toEqual([9, 'E_REFUSED']);
-    expect(refused.json.errors[0]?.facts.join()).toContain('comes back with another data directory');
+    expect(refused.json.errors[0]?.message).toContain('now has another data directory');
     expect(await config()).toMatchObject({ joint: false, voters: old, learners: [] });
   }, 120_000);
 

@@ -26,8 +26,7 @@ export class PacedStream extends Duplex {
   }
 
   override _read(): void {
-    if (this.#state === 'idle') this.#state = 'wanted';
-    this.#schedule();
+    this.#want();
   }
 
   override _writev(chunks: { chunk: Buffer }[], done: (error?: Error | null) => void): void {
@@ -47,6 +46,11 @@ export class PacedStream extends Duplex {
     done();
   }
 
+  #want(): void {
+    if (this.#state === 'idle') this.#state = 'wanted';
+    this.#schedule();
+  }
+
   #schedule(): void {
     if (this.#state !== 'wanted') return;
     this.#state = 'scheduled';
@@ -59,7 +63,7 @@ export class PacedStream extends Duplex {
     // A read of 0 bytes finds the end of the input, or asks for more.
     const slice: Buffer | null = socket.read(Math.min(sliceBytes, socket.readableLength));
     this.#state = slice === null ? 'wanted' : 'idle';
-    // The next `_read` comes only after the pacer's turn, so ask for the next slice now.
-    if (slice !== null && this.push(slice)) this._read();
+    // The parser would ask for the next slice only after the pacer's turn.
+    if (slice !== null && this.push(slice)) this.#want();
   }
 }
