@@ -10,8 +10,8 @@ import { limitedReader, type MessageInput } from '../wire/index.js';
 const clientIdBytesMax = 64;
 const addressCharsMax = 300;
 /**
- * About 100,000 fields: ten for each operation of the largest transaction. An empty element of a list takes 2 bytes,
- * but 500 in memory. So a message full of them would block the node for seconds.
+ * Allows about 100,000 fields, ten for each operation of the largest transaction. Without a limit, a request can hold
+ * two million empty elements, which take seconds to decode.
  */
 const requestNumbersMax = 200_000;
 

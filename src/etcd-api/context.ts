@@ -26,7 +26,7 @@ interface Parts {
   readonly dialLeases: (leader: LeaderHint) => LeaseLine;
   /** Called if a leader that this node still follows has not answered on a `LeaseLine`. */
   readonly onLeaderSilent: (leader: LeaderHint) => void;
-  /** False if this node is known to have no way of passing writes to its leader. */
+  /** False while this node cannot connect to its leader to pass on writes. */
   readonly canForward: () => boolean;
   /** raftctl's id of the cluster, in hexadecimal. Empty until the node is a member. */
   readonly clusterId: () => string;

@@ -25,10 +25,10 @@ export function chooseBase(
   const complete = survivors.filter((node) => survivors.every((other) => holdsCommitted(node, other)));
   const best = complete.find((node) => !complete.some((other) => isMoreUpToDate(other.log, node.log)));
   if (best === undefined) {
-    const outvoted = survivors.filter(({ hasLostEntries }) => hasLostEntries).map(({ nodeId }) => nodeId);
+    const excluded = survivors.filter(({ hasLostEntries }) => hasLostEntries).map(({ nodeId }) => nodeId);
     const hint =
-      outvoted.length > 0
-        ? `leave out the file of node ${outvoted.join(', ')}, which no longer votes, and name it in --lost`
+      excluded.length > 0
+        ? `leave out the file of node ${excluded.join(', ')}, which no longer votes, and name it in --lost`
         : 'collect again from the nodes themselves: one of these files is outdated or comes from a copy';
     throw refuse('the survivors contradict each other: no log holds all committed entries', hint);
   }

@@ -31,7 +31,7 @@ export {
 export { isSwept, skipKvRevisions } from './kv/compaction.js';
 export { readEvents, type StoredEvent } from './kv/history.js';
 export { KvMachine } from './kv/machine.js';
-export { leaseKeys, readLease, readLeases, readRevisions } from './kv/records.js';
+export { readLease, readLeases, readRevisions } from './kv/records.js';
 export { KvError } from './kv/refusals.js';
 export { checkRange, checkTxn, hasOperation } from './kv/requests.js';
 export { isRetainDue, MARKS_PER_HISTORY } from './kv/retention.js';

@@ -79,7 +79,8 @@ test('a request may arrive in any number of pieces', async () => {
   expect(await end).toMatchObject({ code: status.OK, response: answer });
 });
 
-test('compression and extra metadata are accepted, and an invalid timeout is not', async () => {
+// A node refuses compression before the dispatcher sees the call: see test/daemon/bad-input-wire.test.ts.
+test('the dispatcher accepts compression and extra metadata, but no invalid timeout', async () => {
   const zipped = framed(gzipSync(request), 1);
   expect(await call(zipped, { 'grpc-encoding': 'gzip' })).toMatchObject({ code: status.OK, response: answer });
   const timeless = await call(undefined, { 'grpc-timeout': 'soon' });

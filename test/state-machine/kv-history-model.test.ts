@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { KeyValue, ResponseOp } from '../../src/gen/etcdserverpb/etcd.js';
-import { leaseKeys, readEvents } from '../../src/state-machine/index.js';
+import { readEvents } from '../../src/state-machine/index.js';
+import { leaseKeys } from '../../src/state-machine/kv/records.js';
 import { bytes, put, Replica, range, remove, text } from './kv-requests.js';
 
 type Pair = Omit<KeyValue, 'key' | 'value'> & { key: string; value: string };

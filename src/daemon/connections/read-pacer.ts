@@ -35,7 +35,7 @@ interface Queue {
 
 /** A connection that uses more of a turn counts as busy. */
 const quietMs = 2;
-/** Under ordinary load, the last read of a turn ends less than this much too late. */
+/** Requests are deferred once a turn is this far over its time. Ordinary load stays below it. */
 const overrunMs = 50;
 
 /**

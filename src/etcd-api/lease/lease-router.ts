@@ -9,15 +9,13 @@ import type { LeaseClock } from './lease-clock.js';
 export const checksMax = 1024;
 const waitingMax = 64 * checksMax;
 const retryMs = 50;
-/** How long a check waits for a leader: this many election timeouts, and at least `patienceMsMin`. */
-const patienceElections = 10;
-const patienceMsMin = 10_000;
+/** How long a check waits for a leader: this many election timeouts, and at least `msMin`. */
+const anyLeaderWait = { elections: 10, msMin: 10_000 };
 /**
- * The same for a leader that stays in office: a dead one would have been noticed by then. Only this node's connection
- * to it is broken, so clients must try another node while their leases last.
+ * A dead leader is noticed within this time. If the leader stays, only this node's connection to it is broken. Checks
+ * then fail early, so that clients can try another node before their leases expire.
  */
-const sameLeaderElections = 3;
-const sameLeaderMsMin = 3000;
+const sameLeaderWait = { elections: 3, msMin: 3000 };
 
 interface Waiting extends LeaseCheck {
   readonly call: Pick<Call, 'isFinished'>;
@@ -81,20 +79,27 @@ export class LeaseRouter {
   }
 
   #dropLate(reason: string): void {
-    const { node, config, onLeaderSilent } = this.context;
-    const [nowMs, leader] = [performance.now(), node.leader()];
-    const hasWaited = ({ sinceMs }: { sinceMs: number }, elections: number, msMin: number) =>
-      nowMs - sinceMs >= Math.max(msMin, elections * config.electionTicks * config.tickMs);
-    const isCutOff =
-      leader !== undefined &&
-      leader.id !== node.id &&
-      [this.#led, this.#waiting[0]].every((one) => one && hasWaited(one, sameLeaderElections, sameLeaderMsMin));
-    if (isCutOff) onLeaderSilent(leader);
+    const nowMs = performance.now();
+    const silentLeader = this.#silentLeader(nowMs);
+    if (silentLeader !== undefined) this.context.onLeaderSilent(silentLeader);
     const error = new RaftctlError('E_CONN_TIMEOUT', `the leader did not answer: ${reason}`, { retryable: true });
-    const isLate = (one: Waiting) =>
-      isCutOff || one.call.isFinished || hasWaited(one, patienceElections, patienceMsMin);
+    const isLate = ({ call, sinceMs }: Waiting) =>
+      silentLeader !== undefined || call.isFinished || nowMs - sinceMs >= this.#limitMs(anyLeaderWait);
     for (const { reject } of this.#waiting.filter(isLate)) reject(error);
     this.#waiting = this.#waiting.filter((one) => !isLate(one));
+  }
+
+  /** The leader, if it has stayed in office for `sameLeaderWait` without answering the oldest check. */
+  #silentLeader(nowMs: number): LeaderHint | undefined {
+    const { node } = this.context;
+    const leader = node.leader();
+    const sinceMs = Math.max(this.#led.sinceMs, this.#waiting[0]?.sinceMs ?? nowMs);
+    return leader?.id !== node.id && nowMs - sinceMs >= this.#limitMs(sameLeaderWait) ? leader : undefined;
+  }
+
+  #limitMs({ elections, msMin }: typeof anyLeaderWait): number {
+    const { electionTicks, tickMs } = this.context.config;
+    return Math.max(msMin, elections * electionTicks * tickMs);
   }
 
   #line(): LeaseLine {

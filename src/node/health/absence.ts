@@ -32,7 +32,7 @@ interface Facts {
   memberById(id: number): Member | undefined;
 }
 
-/** A node that cannot forward refuses only writes. */
+/** `cannot-forward` is not an absence, because the node refuses only writes. */
 type Refusal = Absence | 'cannot-forward';
 
 const messages: Record<Refusal, string> = {

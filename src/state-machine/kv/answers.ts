@@ -74,7 +74,7 @@ export function* hashPairs(view: StateView, wanted: number): Sliced<Record<'hash
   return { hash: yield* new Answer(view, revision).hash(), revision, compacted: revisions.compacted };
 }
 
-/** The keys of a lease, in order. Leases have no history, so each slice sees the keys of its own moment. */
+/** The keys of a lease, in order. Leases have no history, so changes between two slices may be included. */
 export function* answerLeaseKeys(view: StateView, id: string): Sliced<{ keys: Uint8Array[] }> {
   const keys: Uint8Array[] = [];
   let bytes = 0;
