@@ -89,7 +89,7 @@ function checkReturning({ id, address, instance }: NodeStatus, { members, remove
   if (members.some((member) => member.id === id) || !before || !instance || before === instance) return;
   throw new RaftctlError('E_REFUSED', `node ${id} at ${address} was a voter, and now has another data directory`, {
     facts: ['it has forgotten its votes and entries'],
-    hint: `start it with an unused id and an empty directory; or accept the risk: --accept-risk ${ID_REUSE}`,
+    hint: `start it with an unused id and an empty directory; to keep the id, restart it with --join HOST:PORT of a member, and add --accept-risk ${ID_REUSE}`,
   });
 }
 
