@@ -47,7 +47,10 @@ export default class BenchRun extends LoadCommand<typeof BenchRun> {
     const { report } = await this.runLoad(settings, duration);
     if (report.answered === 0) {
       const facts = Object.entries(report.errors).map(([code, count]) => `${count} failed with ${code}`);
-      throw new RaftctlError('E_UNHEALTHY', 'no request was answered', { facts, hint: 'raftctl doctor' });
+      if (facts.length > 0 || report.latencies.summary().count === 0) {
+        throw new RaftctlError('E_UNHEALTHY', 'no request was answered', { facts, hint: 'raftctl doctor' });
+      }
+      this.caution({ code: 'W_TOO_SHORT', message: 'all answers came after the end: give a longer --duration' });
     }
     const data = toBenchData(report, settings, startedAt);
     if (data.generatorCpuShare >= 0.9) {

@@ -19,8 +19,7 @@ export async function closedLoop(call: Call, options: LoadTimes & { readonly inF
         // Answers after the end count for the latency. Otherwise a stall that lasts until then would be hidden.
         if (nowMs >= window.fromMs) window.took(nowMs - beganMs);
       } catch (thrown) {
-        // Failures after the end count too. Requests to a dead server fail only at their deadline.
-        if (performance.now() >= window.fromMs) window.failed(thrown);
+        window.failed(thrown);
         await pause(pauseAfterFailureMs);
       }
     }
@@ -54,7 +53,7 @@ export async function openLoop(call: Call, options: LoadTimes & { perSecond: num
       if (window.includes(nowMs)) window.answered();
       if (counts) window.took(nowMs - callDueMs);
     } catch (thrown) {
-      if (counts) window.failed(thrown);
+      window.failed(thrown);
       await pause(pauseAfterFailureMs);
     }
   };

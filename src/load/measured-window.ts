@@ -62,7 +62,9 @@ export class MeasuredWindow {
     this.#latencies.record(latencyMs);
   }
 
+  /** Ignored during the warm-up, but not after the end: requests to a dead server fail only at their deadline. */
   failed(thrown: unknown): void {
+    if (performance.now() < this.fromMs) return;
     const kind = kindOf(thrown);
     this.#errors[kind] = (this.#errors[kind] ?? 0) + 1;
   }

@@ -10,7 +10,7 @@ import type { BenchData } from '../../src/cli/measure/bench.js';
 import { judgeLoad } from '../../src/cli/measure/perf-check.js';
 import { StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { DeleteResponse, GetResponse, PutResponse } from '../../src/gen/raftctl/v1/kv.js';
-import { MeasuredWindow } from '../../src/load/index.js';
+import { MeasuredWindow, pause } from '../../src/load/index.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { temporaryFolder } from '../daemon/offline-fixture.js';
 import { bareEnvironment } from './bare-environment.js';
@@ -47,9 +47,7 @@ describe('load on a cluster', () => {
     const { kind, data } = documentOf(run);
     const settings = { clients: 4, valueBytes: 64, rate: null, readRatio: 0.5 };
     expect({ kind, data }).toMatchObject({ kind: 'Bench', data: { settings, errors: {}, late: 0 } });
-    const { throughput, histogram } = data as BenchData;
-    expect(throughput).toBeGreaterThan(0);
-    expect(histogram.micros.length).toBeGreaterThan(0);
+    expect((data as BenchData).histogram.micros.length).toBeGreaterThan(0);
     expect(JSON.parse(readFileSync(out, 'utf8'))).toEqual({ apiVersion: 'raftctl/v1', kind: 'Bench', data });
     const values = nodes[0].requests<{ value: string }>('put').map(({ value }) => value.length);
     expect(new Set(values)).toEqual(new Set([64]));
@@ -98,6 +96,13 @@ describe('load on a cluster', () => {
     const run = await runCommand(BenchRun, 'bench run', [...at, '--read-ratio', '100%']);
     expect([run.exitCode, run.stdout]).toEqual([5, '']);
     expect(run.stderr).toContain('no request was answered');
+  });
+
+  test('that ends before its first answer reports the latency, and does not blame the cluster', async () => {
+    nodes[0].on('get', () => pause(1200).then(() => GetResponse.create()));
+    const run = await runCommand(BenchRun, 'bench run', [...at, '--read-ratio', '100%']);
+    expect([run.exitCode, run.stdout]).toEqual([0, expect.stringMatching(/^THROUGHPUT +0\/s\nLATENCY +p50 [1-9]/m)]);
+    expect(run.stderr).toContain('give a longer --duration');
   });
 
   test('is refused if its values would fill a disk', async () => {

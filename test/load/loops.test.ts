@@ -81,6 +81,12 @@ test('a server that dies during a run is reported, although its last requests fa
   expect(report).toMatchObject({ answered: 5, measuredMs: 1000, errors: { E_CONN_TIMEOUT: 1 } });
 });
 
+test('an open loop reports requests that hang since the warm-up and then fail', async () => {
+  const call = () => after(10_000)().then(() => Promise.reject(new RaftctlError('E_CONN_TIMEOUT', 'no answer')));
+  const report = await reportOf(openLoop(call, { warmUpMs: 1000, measureMs: 1000, perSecond: 100, inFlightMax: 4 }));
+  expect(report.errors).toEqual({ E_CONN_TIMEOUT: 4 });
+});
+
 test('errors are counted by kind, and a failed caller backs off', async () => {
   const kinds = [new RaftctlError('E_OVERLOADED', 'full'), new TypeError('no'), 'odd'];
   let calls = 0;
