@@ -8,6 +8,7 @@ interface Status {
   readonly leader: number;
   readonly drained?: boolean | undefined;
   readonly log?: { readonly commit: number; readonly applied: number } | undefined;
+  readonly space?: { readonly level: number } | undefined;
   readonly diskStalledMs?: number | undefined;
   readonly applyStalled?: boolean | undefined;
   readonly catchingUp?: boolean | undefined;
@@ -17,8 +18,9 @@ interface Status {
   readonly lost?: LostEntries | undefined;
 }
 
-/** `ROLE_NONE` of the protocol. Importing the enum would load gRPC. */
+/** `ROLE_NONE` and `SPACE_LEVEL_FULL` of the protocol. Importing the enums would load gRPC. */
 const roleNone = 6;
+const spaceFull = 3;
 /** A ready node may have this many committed entries left to apply. */
 const applyLagMax = 1000;
 
@@ -29,6 +31,8 @@ export function whyNotReady(status: Status): string[] {
   const applied = log?.applied ?? 0;
   const commit = Math.max(log?.commit ?? 0, status.clusterCommit ?? 0);
   const isBehind = commit - applied > applyLagMax || status.applyStalled || status.catchingUp;
+  // A full disk alone leaves a node ready: it still serves reads.
+  const cause = status.space?.level === spaceFull ? ', because its disk is full' : '';
   return [
     ...(clusterId === '' ? ['it belongs to no cluster yet'] : []),
     ...(clusterId !== '' && status.role === roleNone ? ['it is not a member'] : []),
@@ -37,6 +41,6 @@ export function whyNotReady(status: Status): string[] {
     ...(drained ? ['it is drained'] : []),
     ...(status.diskStalledMs ? ['its disk completes no flush'] : []),
     ...(status.receivesSnapshot ? ['it is receiving a snapshot'] : []),
-    ...(isBehind ? [`it has applied ${applied} of ${commit}`] : []),
+    ...(isBehind ? [`it has applied ${applied} of ${commit}${cause}`] : []),
   ];
 }

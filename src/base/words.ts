@@ -38,6 +38,11 @@ export function counted(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;
 }
 
+/** `node 2`, `nodes 2, 3`. */
+export function nodeList(ids: readonly (number | string)[]): string {
+  return `${ids.length === 1 ? 'node' : 'nodes'} ${ids.join(', ')}`;
+}
+
 /** `1 of 3 voters is reachable, 2 are needed`. @param set follows "voters", to name one of two sets */
 export function quorumShortage(live: number, size: number, set = ''): string {
   const verb = (count: number) => (count === 1 ? 'is' : 'are');

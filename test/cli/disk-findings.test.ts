@@ -32,6 +32,12 @@ test.each<[string, Partial<NodeStatus>]>([
   expect([toOkToStopData(view, [2]).ok, toOkToStopData(view, [3]).ok]).toEqual([false, true]);
 });
 
+test('a follower with a full disk is ready until it falls behind, and then names the disk', () => {
+  const status = { ...steady().nodes[1]!.status!, space: SpaceStatus.create({ level: FULL }) };
+  expect(whyNotReady(status)).toEqual([]);
+  expect(whyNotReady({ ...status, catchingUp: true })).toEqual([expect.stringContaining('its disk is full')]);
+});
+
 test('a follower is not ready while it is far behind the others, or receives a snapshot', () => {
   const status = steady().nodes[1]!.status!;
   expect(whyNotReady(status)).toEqual([]);

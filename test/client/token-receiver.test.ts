@@ -52,6 +52,15 @@ test.each([
   expect(tokens).toEqual([]);
 });
 
+test.each([
+  ['another name', { ca: Buffer.from(authority.cert), serverName: 'moved.example' }, 'wait for DNS'],
+  ['another authority', { ca: Buffer.from(new TestAuthority().cert) }, '--cacert FILE'],
+])('a server with a certificate of %s gets its own hint', async (_, tls, hint) => {
+  const client = createClient({ endpoints: [(await startThief(nodeOf(testClusterId))).address], tls });
+  afterThisTest(() => client.close());
+  await expect(client.leader()).rejects.toMatchObject({ code: 'E_TLS', hint: expect.stringContaining(hint) });
+});
+
 test('a node of the cluster gets the token', async () => {
   const { tokens, address } = await startThief(nodeOf(testClusterId));
   await askAt(address);

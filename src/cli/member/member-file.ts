@@ -1,6 +1,7 @@
 import { normalizeAddress } from '../../base/address.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { isWideId, shownId } from '../../base/wide-ids.js';
+import { nodeList } from '../../base/words.js';
 import { endpointAt, fieldsOf, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, type Style } from '../terminal/style.js';
@@ -170,8 +171,8 @@ export function memberDiffText({ same, differences, commands }: MemberDiffData, 
 
 /** The error for `--detailed-exitcode`. */
 export function differenceError({ differences }: MemberDiffData, file: string): RaftctlError {
-  const ids = differences.map(({ id }) => id).join(', ');
-  return new RaftctlError('E_DIFFERS', `the cluster is not what ${file} describes: nodes ${ids} differ`);
+  const nodes = nodeList(differences.map(({ id }) => id));
+  return new RaftctlError('E_DIFFERS', `the cluster differs from ${file} in ${nodes}`);
 }
 
 function describedNow({ set, name, address, zone, priority }: MemberData): DescribedMember {

@@ -136,9 +136,7 @@ function connectError(details: string, address: string, secured: boolean): Raftc
     return transient('E_CONN_REFUSED', `${address} ${hungUp} during the TLS handshake`, hint);
   }
   if (/certificate|ALTNAME|issuer|SSL|TLS/.test(details)) {
-    const hint = details.includes('certificate has expired')
-      ? 'renew the certificate of that node, or check the clock of this machine'
-      : 'name the authority with --cacert FILE, and the expected name with --tls-server-name';
+    const hint = certificateHint(details);
     return new RaftctlError('E_TLS', `the connection to ${address} cannot be secured: ${reason}`, { hint });
   }
   if (/ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|EHOSTDOWN/.test(details)) {
@@ -155,6 +153,12 @@ function connectError(details: string, address: string, secured: boolean): Raftc
   }
   const hint = `secure the connection: --cacert FILE --cert FILE --key FILE; ${orFullHint}`;
   return transient('E_TLS_REQUIRED', `${address} closes plain-text connections at once; it may want TLS`, hint);
+}
+
+function certificateHint(details: string): string {
+  if (details.includes('has expired')) return 'renew the certificate of that node, or check the clock of this machine';
+  if (!/altnames/i.test(details)) return 'name the authority with --cacert FILE';
+  return 'if the node has just moved, wait for DNS; otherwise give a name of its certificate with --tls-server-name';
 }
 
 /** Whether a stopped node can cause this error, also through a proxy. */

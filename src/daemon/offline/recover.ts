@@ -2,6 +2,7 @@ import { dirname, resolve } from 'node:path';
 import { assert } from '../../base/assert.js';
 import { RaftctlError, rethrowAfterChanges } from '../../base/errors.js';
 import { silentLogger } from '../../base/logger.js';
+import { nodeList } from '../../base/words.js';
 import { applyWholeLog } from '../../node/loop/applier.js';
 import { KeyspacePrefix, scopedTxn } from '../../node/state/keyspace.js';
 import { recoverRecords } from '../../node/state/offline-records.js';
@@ -141,8 +142,8 @@ export const shortId = (planId: string) => planId.slice(0, 12);
 function survivorOf(plan: RecoveryPlan, { identity }: OfflineDirectory): PlannedSurvivor {
   const survivor = plan.survivors.find(({ id }) => id === identity.nodeId);
   if (survivor !== undefined) return survivor;
-  const ids = plan.survivors.map(({ id }) => id).join(', ');
-  throw new RaftctlError('E_REFUSED', `the plan is for nodes ${ids}; this is the directory of node ${identity.nodeId}`);
+  const nodes = nodeList(plan.survivors.map(({ id }) => id));
+  throw new RaftctlError('E_REFUSED', `the plan is for ${nodes}; this is the directory of node ${identity.nodeId}`);
 }
 
 async function checkAsCollected(plan: RecoveryPlan, survivor: PlannedSurvivor, directory: OfflineDirectory) {

@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { RaftctlError, rethrowAfterChanges } from '../../base/errors.js';
+import { nodeList } from '../../base/words.js';
 import { type RestoredNode, type RestorePlan, type RestoreResult, replacesCluster } from '../../recovery/index.js';
 import {
   backUpDirectory,
@@ -86,9 +87,11 @@ function memberOf({ members }: RestorePlan, { path, identity }: RestoredDirector
   }
   const member = members.find((candidate) => candidate.id === id);
   if (member !== undefined) return member;
-  const ids = members.map((candidate) => candidate.id).join(', ');
-  if (id !== undefined) throw new RaftctlError('E_REFUSED', `the plan is for nodes ${ids}, not for node ${id}`);
-  throw new RaftctlError('E_USAGE', `${path} is empty, so it needs a node id`, { hint: `--id, one of ${ids}` });
+  const ids = members.map((candidate) => candidate.id);
+  if (id !== undefined) throw new RaftctlError('E_REFUSED', `the plan is for ${nodeList(ids)}, not for node ${id}`);
+  throw new RaftctlError('E_USAGE', `${path} is empty, so it needs a node id`, {
+    hint: `--id, one of ${ids.join(', ')}`,
+  });
 }
 
 async function checkFile({ snapshot }: RestorePlan, file: string): Promise<void> {

@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import { formatBytes } from '../../base/words.js';
+import { formatBytes, nodeList } from '../../base/words.js';
 import { EntryType, type Message, MessageType } from '../../gen/raft/v1/raft.js';
 import type { SpaceStatus } from '../../gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
@@ -72,7 +72,7 @@ export class SpaceWatch {
     const fits = !this.isLow || (!this.isFull && this.isRemedy(proposal));
     if (fits && fullPeers.length === 0) return undefined;
     const { id, store } = this.options;
-    if (fits) return noSpace(`no majority has space for writes: the disks of nodes ${fullPeers.join(', ')} are full`);
+    if (fits) return noSpace(`no majority has space for writes: the disk is full on ${nodeList(fullPeers)}`);
     const reserve = formatBytes(this.reserveBytes);
     const free = `${formatBytes(this.freeBytes ?? 0)} free, and needs an eighth more than its reserve of ${reserve}`;
     const facts = [`data directory: ${store.status().dataDir}`];
