@@ -149,6 +149,18 @@ test('requests beyond the time of a turn are deferred, and their connections alt
   await expect.poll(() => seen.join('')).toBe('aaabaa');
 });
 
+test('an upload of many cheap slices does not wait for the other connections after each slice', async () => {
+  const work = (name: string, tasks: number, taskMs: number) =>
+    pacer.defer(() => {
+      seen.push(name);
+      clockMs += taskMs;
+      if (tasks > 1) work(name, tasks - 1, taskMs);
+    }, name);
+  work('u', 8, 0.25);
+  work('a', 2, 1);
+  await expect.poll(() => seen.join('')).toBe('uuuuauuuua');
+});
+
 test('deferred tasks that never end do not starve the callers', async () => {
   const { far } = await caller('a');
   const task = () => {

@@ -37,6 +37,8 @@ interface Queue {
 const quietMs = 2;
 /** Requests are deferred once a turn is this far over its time. Ordinary load stays below it. */
 const overrunMs = 50;
+/** A connection runs its deferred tasks this long. One task at a time would starve an upload of many cheap slices. */
+const shareMs = 1;
 
 /**
  * Shares the event loop between callers and the node's own work. Node reads all ready sockets before it runs timers, so
@@ -201,11 +203,12 @@ export class ReadPacer {
 
   #runWaiting(now: number): void {
     for (const [name, tasks] of this.#waiting) {
-      if (this.clock() >= now + this.limits.turnMs) return;
-      const run = tasks.shift();
+      const startMs = this.clock();
+      if (startMs >= now + this.limits.turnMs) return;
+      do tasks.shift()?.();
+      while (tasks.length > 0 && this.clock() < startMs + shareMs);
       this.#waiting.delete(name);
       if (tasks.length > 0) this.#waiting.set(name, tasks);
-      run?.();
     }
   }
 
