@@ -54,7 +54,7 @@ function hasEncoding(headers: IncomingHttpHeaders): boolean {
   return (headers['grpc-encoding'] ?? 'identity') !== 'identity';
 }
 
-/** grpc-js would unpack all messages of a call at once, outside every limit. etcd takes no compression either. */
+/** grpc-js would unpack all messages of a call at once, outside every limit. */
 function refuseEncoding(stream: ServerHttp2Stream): void {
   const headers = {
     'content-type': 'application/grpc',
