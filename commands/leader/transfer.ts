@@ -33,6 +33,10 @@ export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer
     const nameOf = (node: number) => withNames(String(node), view?.nodes ?? []);
     if (view) {
       this.progress(await this.clusterLine(view.clusterId));
+      if (view.etcd?.alarms.some(({ type, node }) => type === 'CORRUPT' && node === 0)) {
+        const message = 'the alarm CORRUPT names no member: check the new leader with raftctl cluster verify';
+        this.caution({ code: 'W_CORRUPT', message });
+      }
       if (!this.flags.yes) await confirm(`Move the leadership to ${id === undefined ? 'another voter' : nameOf(id)}?`);
     }
     const response = await cluster.transferLeader(id, this.flags['max-lag']);

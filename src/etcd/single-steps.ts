@@ -23,15 +23,11 @@ export class EtcdSteps {
     const corrupt = corruptIds(members);
     const statuses = members.flatMap(({ status }) => status ?? []);
     const commit = Math.max(...statuses.map(({ raftIndex }) => raftIndex));
-    const lagOf = (id: number, index = commit) => {
-      if (isStalled(id)) return Infinity;
-      // A corrupt member still votes, but is the last choice for a leader.
-      return corrupt.includes(id) ? Number.MAX_SAFE_INTEGER : commit - index;
-    };
     return {
       clusterId,
       leader: String(shownId(leader.id)),
       additionNeeds: statuses.every(({ version }) => addsWithMajority(version)) ? 'majority' : 'all',
+      hasDiverged: corrupt.length > 0,
       members: members.map(({ id, name, peerUrls, clientUrls, isLearner, status }) => ({
         id: String(shownId(id)),
         name,
@@ -39,7 +35,8 @@ export class EtcdSteps {
         clientUrls,
         role: isLearner ? 'learner' : 'voter',
         isLive: isLive(id, view),
-        lag: lagOf(id, status?.raftIndex),
+        lag: isStalled(id) ? Infinity : commit - (status?.raftIndex ?? commit),
+        isCorrupt: corrupt.includes(id),
       })),
     };
   }

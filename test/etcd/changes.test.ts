@@ -139,11 +139,12 @@ describeWithEtcd('changes of the members of etcd', () => {
       const line = `replace ${old} --with new=${peerUrl} --yes`;
       // Members that the command cannot reach are not taken for dead.
       const { stdout } = await member(`${line} --dry-run --no-discover -e ${etcd.member(others[0]!).clientUrl}`);
-      expect(stdout).toContain(`3  move the leadership, then remove ${old}`);
-      const { child, flags } = await untilWaiting(etcd, line);
+      expect(stdout).toContain('1  move the leadership, then add new');
+      const { child, ended, flags } = await untilWaiting(etcd, line);
       child.kill('SIGKILL');
+      expect((await ended).stderr).toContain('moving the leadership');
       await etcd.restart('new', flags);
-      expect((await member(line)).stderr).toContain('moving the leadership');
+      await member(line);
       await expectMembers(etcd, [...others, 'new']);
       expect((await member(line)).stdout).toContain('nothing to change');
       await expectWrites();

@@ -4,8 +4,8 @@ import { StepRun } from '../../src/cli/member/single-steps/run.js';
 import { goalOf, progressOf, type Roster, type StepRequest } from '../../src/membership/single-steps/goal.js';
 import { planSteps, stepRefusal } from '../../src/membership/single-steps/plan.js';
 
-/** Members are letters. `!` is dead, `~` is a learner, and `?` has not started. */
-function rosterOf(text: string): Roster {
+/** Members are letters. `!` is dead, `~` is a learner, `*` is corrupt, and `?` has not started. */
+function rosterOf(text: string, leader = '1a'): Roster {
   const members = text.split(' ').map((word) => ({
     id: `1${word[0]}`,
     name: word.includes('?') ? '' : word[0]!,
@@ -14,8 +14,9 @@ function rosterOf(text: string): Roster {
     role: word.includes('~') ? ('learner' as const) : ('voter' as const),
     isLive: !/[!?]/.test(word),
     lag: 0,
+    isCorrupt: word.includes('*'),
   }));
-  return { clusterId: 'c1', leader: '1a', additionNeeds: 'all', members };
+  return { clusterId: 'c1', leader, additionNeeds: 'all', hasDiverged: text.includes('*'), members };
 }
 
 const planOf = (request: StepRequest, members: string) =>
@@ -31,6 +32,27 @@ const change = (voters: string, ...joiners: string[]): StepRequest => ({
   learners: [],
   joiners,
 });
+
+/** Runs a change on a cluster that enters its next state with each call, and loses every answer. */
+async function callsOf(request: StepRequest, states: readonly Roster[]): Promise<string[]> {
+  const calls: string[] = [];
+  const call = (name: string) => async (argument: string) => {
+    calls.push(`${name} ${argument}`);
+    throw new RaftctlError('E_CONN_TIMEOUT', 'timed out', { changed: 'unknown' });
+  };
+  const cluster = {
+    roster: async () => states[calls.length]!,
+    addLearner: call('add'),
+    promote: call('promote'),
+    remove: call('remove'),
+    setPeerUrl: call('update'),
+    moveLeader: call('transfer'),
+    startFlags: () => ({}),
+  };
+  const options = { acceptRisks: [], maxLag: 1, reason: '', wait: true, waitTimeoutMs: 60_000, log: () => {} };
+  await new StepRun(cluster, planOf(request, 'a b c'), options).finish();
+  return calls;
+}
 
 describe('a change in single steps', () => {
   it.each([replace('c', 'd=d:2380'), replace('1c', 'd=https://d:2380/'), change('abd', 'd=d:2380')])(
@@ -81,24 +103,38 @@ describe('a change in single steps', () => {
     expect(() => progressOf(goal, rosterOf(members))).toThrow('the members have changed');
   });
 
+  it('does not take a faulty member for its own successor', () => {
+    expect(() => planOf(replace('c', 'c=c:2380'), 'a b c*')).toThrow('not taken to be the new member');
+  });
+
+  it('says which setting of etcd a risk needs, and names only learners that exist', () => {
+    expect(stepRefusal(planOf({ verb: 'add', joiner: 'e=e:2380', role: 'learner' }, 'a b c d~'), [])).toMatchObject({
+      facts: [expect.stringMatching(/promote or remove d$/)],
+      hint: expect.stringContaining('--max-learners'),
+    });
+  });
+
+  it.each([
+    ['leaves', replace('a', 'd=d:2380'), 'a b c', [true, false, false]],
+    ['is corrupt', add('d=d:2380'), 'a* b c', [true, false]],
+    ['leaves, and is the only voter', replace('a', 'd=d:2380'), 'a', [false, false, true]],
+    ['leaves, and is the only sound voter', replace('a', 'd=d:2380'), 'a b* c*', [false, false, true]],
+  ])('lets a new member copy the best data if the leader %s', (_, request, members, moves) => {
+    expect(planOf(request, members).steps.map(({ movesLeader }) => movesLeader)).toEqual(moves);
+  });
+
   it('does not repeat a step whose answer was lost', async () => {
-    const states = ['a b c', 'a b c d~', 'a b c d', 'a b d'];
-    const calls: string[] = [];
-    const call = (name: string) => async (argument: string) => {
-      calls.push(`${name} ${argument}`);
-      throw new RaftctlError('E_CONN_TIMEOUT', 'timed out', { changed: 'unknown' });
-    };
-    const cluster = {
-      roster: async () => rosterOf(states[calls.length]!),
-      addLearner: call('add'),
-      promote: call('promote'),
-      remove: call('remove'),
-      setPeerUrl: call('update'),
-      moveLeader: call('transfer'),
-      startFlags: () => ({}),
-    };
-    const options = { acceptRisks: [], maxLag: 1, reason: '', wait: true, waitTimeoutMs: 60_000, log: () => {} };
-    await new StepRun(cluster, planOf(replace('c', 'd=d:2380'), 'a b c'), options).finish();
-    expect(calls).toEqual(['add https://d:2380', 'promote 1d', 'remove 1c']);
+    const states = ['a b c', 'a b c d~', 'a b c d', 'a b d'].map((members) => rosterOf(members));
+    expect(await callsOf(replace('c', 'd=d:2380'), states)).toEqual(['add https://d:2380', 'promote 1d', 'remove 1c']);
+  });
+
+  it('moves the leadership again if it returns to the old member before the new one votes', async () => {
+    const states = [
+      ...['1a', '1b'].map((leader) => rosterOf('a b c', leader)),
+      ...['1a', '1b'].map((leader) => rosterOf('a b c d~', leader)),
+      ...['a b c d', 'b c d'].map((members) => rosterOf(members, '1b')),
+    ];
+    const calls = await callsOf(replace('a', 'd=d:2380'), states);
+    expect(calls).toEqual(['transfer 1b', 'add https://d:2380', 'transfer 1b', 'promote 1d', 'remove 1a']);
   });
 });

@@ -68,8 +68,10 @@ const etcdFlags = [
   '--initial-cluster',
   '--initial-cluster-state',
   '--initial-advertise-peer-urls',
+  '--max-learners',
   '--quota-backend-bytes',
   '--snapshot-count',
+  '--strict-reconfig-check',
   '--write-out',
 ];
 

@@ -28,7 +28,10 @@ export const etcdMachineRules: Rules = {
         yield { ...finding, code: 'W_NO_SPACE', what, evidence: view.nodes.flatMap(sizeLine), next: makeRoom };
       } else {
         const what = `alarm ${type} for ${names}: the cluster refuses writes, and its data may be wrong`;
-        const next = ['raftctl cluster verify', 'replace the member that differs, then: etcdctl alarm disarm'];
+        const next = [
+          'raftctl cluster verify',
+          'replace the member that differs, verify again, then: etcdctl alarm disarm',
+        ];
         yield { ...finding, code: 'W_CORRUPT', what, next };
       }
     }

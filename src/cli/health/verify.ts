@@ -83,7 +83,7 @@ export function verifyError({ index, unit, nodes }: VerifyData): RaftctlError | 
     const message = `the state of node ${different} differs from that of node ${same} at ${unit} ${index}`;
     const next = hasRecords(nodes)
       ? 'save a snapshot of both (raftctl snapshot save FILE --from ID) and compare them: raftctl snapshot diff FILE FILE'
-      : 'if a majority agrees, replace the others: raftctl member replace --help';
+      : 'if a majority agrees, replace the others (raftctl member replace --help), and verify again';
     const hint = `keep a copy of the data directories; ${next}`;
     return new RaftctlError('E_DIVERGED', message, { facts, hint });
   }

@@ -14,6 +14,8 @@ export interface RosterMember {
   readonly isLive: boolean;
   /** In entries; 0 if it is not known, and infinite if the member does not catch up. */
   readonly lag: number;
+  /** Whether an alarm says that its data differs from that of the others. */
+  readonly isCorrupt: boolean;
 }
 
 /** The members as the leader lists them. */
@@ -23,6 +25,8 @@ export interface Roster {
   readonly members: readonly RosterMember[];
   /** The voters that must be live for an addition: all, or a majority of the enlarged cluster. */
   readonly additionNeeds: 'all' | 'majority';
+  /** Whether an alarm says that the data of the members differs. It need not name a member. */
+  readonly hasDiverged: boolean;
 }
 
 type Role = 'voter' | 'learner';
@@ -131,6 +135,10 @@ function replacement(word: string, text: string, roster: Roster, assume: (messag
   // The successor may have the name of the old member. Then only a dead voter can still be the old one.
   const isInPlace = word === old.name && (name ?? word) === word && old.peerUrls.includes(peerUrl);
   if (isInPlace && (old.isLive || old.role === 'learner')) {
+    if (old.role === 'voter' && (old.lag === Infinity || roster.hasDiverged)) {
+      const hint = `if it is the old one: raftctl member replace ${old.id} --with ${word}=${peerUrl}`;
+      throw usageError(`${word} runs and may be faulty, so it is not taken to be the new member`, hint);
+    }
     assume(`${word} at ${peerUrl} is taken to be the new member. To replace it, give its id, ${old.id}`);
     return [joinerOf(text, 'voter', roster)];
   }

@@ -9,8 +9,14 @@ import { expectedLive, type SingleStep, type StepFacts, safestOrder, weakestOf }
 
 export type StepPlan = ReturnType<typeof planSteps>;
 
-/** The failed checks that `--accept-risk` may name. The first two depend on settings that a client cannot read. */
-export const stepRisks: readonly string[] = ['voters-connected', 'learner-limit', 'successor-live'];
+/** The settings with which etcd allows what these checks refuse. A client cannot read them. */
+const allowingSettings: Readonly<Record<string, string>> = {
+  'voters-connected': '--strict-reconfig-check=false',
+  'learner-limit': 'a higher --max-learners',
+};
+
+/** The failed checks that `--accept-risk` may name. */
+export const stepRisks: readonly string[] = [...Object.keys(allowingSettings), 'successor-live'];
 
 /**
  * Plans the steps that are left. A tolerance of -1 means that writes stop.
@@ -31,19 +37,43 @@ export function planSteps(goal: Goal, roster: Roster) {
     live: voters.filter((id) => live.has(id)).map((id) => goal[id - 1]!.name),
     tolerates: tolerance([voters], live),
   });
+  const movesAt = order.findIndex(({ action, id }) =>
+    action === 'remove' ? id === facts.leader : hasBetterLeader(goal, roster),
+  );
   return {
     clusterId: roster.clusterId,
     leader: roster.leader,
     members: goal,
     now: safety(facts.now.voters, facts.live),
-    steps: order.map(({ action, id, after }) => ({
+    steps: order.map(({ action, id, after }, at) => ({
       action,
       member: goal[id - 1]!,
+      /** Whether the leadership moves first. */
+      movesLeader: at === movesAt,
       ...safety(after.voters, expectedLive(facts)),
     })),
     /** Only the checks that warn or fail. */
-    checks: order.length === 0 ? [] : checksOf(order, facts, goal),
+    checks: order.length === 0 ? [] : checksOf(order, facts, goal, roster.hasDiverged),
   };
+}
+
+/** The best other voter to lead. There is none only if the leader is the last live voter. */
+export function successorOf(goal: Goal, { members, leader }: Roster): RosterMember | undefined {
+  return members
+    .filter((member) => member.id !== leader && member.role === 'voter' && counts(member))
+    .sort((a, b) => doubtsAbout(a, goal) - doubtsAbout(b, goal) || a.lag - b.lag)[0];
+}
+
+/** A new member copies the leader's data, which may be why that leader is replaced. So a better voter takes over first. */
+function hasBetterLeader(goal: Goal, roster: Roster): boolean {
+  const leader = roster.members.find(({ id }) => id === roster.leader);
+  const successor = successorOf(goal, roster);
+  return leader !== undefined && successor !== undefined && doubtsAbout(successor, goal) < doubtsAbout(leader, goal);
+}
+
+/** Ranks leaders: one that stays is better than one that leaves, and a corrupt one is the last choice. */
+function doubtsAbout({ id, isCorrupt }: RosterMember, goal: Goal): number {
+  return 2 * Number(isCorrupt) + Number(goal.some((member) => member.id === id && member.after === null));
 }
 
 /** A voter that does not catch up gives no quorum. A learner is not promoted until it has caught up. */
@@ -70,7 +100,7 @@ function factsOf(goal: Goal, { members, leader, additionNeeds }: Roster): StepFa
   };
 }
 
-function checksOf(order: readonly SingleStep[], { now, target, live }: StepFacts, goal: Goal) {
+function checksOf(order: readonly SingleStep[], { now, target, live }: StepFacts, goal: Goal, hasDiverged: boolean) {
   const checks: { id: string; status: 'warn' | 'fail'; message: string }[] = [];
   const fail = (id: string, message: string) => checks.push({ id, status: 'fail', message });
   const warn = (id: string, message: string) => checks.push({ id, status: 'warn', message });
@@ -88,16 +118,17 @@ function checksOf(order: readonly SingleStep[], { now, target, live }: StepFacts
   } else if (dead.length > 0) warn('voters-live', `no answer from ${names(dead)}`);
 
   if (broken.includes('learner-limit')) {
-    const learners = names(target.learners);
-    fail(
-      'learner-limit',
-      `each member joins as a learner, and the default limit is one: promote or remove ${learners}`,
-    );
+    const kept = now.learners.filter((id) => target.learners.includes(id));
+    const remedy = kept.length > 0 ? `promote or remove ${names(kept)}` : 'add only one learner';
+    fail('learner-limit', `each member joins as a learner, and the default limit is one: ${remedy}`);
   }
   const deadSuccessors = dead.filter((id) => goal[id - 1]!.isNew);
   const leaving = now.voters.filter((id) => live.has(id) && !target.voters.includes(id));
   if (deadSuccessors.length > 0 && leaving.length > 0) {
     fail('successor-live', `start ${names(deadSuccessors)} before the removal of ${names(leaving)}`);
+  }
+  if (hasDiverged && order.some(({ action }) => action !== 'remove')) {
+    warn('data-differs', "the alarm CORRUPT is set, and a new member copies the leader's data: verify it afterwards");
   }
   const schemeOf = ({ peerUrl }: GoalMember) => peerUrl.split(':')[0];
   const schemes = goal.filter(({ id }) => id !== null).map(schemeOf);
@@ -116,10 +147,11 @@ export function stepRefusal({ checks }: StepPlan, accepted: readonly string[]): 
   );
   if (failed.length === 0) return undefined;
   const ids = failed.map(({ id }) => id);
+  const settings = ids.flatMap((id) => allowingSettings[id] ?? []).join(' and ');
   return new RaftctlError('E_REFUSED', `${counted(ids.length, 'check')} failed: ${ids.join(', ')}`, {
     facts: failed.map(({ message }) => message),
     hint: ids.every((id) => stepRisks.includes(id))
-      ? `fix the cause, or accept the risk: --accept-risk ${ids.join()}`
+      ? `fix the cause, or ${settings ? `if etcd runs with ${settings}` : 'accept the risk'}: --accept-risk ${ids.join()}`
       : 'raftctl doctor',
   });
 }

@@ -4,9 +4,9 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Changed, RaftctlError } from '../../../base/errors.js';
-import { type Goal, progressOf, type Roster } from '../../../membership/single-steps/goal.js';
+import { type Goal, progressOf, type Roster, type RosterMember } from '../../../membership/single-steps/goal.js';
 import { weakestOf } from '../../../membership/single-steps/order.js';
-import { planSteps, type StepPlan, stepRefusal } from '../../../membership/single-steps/plan.js';
+import { planSteps, type StepPlan, stepRefusal, successorOf } from '../../../membership/single-steps/plan.js';
 import type { SingleSteps } from '../../command/adapter.js';
 import { escapeControl } from '../../terminal/style.js';
 import { fitMessage } from '../../terminal/table.js';
@@ -36,6 +36,8 @@ export class StepRun {
   #hint: string | undefined;
   #worseSinceMs: number | undefined;
   readonly #logged = new Set<string>();
+  /** The flags that were shown last, by the id of the new member. */
+  readonly #startTexts = new Map<string, string>();
 
   constructor(
     private readonly cluster: SingleSteps,
@@ -80,11 +82,14 @@ export class StepRun {
     const [step] = plan.steps;
     if (step === undefined) return roster;
     if (!this.#isStillSafe(plan, step, roster)) return 'a voter has stopped answering';
-    this.#say(`step ${total - plan.steps.length + 1} of ${total}: ${stepText(step, undefined)}`);
+    this.#say(`step ${total - plan.steps.length + 1} of ${total}: ${stepText(step)}`);
+    // Removing the leader would stop writes for an election. The next turn takes the step itself.
+    const successor = step.movesLeader ? successorOf(this.#goal, roster) : undefined;
+    if (successor !== undefined) return this.#moveLeader(successor);
     const obstacle = step.action === 'promote' ? this.#learnerObstacle(step, roster) : undefined;
     if (obstacle !== undefined && !this.options.wait) throw pending(obstacle);
     if (obstacle !== undefined) return obstacle;
-    await this.#take(step, roster);
+    await this.#take(step);
     this.#changed = 'yes';
     return undefined;
   }
@@ -116,24 +121,27 @@ export class StepRun {
   #learnerObstacle({ member }: Step, roster: Roster): string | undefined {
     const learner = roster.members.find(({ id }) => id === member.id)!;
     if (learner.name === '') {
-      this.#logOnce(startText(member.name, this.cluster.startFlags(roster, learner, member.name)));
+      const text = startText(member.name, this.cluster.startFlags(roster, learner, member.name));
+      if (text !== (this.#startTexts.get(learner.id) ?? text))
+        this.#say('  the members have changed, and so have the flags');
+      this.#startTexts.set(learner.id, text);
+      this.#logOnce(text);
       return `${member.name} has not started`;
     }
     if (!learner.isLive) return `${member.name} does not answer at ${learner.clientUrls.join(', ')}, or is cut off`;
+    if (learner.isCorrupt) return `${member.name} has the alarm CORRUPT`;
     return learner.lag > this.options.maxLag ? `${member.name} is catching up` : undefined;
   }
 
-  async #take({ action, member: { id, peerUrl } }: Step, roster: Roster): Promise<void> {
+  #take({ action, member: { id, peerUrl } }: Step): Promise<void> {
     if (id === null) return this.cluster.addLearner(peerUrl);
-    if (action === 'promote') return this.cluster.promote(id);
-    if (id !== roster.leader) return this.cluster.remove(id);
-    // Removing the leader would stop writes for an election. The next turn removes it as a follower.
-    const leaves = (other: string) => Number(this.#goal.some((it) => it.id === other && it.after === null));
-    const successor = roster.members
-      .filter((other) => other.id !== id && other.role === 'voter' && other.isLive)
-      .sort((a, b) => leaves(a.id) - leaves(b.id) || a.lag - b.lag)[0]!;
-    this.#say(`  moving the leadership to ${successor.name}`);
-    return this.cluster.moveLeader(successor.id);
+    return action === 'promote' ? this.cluster.promote(id) : this.cluster.remove(id);
+  }
+
+  async #moveLeader({ id, name }: RosterMember): Promise<undefined> {
+    this.#say(`  moving the leadership to ${name}`);
+    await this.cluster.moveLeader(id);
+    this.#changed = 'yes';
   }
 
   #obstacleOf(thrown: unknown): string {

@@ -25,18 +25,23 @@ export async function stepPlanText(plan: StepPlan, cluster: string, options: Tab
   const blocks = [
     fitted(`PLAN   for ${cluster}`, 7),
     await renderTable(memberColumns, members, table),
-    ['  STEPS', ...plan.steps.map((step, at) => fitted(`  ${at + 1}  ${stepText(step, plan.leader)}`, 5))].join('\n'),
+    [
+      '  STEPS',
+      ...plan.steps.map((step, at) =>
+        fitted(`  ${at + 1}  ${step.movesLeader ? 'move the leadership, then ' : ''}${stepText(step)}`, 5),
+      ),
+    ].join('\n'),
     await safetyTable(safety, table, width),
   ];
   if (plan.checks.length > 0) blocks.push(['  CHECKS', ...checkLines(plan.checks, style, width)].join('\n'));
   return blocks.join('\n\n');
 }
 
-/** A step in words. @param leader its id, to mention the transfer that comes before its removal */
-export function stepText({ action, member }: StepPlan['steps'][number], leader: string | undefined): string {
+/** A step in words. */
+export function stepText({ action, member }: StepPlan['steps'][number]): string {
   if (action === 'add') return `add ${member.name} at ${member.peerUrl} as a learner`;
   if (action === 'promote') return `promote ${member.name} when it runs and has caught up`;
-  return `${member.id === leader ? 'move the leadership, then ' : ''}remove ${member.name}`;
+  return `remove ${member.name}`;
 }
 
 /** The flags of a new member, ready to be pasted into a shell. */
