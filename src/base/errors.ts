@@ -125,3 +125,14 @@ export function reasonOf(thrown: unknown): string {
 export function rethrowAfterChanges(thrown: unknown): never {
   throw thrown instanceof RaftctlError && thrown.changed === 'no' ? thrown.with({ changed: 'unknown' }) : thrown;
 }
+
+/** E_WRONG_CLUSTER for endpoints that do not belong to the cluster with the id `own`. */
+export function twoClusters(own: string | undefined, others: readonly { address: string; clusterId: string }[]) {
+  return new RaftctlError('E_WRONG_CLUSTER', 'the endpoints belong to two clusters', {
+    facts: others.map(
+      ({ address, clusterId }) =>
+        `${address} belongs to ${clusterId === own ? 'another cluster with the same id' : `cluster ${clusterId}`}`,
+    ),
+    hint: 'give endpoints of only one cluster',
+  });
+}

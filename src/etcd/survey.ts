@@ -1,4 +1,4 @@
-import { RaftctlError } from '../base/errors.js';
+import { RaftctlError, twoClusters } from '../base/errors.js';
 import { standInFor } from '../base/wide-ids.js';
 import type { Stranger } from '../client/index.js';
 import type { Method } from '../client/routing/connection.js';
@@ -96,14 +96,8 @@ export async function survey(ask: Ask, options: EtcdOptions, last?: Survey): Pro
 }
 
 /** @throws RaftctlError E_WRONG_CLUSTER if an endpoint belongs to another cluster */
-export function refuseStrangers({ clusterId: own, strangers }: Survey): void {
-  if (strangers.length === 0) return;
-  throw new RaftctlError('E_WRONG_CLUSTER', 'the endpoints belong to two clusters', {
-    facts: strangers.map(
-      ({ address, clusterId }) => `${address} belongs to ${clusterId === own ? 'a copy of ' : ''}cluster ${clusterId}`,
-    ),
-    hint: 'give endpoints of only one cluster',
-  });
+export function refuseStrangers({ clusterId, strangers }: Survey): void {
+  if (strangers.length > 0) throw twoClusters(clusterId, strangers);
 }
 
 /**

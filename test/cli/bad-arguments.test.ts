@@ -7,9 +7,12 @@ import MemberChange from '../../commands/member/change.js';
 import MemberList from '../../commands/member/list.js';
 import MemberRemove from '../../commands/member/remove.js';
 import NodeList from '../../commands/node/list.js';
+import NodeOkToStop from '../../commands/node/ok-to-stop.js';
 import NodeReset from '../../commands/node/reset.js';
 import Progress from '../../commands/progress.js';
 import Status from '../../commands/status.js';
+import Wait from '../../commands/wait.js';
+import WhatIf from '../../commands/what-if.js';
 import { parseDuration, parseSize, parseWholeNumber } from '../../src/cli/command/flag-values.js';
 import { renderTable } from '../../src/cli/terminal/table.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
@@ -187,6 +190,20 @@ describe('bad input 52: endpoints', () => {
     expect(cluster?.id).toBe(kept[0].status.clusterId);
     expect(run.stderr).toContain(`warning: ${leftOut[0].address} is node 1 of another cluster`);
     expect(warnings).toMatchObject([{ code: 'W_WRONG_CLUSTER' }]);
+  });
+
+  test('of two clusters give no verdict that a script would act on', async () => {
+    const [one, other] = [await startTrio(), await startTrio()];
+    for (const node of other) node.status.clusterId = 'd'.repeat(32);
+    const at = ['-e', `${one[0].address},${other[0].address}`];
+    const runs = [
+      await runCommand(NodeOkToStop, 'node ok-to-stop', ['2', ...at]),
+      await runCommand(WhatIf, 'what-if', ['--down', '2', ...at]),
+      await runCommand(Wait, 'wait', ['leader', '--timeout', '0', ...at]),
+    ];
+    for (const node of [...one, ...other]) node.stop();
+    expect(runs.map(({ exitCode }) => exitCode)).toEqual([3, 3, 8]);
+    for (const { stdout, stderr } of runs) expect(stdout + stderr).toContain('two clusters');
   });
 
   test('report both errors if a TLS endpoint and a plain-text endpoint fail', async () => {

@@ -76,9 +76,10 @@ describeWithEtcd('a healthy etcd cluster', () => {
       stderr: '',
     });
     const both = [etcd, await startEtcd({ members: 1 })].map((cluster) => cluster.member('infra1').clientUrl).join();
-    expect((await etcd.raftctl(['member', 'remove', 'infra2', '--dry-run', '-e', both])).stderr).toContain(
-      'two clusters',
-    );
+    for (const line of ['member remove infra2 --dry-run', 'node ok-to-stop infra2']) {
+      const run = await etcd.raftctl([...line.split(' '), '-e', both]);
+      expect(run).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('two clusters') });
+    }
   });
 
   test('warns of a new peer URL with another scheme', async () => {
@@ -230,6 +231,8 @@ describeWithEtcd('an etcd cluster with a dead member, one that never started, an
     await etcd.restart('infra1', ['--force-new-cluster', '--listen-peer-urls', (await etcd.reserve('spare')).peerUrl]);
     const found = async () => (await findingsOf(etcd)).map(({ what }) => what).join();
     await expect.poll(found).toContain('split brain');
-    expect((await etcd.raftctl(['snapshot', 'save', 'backup.db'])).stderr).toContain('a copy of cluster');
+    expect((await etcd.raftctl(['snapshot', 'save', 'backup.db'])).stderr).toContain('with the same id');
+    expect((await etcd.raftctl(['wait', 'healthy', '--timeout', '0'])).exitCode).toBe(8);
+    expect((await etcd.raftctl(['status'])).stdout).toContain('degraded');
   });
 });

@@ -43,7 +43,7 @@ export const etcdMemberRules: Rules = {
       if (clusterId === view.clusterId) {
         const what = `split brain: ${address} has this cluster's id, but other members and another leader`;
         const next = ['both sides take writes: compare them with etcdctl member list, and stop one'];
-        yield { ...finding, what, next, nodes: [id], explains: ['W_UNREACHABLE'] };
+        yield { ...finding, what, next, nodes: [id], explains: ['W_UNREACHABLE'], checks: { members: 'fail' } };
         continue;
       }
       const next = [

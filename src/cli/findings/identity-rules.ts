@@ -123,7 +123,15 @@ export const identityRules: Rules = {
           `raftctl status --endpoints ${address}`,
           'compare their data, and stop the nodes of the wrong one',
         ];
-        yield { ...finding, id: 'other-cluster', code: 'W_WRONG_CLUSTER', what, evidence, next };
+        yield {
+          ...finding,
+          id: 'other-cluster',
+          code: 'W_WRONG_CLUSTER',
+          what,
+          evidence,
+          next,
+          checks: { members: 'fail' },
+        };
       } else {
         const what = `${belongs} incarnation ${incarnation}, not ${view.incarnation}`;
         const next = incarnationAdvice(address, incarnation, view.incarnation);

@@ -10,6 +10,7 @@ import { parseId } from '../command/flag-values.js';
 import { isNodeName, resolveNode } from '../command/node-names.js';
 import { type Assessment, assess, degrades } from '../findings/assess.js';
 import { escapeControl } from '../terminal/style.js';
+import { twoClustersError } from './assumption.js';
 
 /** The state of a condition. It is `impossible` if waiting cannot help any more. */
 interface State {
@@ -45,7 +46,7 @@ export async function waitFor(
   try {
     for await (const view of client.watch(stop.signal)) {
       if (view instanceof RaftctlError && !view.retryable && view.code !== 'E_NOT_BOOTSTRAPPED') throw view;
-      last = view instanceof RaftctlError ? view : assess(view);
+      last = view instanceof RaftctlError ? view : (twoClustersError(view) ?? assess(view));
       const logged = conditions.map(conditionLine);
       conditions = last instanceof RaftctlError ? allUnmet(last.message) : await checkAll(last);
       for (const line of conditions.map(conditionLine)) if (!logged.includes(line)) log?.(line);

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deferred } from '../../base/deferred.js';
-import { RaftctlError } from '../../base/errors.js';
+import { RaftctlError, twoClusters } from '../../base/errors.js';
 import { isLinkAlive, TIMEOUT_MS_MAX } from '../../base/limits.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
@@ -178,14 +178,8 @@ async function checkEndpoints(context: ClientContext): Promise<void> {
   const isOfOtherCluster = ({ status }: Answer) => context.directory.isOtherCluster(status);
   const foreign = (await Promise.all(probes)).filter(isAnswer).filter(isOfOtherCluster);
   if (foreign.length > 0) {
-    throw new RaftctlError('E_WRONG_CLUSTER', 'the endpoints belong to two clusters', {
-      facts: foreign.map(({ address, status: { id, clusterId } }) => {
-        const cluster =
-          clusterId === context.directory.clusterId ? 'another cluster with the same id' : `cluster ${clusterId}`;
-        return `${address} is node ${id} of ${cluster}`;
-      }),
-      hint: 'give endpoints of only one cluster: -e HOST:PORT,…',
-    });
+    const others = foreign.map(({ address, status: { clusterId } }) => ({ address, clusterId }));
+    throw twoClusters(context.directory.clusterId, others);
   }
   context.root.isOneCluster = true;
 }
