@@ -3,6 +3,7 @@ import { usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, numberFlag } from '../../src/cli/command/flags.js';
 import { withNames } from '../../src/cli/command/node-names.js';
+import { assess } from '../../src/cli/findings/assess.js';
 import { transferOutput } from '../../src/cli/node/leading.js';
 import { confirm } from '../../src/cli/terminal/confirm.js';
 
@@ -33,10 +34,9 @@ export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer
     const nameOf = (node: number) => withNames(String(node), view?.nodes ?? []);
     if (view) {
       this.progress(await this.clusterLine(view.clusterId));
-      if (view.etcd?.alarms.some(({ type, node }) => type === 'CORRUPT' && node === 0)) {
-        const message = 'the alarm CORRUPT names no member: check the new leader with raftctl cluster verify';
-        this.caution({ code: 'W_CORRUPT', message });
-      }
+      // The cluster refuses a corrupt successor only if the alarm names it.
+      const alarm = assess(view).findings.find(({ code }) => code === 'W_CORRUPT');
+      if (alarm) this.caution({ code: alarm.code, message: `${alarm.what}; compare with raftctl cluster verify` });
       if (!this.flags.yes) await confirm(`Move the leadership to ${id === undefined ? 'another voter' : nameOf(id)}?`);
     }
     const response = await cluster.transferLeader(id, this.flags['max-lag']);

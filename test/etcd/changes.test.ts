@@ -252,7 +252,8 @@ describeWithEtcd('changes of the members of etcd', () => {
     const { id } = (await etcd.memberList()).find(({ name }) => name === corrupt)!;
     const body = JSON.stringify({ action: 'ACTIVATE', alarm: 'CORRUPT', memberID: BigInt(`0x${id}`).toString() });
     await fetch(`${etcd.member(leader).clientUrl}/v3/maintenance/alarm`, { method: 'POST', body });
-    expect((await etcd.raftctl(['leader', 'transfer', corrupt, '--yes'])).stderr).toContain('has the alarm CORRUPT');
+    const { stderr } = await etcd.raftctl(['leader', 'transfer', corrupt, '--yes']);
+    expect(stderr).toMatch(/^warning: alarm CORRUPT for .*has the alarm CORRUPT/ms);
     expect((await member(`remove ${leader} --yes`)).stderr).toContain(`moving the leadership to ${sound}`);
   });
 
