@@ -1,4 +1,5 @@
 import { Flags } from '@oclif/core';
+import { ofOneCluster } from '../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { fileFlag, idSetFlag, numberFlag, partitionFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
 import { readPlannedPhases } from '../src/cli/health/assumption.js';
@@ -31,7 +32,7 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
     const { partition = [], matrix, 'require-tolerance': requireTolerance } = this.flags;
     const during = this.flags.during === undefined ? undefined : await readPlannedPhases(this.flags.during);
     const assumption = { down, zones, leaderLost, addDead, partition, during };
-    const view = await this.view();
+    const view = ofOneCluster(await this.view());
     const data = toWhatIfData(view, assumption, { matrix, requireTolerance });
     const error = whatIfError(data, requireTolerance);
     this.answer(error);

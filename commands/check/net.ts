@@ -1,3 +1,4 @@
+import { ofOneCluster } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { checkText } from '../../src/cli/measure/checks.js';
@@ -19,7 +20,7 @@ export default class CheckNet extends ClusterCommand<typeof CheckNet> {
   static override kind = 'CheckNet';
 
   async execute() {
-    const data = toCheckNetData(await sampleViews(() => this.view(), this.flags.duration));
+    const data = toCheckNetData(await sampleViews(() => this.view().then(ofOneCluster), this.flags.duration));
     const error = checkNetError(data);
     this.answer(error);
     const ok = 'every node reaches every other one';

@@ -1,4 +1,5 @@
 import { MAX_LAG_DEFAULT } from '../../src/base/limits.js';
+import { ofOneCluster } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { assess, outageOf } from '../../src/cli/findings/assess.js';
@@ -23,7 +24,7 @@ export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> 
 
   async execute() {
     const { 'require-tolerance': requireTolerance, 'max-lag': maxLag } = this.flags;
-    const cluster = assess(await this.view(), { requireTolerance, maxLag });
+    const cluster = assess(ofOneCluster(await this.view()), { requireTolerance, maxLag });
     const data = toHealthData(cluster);
     this.fail(healthError(data, outageOf(cluster)));
     return { data, text: () => healthText(data, this.wide, this.style, this.tableOptions) };

@@ -1,4 +1,5 @@
 import { Flags } from '@oclif/core';
+import { ofOneCluster } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { fileFlag } from '../../src/cli/command/flags.js';
 import { typedConnection } from '../../src/cli/command/hints.js';
@@ -30,7 +31,7 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
     const spec = await readSpec(this.flags.file);
     const { members, view } = await this.membersAndView();
     if (this.flags['detailed-exitcode'] && view.ledBy === undefined) throw view.absence;
-    const list = toMemberListData(members, view);
+    const list = toMemberListData(members, ofOneCluster(view));
     const diff = diffMembers(list, spec, members.clusterId);
     if (list.phase === 'joint') {
       this.caution({ code: 'W_JOINT', message: 'the configuration is joint: the file is compared with its target' });

@@ -1,5 +1,6 @@
 import { Args } from '@oclif/core';
 import { counted } from '../../src/base/words.js';
+import { ofOneCluster } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { overwriteFlag } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, standardOutput, writeWholeFile } from '../../src/cli/files/write-file.js';
@@ -23,7 +24,7 @@ export default class MemberExport extends ClusterCommand<typeof MemberExport> {
     const file = this.args.file === standardOutput ? undefined : this.args.file;
     if (file !== undefined) await refuseToOverwrite(file, this.flags.overwrite);
     const { members, view } = await this.membersAndView();
-    const data = specOf(toMemberListData(members, view), members.clusterId);
+    const data = specOf(toMemberListData(members, ofOneCluster(view)), members.clusterId);
     const { voters, learners } = data;
     const names = [...voters, ...learners].map(({ id }) => `member/${id}`);
     const yaml = await specText(data);

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../src/base/errors.js';
+import { ofOneCluster } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { confirmedView, toOkToStopData } from '../../src/cli/health/what-if.js';
@@ -20,7 +21,7 @@ export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
   static override kind = 'OkToStop';
 
   async execute() {
-    const view = await confirmedView(() => this.view());
+    const view = ofOneCluster(await confirmedView(() => this.view()));
     const data = toOkToStopData(view, this.args.ids, this.flags['require-tolerance']);
     if (!data.ok) this.answer(new RaftctlError('E_UNHEALTHY', 'not ok to stop', { facts: data.reasons }));
     return { data, text: [data.ok ? 'ok to stop' : 'NOT ok to stop', ...data.reasons].join('\n  ') };

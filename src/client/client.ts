@@ -15,7 +15,7 @@ import { listEvents, type WatchOptions, watchEvents } from './events.js';
 import { checkJoiners, type Joiner, statusIfUp } from './joiners.js';
 import { KvClient, proposeOnce, type ReadConsistency, RegisterClient, read } from './kv-client.js';
 import { type BatchItem, type BatchOutcome, proposeStream } from './propose-stream.js';
-import { backOff, callAny, callLeader, callNode, readLeader, unary } from './routing/calls.js';
+import { backOff, callAny, callLeader, callNode, inOneCluster, readLeader, unary } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import { ClientContext, type UnansweredChange } from './routing/context.js';
 import type { KnownLeader } from './routing/directory.js';
@@ -261,7 +261,10 @@ export class Client {
   ): Promise<AsyncGenerator<snapshot.SaveSnapshotResponse>> {
     const method = snapshot.SnapshotServiceService.saveSnapshot;
     const source = id ?? (stale ? undefined : (await this.leader()).leader.id);
-    return callAny(this.#context, async (node, _, signal) => node.download(method, { stale, reason }, signal), source);
+    const download = inOneCluster(this.#context, async (node, _, signal) =>
+      node.download(method, { stale, reason }, signal),
+    );
+    return callAny(this.#context, download, source);
   }
 
   /** The snapshots that one node stores. */

@@ -35,6 +35,7 @@ export class EtcdSteps {
         clientUrls,
         role: isLearner ? 'learner' : 'voter',
         isLive: isLive(id, view),
+        answers: status !== undefined,
         lag: isStalled(id) ? Infinity : commit - (status?.raftIndex ?? commit),
         isCorrupt: corrupt.includes(id),
       })),

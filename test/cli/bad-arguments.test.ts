@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { Parser } from '@oclif/core';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import Doctor from '../../commands/doctor.js';
@@ -7,15 +8,15 @@ import MemberChange from '../../commands/member/change.js';
 import MemberList from '../../commands/member/list.js';
 import MemberRemove from '../../commands/member/remove.js';
 import NodeList from '../../commands/node/list.js';
-import NodeOkToStop from '../../commands/node/ok-to-stop.js';
 import NodeReset from '../../commands/node/reset.js';
 import Progress from '../../commands/progress.js';
 import Status from '../../commands/status.js';
-import Wait from '../../commands/wait.js';
-import WhatIf from '../../commands/what-if.js';
 import { parseDuration, parseSize, parseWholeNumber } from '../../src/cli/command/flag-values.js';
 import { renderTable } from '../../src/cli/terminal/table.js';
+import { ListChangesResponse, ListMembersResponse } from '../../src/gen/raftctl/v1/member.js';
+import { afterThisTest } from '../clean-up.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
+import { temporaryFolder } from '../daemon/offline-fixture.js';
 import { allCommands } from './all-commands.js';
 import { documentOf, runCommand } from './run-command.js';
 
@@ -192,18 +193,33 @@ describe('bad input 52: endpoints', () => {
     expect(warnings).toMatchObject([{ code: 'W_WRONG_CLUSTER' }]);
   });
 
-  test('of two clusters give no verdict that a script would act on', async () => {
+  test('of two clusters give no verdict, plan or backup that a script would act on', async () => {
     const [one, other] = [await startTrio(), await startTrio()];
     for (const node of other) node.status.clusterId = 'd'.repeat(32);
     const at = ['-e', `${one[0].address},${other[0].address}`];
-    const runs = [
-      await runCommand(NodeOkToStop, 'node ok-to-stop', ['2', ...at]),
-      await runCommand(WhatIf, 'what-if', ['--down', '2', ...at]),
-      await runCommand(Wait, 'wait', ['leader', '--timeout', '0', ...at]),
-    ];
-    for (const node of [...one, ...other]) node.stop();
-    expect(runs.map(({ exitCode }) => exitCode)).toEqual([3, 3, 8]);
-    for (const { stdout, stderr } of runs) expect(stdout + stderr).toContain('two clusters');
+    afterThisTest(() => [...one, ...other].map((node) => node.stop()));
+    for (const node of [...one, ...other]) {
+      node.on('listMembers', () => ListMembersResponse.fromPartial(node.status));
+      node.on('listChanges', () => ListChangesResponse.create());
+    }
+    const commands = await allCommands();
+    for (const [id, args, exitCode] of [
+      ['node:ok-to-stop', ['2'], 3],
+      ['what-if', ['--down', '2'], 3],
+      ['cluster:health', [], 3],
+      ['check:net', ['--duration', '0'], 3],
+      ['member:export', [], 3],
+      ['member:remove', ['2', '--dry-run'], 3],
+      ['snapshot:save', [join(temporaryFolder(), 'either.snap')], 3],
+      ['wait', ['leader', '--timeout', '0'], 8],
+    ] as const) {
+      const run = await runCommand(commands.get(id)!, id, [...args, ...at]);
+      expect([id, run.exitCode, run.stdout + run.stderr]).toEqual([
+        id,
+        exitCode,
+        expect.stringContaining('two clusters'),
+      ]);
+    }
   });
 
   test('report both errors if a TLS endpoint and a plain-text endpoint fail', async () => {

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { StepRun } from '../../src/cli/member/single-steps/run.js';
 import { goalOf, progressOf, type Roster, type StepRequest } from '../../src/membership/single-steps/goal.js';
-import { planSteps, stepRefusal } from '../../src/membership/single-steps/plan.js';
+import { planSteps, stepRefusal, successorOf } from '../../src/membership/single-steps/plan.js';
 
-/** Members are letters. `!` is dead, `~` is a learner, `*` is corrupt, and `?` has not started. */
+/** Members are letters. `!` is dead, `~` is a learner, `*` is corrupt, `-` is out of reach, and `?` has not started. */
 function rosterOf(text: string, leader = '1a'): Roster {
   const members = text.split(' ').map((word) => ({
     id: `1${word[0]}`,
@@ -13,6 +13,7 @@ function rosterOf(text: string, leader = '1a'): Roster {
     clientUrls: [`https://${word[0]}:2379`],
     role: word.includes('~') ? ('learner' as const) : ('voter' as const),
     isLive: !/[!?]/.test(word),
+    answers: !/[!?-]/.test(word),
     lag: 0,
     isCorrupt: word.includes('*'),
   }));
@@ -117,10 +118,17 @@ describe('a change in single steps', () => {
   it.each([
     ['leaves', replace('a', 'd=d:2380'), 'a b c', [true, false, false]],
     ['is corrupt', add('d=d:2380'), 'a* b c', [true, false]],
+    ['leaves, and no other voter answers', replace('a', 'd=d:2380'), 'a b- c-', [false, false, true]],
+    ['stays, and does not answer', add('d=d:2380'), 'a- b c', [false, false]],
     ['leaves, and is the only voter', replace('a', 'd=d:2380'), 'a', [false, false, true]],
     ['leaves, and is the only sound voter', replace('a', 'd=d:2380'), 'a b* c*', [false, false, true]],
   ])('lets a new member copy the best data if the leader %s', (_, request, members, moves) => {
     expect(planOf(request, members).steps.map(({ movesLeader }) => movesLeader)).toEqual(moves);
+  });
+
+  it('hands over to a voter that this client can reach', () => {
+    const { members } = planOf(replace('a', 'd=d:2380'), 'a b- c');
+    expect(successorOf(members, rosterOf('a b- c'))?.name).toBe('c');
   });
 
   it('does not repeat a step whose answer was lost', async () => {

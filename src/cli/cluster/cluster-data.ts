@@ -1,3 +1,4 @@
+import { twoClusters } from '../../base/errors.js';
 import { nameIn } from '../../base/words.js';
 import type { ChangeRecord, ClusterView, LogStatus, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
 import { phaseNames, progressNames, roleName, spaceNames } from '../../client/wire-names.js';
@@ -170,4 +171,21 @@ export function statusesOf({ nodes }: ClusterView): NodeStatus[] {
 /** The name of a node, or its default name. */
 export function nameOf(id: number, { nodes }: ClusterView): string {
   return nameIn(nodes, id);
+}
+
+/** A verdict could be about the wrong cluster if an endpoint leads to another one. Scripts would not see a warning. */
+export function twoClustersError({ strangers, nodes, clusterId, incarnation, etcd }: ClusterView) {
+  const others = strangers.filter(
+    (node) =>
+      (etcd || nodes.every(({ member }) => member?.address !== node.address)) &&
+      (node.clusterId === clusterId ? node.incarnation === incarnation : node.clusterId !== ''),
+  );
+  return others.length === 0 ? undefined : twoClusters(clusterId, others);
+}
+
+/** Returns the view, for a command whose exit code is a verdict. @throws RaftctlError as `twoClustersError` */
+export function ofOneCluster(view: ClusterView): ClusterView {
+  const error = twoClustersError(view);
+  if (error !== undefined) throw error;
+  return view;
 }

@@ -279,12 +279,15 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     await super.catch(needsCredentials ? thrown.with({ facts: [...thrown.facts, ...(await this.#unused())] }) : thrown);
   }
 
-  /** Names the credentials that the user has set up, but that do not apply to this command. */
+  /** Names the credentials that the user has set up, but that do not apply to this command, and what prevents TLS. */
   async #unused(): Promise<string[]> {
-    const { unused = [], endpoints = [], context } = this.#cluster ?? {};
+    const { unused = [], endpoints = [], urls = [], kind, context } = this.#cluster ?? {};
     const name = context === undefined ? await defaultContext(endpoints) : undefined;
     return [
       ...(unused.length > 0 ? [unusedText(unused)] : []),
+      ...(urls.some((url) => url.startsWith('http://')) && kind === undefined
+        ? ['for etcd with TLS, write https://']
+        : []),
       ...(name === undefined ? [] : [`no context is used; for its credentials, add --context ${shellWord(name)}`]),
     ];
   }

@@ -113,13 +113,14 @@ export const etcdMemberRules: Rules = {
     }
   },
 
-  *unreachable({ members, data: { quorum } }) {
+  *unreachable({ view, members, data: { quorum } }) {
     for (const { id, name, set, running, error } of members.filter((node) => !node.reachable && !isNotStarted(node))) {
       const finding = { code: 'W_UNREACHABLE', nodes: [id], checks: { members: 'warn' } } as const;
       const reason = ` (${error?.message ?? 'it was not asked'})`;
       if (running) {
         const what = `${name} runs, but does not serve this client${reason}`;
-        const next = [`add a URL that reaches ${name} to the endpoints, or correct its --advertise-client-urls`];
+        const otherUrl = `add a URL that reaches ${name} to the endpoints, or correct its --advertise-client-urls`;
+        const next = [(error?.code === 'E_TLS' && view.nodes.find((node) => node.id === id)?.error?.hint) || otherUrl];
         yield { ...finding, id: 'unserved-here', severity: 'warning', what, next };
         continue;
       }

@@ -1,4 +1,4 @@
-import { RaftctlError, twoClusters, usageError } from '../../base/errors.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
 import { mayBeOutdated } from '../../base/lost-quorum.js';
 import { isWideId, standInFor, standInForName } from '../../base/wide-ids.js';
 import { counted } from '../../base/words.js';
@@ -32,7 +32,7 @@ interface Phase {
 
 /**
  * Applies an assumption to a view. The result has a list for each phase, with one situation per side of the partition.
- * @throws RaftctlError as `requireNodes`; E_NOT_FOUND for an unknown zone, E_JOINT if no voter can be added now
+ * @throws RaftctlError E_NOT_FOUND for an unknown node or zone, E_JOINT if no voter can be added now
  */
 export function applyAssumption(view: ClusterView, assumption: Assumption): (Situation & Phase)[][] {
   const { down = [], zones = [], leaderLost, partition = [], addDead = 0, during } = assumption;
@@ -81,20 +81,8 @@ function withNewVoters(situation: Situation, known: readonly number[]): Situatio
   return { ...situation, live: new Set([...live, ...added]), logs: new Map([...logs, ...addedLogs]) };
 }
 
-/** A verdict could be about the wrong cluster if an endpoint leads to another one. Scripts would not see a warning. */
-export function twoClustersError({ strangers, nodes, clusterId, incarnation, etcd }: ClusterView) {
-  const others = strangers.filter(
-    (node) =>
-      (etcd || nodes.every(({ member }) => member?.address !== node.address)) &&
-      (node.clusterId === clusterId ? node.incarnation === incarnation : node.clusterId !== ''),
-  );
-  return others.length === 0 ? undefined : twoClusters(clusterId, others);
-}
-
-/** @throws RaftctlError E_WRONG_CLUSTER as `twoClustersError`, E_NOT_FOUND for an id that is not in the view */
+/** @throws RaftctlError E_NOT_FOUND for an id that is not in the view */
 export function requireNodes(view: ClusterView, ids: readonly number[]): void {
-  const ambiguity = twoClustersError(view);
-  if (ambiguity !== undefined) throw ambiguity;
   const known = view.nodes.map(({ id }) => id);
   const unknown = ids.find((id) => !known.includes(id));
   if (unknown === undefined) return;

@@ -3,14 +3,13 @@ import { whyNotReady } from '../../base/readiness.js';
 import { isWideId, shownId } from '../../base/wide-ids.js';
 import { formatDuration } from '../../base/words.js';
 import { phaseNames, resultNames } from '../../client/wire-names.js';
-import type { NodeData } from '../cluster/cluster-data.js';
+import { type NodeData, twoClustersError } from '../cluster/cluster-data.js';
 import { phaseText } from '../cluster/configuration.js';
 import type { Adapter } from '../command/adapter.js';
 import { parseId } from '../command/flag-values.js';
 import { isNodeName, resolveNode } from '../command/node-names.js';
 import { type Assessment, assess, degrades } from '../findings/assess.js';
 import { escapeControl } from '../terminal/style.js';
-import { twoClustersError } from './assumption.js';
 
 /** The state of a condition. It is `impossible` if waiting cannot help any more. */
 interface State {

@@ -146,7 +146,7 @@ function wrapLastColumn(heads: string[], rows: string[][], width: number): strin
 
 /**
  * `data` of `node ok-to-stop`: whether writes continue without these nodes, and with what margin.
- * @throws RaftctlError as `requireNodes`
+ * @throws RaftctlError E_NOT_FOUND for an unknown node
  */
 export function toOkToStopData(view: ClusterView, ids: readonly number[], requireTolerance = 0) {
   requireNodes(view, ids);

@@ -47,6 +47,12 @@ export function unary<Request, Response>(method: Method<Request, Response>, requ
   return (node, deadlineMs, signal) => node.unary(method, request, deadlineMs, signal);
 }
 
+/** Makes a read check the endpoints like a write. A backup or a plan of the wrong cluster would do harm later. */
+export function inOneCluster<Result>(context: ClientContext, attempt: Attempt<Result>): Attempt<Result> {
+  return (node, deadlineMs, signal) =>
+    requireOneCluster(context, deadlineMs).then(() => attempt(node, deadlineMs, signal));
+}
+
 /** Calls the leader. Follows leader hints and waits for elections. Gives up early if no quorum is reachable. */
 export function callLeader<Result>(context: ClientContext, attempt: Attempt<Result>, write?: Write): Promise<Result> {
   const { node } = context.settings;

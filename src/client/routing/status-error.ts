@@ -123,9 +123,9 @@ function connectError(details: string, address: string, secured: boolean): Raftc
     const hint = 'the node is listening without TLS: --insecure talks to it in plain text';
     return new RaftctlError('E_TLS', `cannot talk TLS to ${address}: the server answers in plain text`, { hint });
   }
-  if (/certificate required|alert bad certificate|alert number (?:42|116)/.test(details)) {
-    const hint = 'show one with --cert FILE --key FILE';
-    return new RaftctlError('E_TLS', `${address} wants a certificate from its clients`, { hint });
+  if (/certificate required|alert (?:bad certificate|unknown ca)|alert number (?:42|48|116)/.test(details)) {
+    const hint = "show one that the cluster's authority has signed: --cert FILE --key FILE";
+    return new RaftctlError('E_TLS', `${address} wants a client certificate that it trusts`, { hint });
   }
   if (details.includes(tokenWithheld)) {
     const hint = 'compare the address with: raftctl member list';

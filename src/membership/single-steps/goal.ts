@@ -12,6 +12,8 @@ export interface RosterMember {
   readonly clientUrls: readonly string[];
   readonly role: Role;
   readonly isLive: boolean;
+  /** Whether it answers this client. Otherwise only its peers show that it is live. */
+  readonly answers: boolean;
   /** In entries; 0 if it is not known, and infinite if the member does not catch up. */
   readonly lag: number;
   /** Whether an alarm says that its data differs from that of the others. */

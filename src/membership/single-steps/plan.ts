@@ -57,23 +57,26 @@ export function planSteps(goal: Goal, roster: Roster) {
   };
 }
 
-/** The best other voter to lead. There is none only if the leader is the last live voter. */
+/** The best other voter to lead; undefined if the leader is the last live voter. */
 export function successorOf(goal: Goal, { members, leader }: Roster): RosterMember | undefined {
   return members
     .filter((member) => member.id !== leader && member.role === 'voter' && counts(member))
     .sort((a, b) => doubtsAbout(a, goal) - doubtsAbout(b, goal) || a.lag - b.lag)[0];
 }
 
-/** A new member copies the leader's data, which may be why that leader is replaced. So a better voter takes over first. */
+/** A new member copies the leader's data, which may be why that leader is replaced. So a better voter goes first. */
 function hasBetterLeader(goal: Goal, roster: Roster): boolean {
   const leader = roster.members.find(({ id }) => id === roster.leader);
   const successor = successorOf(goal, roster);
-  return leader !== undefined && successor !== undefined && doubtsAbout(successor, goal) < doubtsAbout(leader, goal);
+  if (leader === undefined || successor === undefined) return false;
+  // A leader that is out of reach cannot be asked to hand over, so that alone is not a reason.
+  return doubtsAbout(successor, goal) < doubtsAbout({ ...leader, answers: true }, goal);
 }
 
-/** Ranks leaders: one that stays is better than one that leaves, and a corrupt one is the last choice. */
-function doubtsAbout({ id, isCorrupt }: RosterMember, goal: Goal): number {
-  return 2 * Number(isCorrupt) + Number(goal.some((member) => member.id === id && member.after === null));
+/** Ranks leaders. The worst is corrupt, the next does not answer this client, and the next is about to leave. */
+function doubtsAbout({ id, isCorrupt, answers }: RosterMember, goal: Goal): number {
+  const leaves = goal.some((member) => member.id === id && member.after === null);
+  return 4 * Number(isCorrupt) + 2 * Number(!answers) + Number(leaves);
 }
 
 /** A voter that does not catch up gives no quorum. A learner is not promoted until it has caught up. */
