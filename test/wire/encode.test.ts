@@ -24,8 +24,9 @@ test('long-lived data shares no slab with short-lived data', () => {
     (memory) => encode(KvRecord, record('a'.repeat(200)), memory).buffer,
   );
   expect(new Set(memories).size).toBe(3);
-  const [first, second] = [1, 2].map(() => encode(KvRecord, record('a'.repeat(200)), entryMemory));
-  expect(first?.buffer).toBe(second?.buffer);
+  // Earlier tests have used a part of the slab, so it may end between two of these messages.
+  const slabs = [1, 2, 3].map(() => encode(KvRecord, record('a'.repeat(200)), entryMemory).buffer);
+  expect(new Set(slabs).size).toBeLessThan(3);
   expect(encode(KvRecord, record('a'.repeat(5000)), entryMemory).buffer.byteLength).toBeLessThan(6000);
 });
 
