@@ -173,7 +173,10 @@ export function nameOf(id: number, { nodes }: ClusterView): string {
   return nameIn(nodes, id);
 }
 
-/** A verdict could be about the wrong cluster if an endpoint leads to another one. Scripts would not see a warning. */
+/**
+ * E_WRONG_CLUSTER if an endpoint leads to a second cluster. Among raftctl's own nodes, these do not count: an empty
+ * node, another incarnation, and a node at a member's address.
+ */
 export function twoClustersError({ strangers, nodes, clusterId, incarnation, etcd }: ClusterView) {
   const others = strangers.filter(
     (node) =>

@@ -276,11 +276,13 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   override async catch(thrown: Error): Promise<void> {
     const needsCredentials = thrown instanceof RaftctlError && credentialErrors.has(thrown.code);
-    await super.catch(needsCredentials ? thrown.with({ facts: [...thrown.facts, ...(await this.#unused())] }) : thrown);
+    await super.catch(
+      needsCredentials ? thrown.with({ facts: [...thrown.facts, ...(await this.#credentialFacts())] }) : thrown,
+    );
   }
 
-  /** Names the credentials that the user has set up, but that do not apply to this command, and what prevents TLS. */
-  async #unused(): Promise<string[]> {
+  /** Likely causes of an error about credentials: settings that were not used, or a URL with `http://`. */
+  async #credentialFacts(): Promise<string[]> {
     const { unused = [], endpoints = [], urls = [], kind, context } = this.#cluster ?? {};
     const name = context === undefined ? await defaultContext(endpoints) : undefined;
     return [

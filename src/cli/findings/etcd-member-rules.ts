@@ -119,8 +119,9 @@ export const etcdMemberRules: Rules = {
       const reason = ` (${error?.message ?? 'it was not asked'})`;
       if (running) {
         const what = `${name} runs, but does not serve this client${reason}`;
+        const tlsHint = error?.code === 'E_TLS' ? view.nodes.find((node) => node.id === id)?.error?.hint : undefined;
         const otherUrl = `add a URL that reaches ${name} to the endpoints, or correct its --advertise-client-urls`;
-        const next = [(error?.code === 'E_TLS' && view.nodes.find((node) => node.id === id)?.error?.hint) || otherUrl];
+        const next = [tlsHint ?? otherUrl];
         yield { ...finding, id: 'unserved-here', severity: 'warning', what, next };
         continue;
       }

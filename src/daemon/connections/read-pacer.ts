@@ -126,7 +126,7 @@ export class ReadPacer {
     else this.defer(run, name);
   }
 
-  /** Runs a task after the sockets have had their share of a turn, so that it cannot starve them. Connections alternate. */
+  /** Runs a task after the sockets have had their share of a turn. The tasks of different connections alternate. */
   defer(run: () => void, name?: string): void {
     const tasks = this.#waiting.get(name) ?? [];
     tasks.push(run);

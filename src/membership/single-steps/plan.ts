@@ -48,7 +48,7 @@ export function planSteps(goal: Goal, roster: Roster) {
     steps: order.map(({ action, id, after }, at) => ({
       action,
       member: goal[id - 1]!,
-      /** Whether the leadership moves first. */
+      /** Whether the leadership moves first. Removing a leader would stop writes for an election. */
       movesLeader: at === movesAt,
       ...safety(after.voters, expectedLive(facts)),
     })),
@@ -64,7 +64,7 @@ export function successorOf(goal: Goal, { members, leader }: Roster): RosterMemb
     .sort((a, b) => doubtsAbout(a, goal) - doubtsAbout(b, goal) || a.lag - b.lag)[0];
 }
 
-/** A new member copies the leader's data, which may be why that leader is replaced. So a better voter goes first. */
+/** A new member copies the leader's data. If the leader is corrupt or is being replaced, that data may be wrong. */
 function hasBetterLeader(goal: Goal, roster: Roster): boolean {
   const leader = roster.members.find(({ id }) => id === roster.leader);
   const successor = successorOf(goal, roster);
@@ -73,7 +73,7 @@ function hasBetterLeader(goal: Goal, roster: Roster): boolean {
   return doubtsAbout(successor, goal) < doubtsAbout({ ...leader, answers: true }, goal);
 }
 
-/** Ranks leaders. The worst is corrupt, the next does not answer this client, and the next is about to leave. */
+/** Lower is better for a leader. Corrupt data weighs most, then being out of reach, then being about to leave. */
 function doubtsAbout({ id, isCorrupt, answers }: RosterMember, goal: Goal): number {
   const leaves = goal.some((member) => member.id === id && member.after === null);
   return 4 * Number(isCorrupt) + 2 * Number(!answers) + Number(leaves);

@@ -83,7 +83,7 @@ export class StepRun {
     if (step === undefined) return roster;
     if (!this.#isStillSafe(plan, step, roster)) return 'a voter has stopped answering';
     this.#say(`step ${total - plan.steps.length + 1} of ${total}: ${stepText(step)}`);
-    // Removing the leader would stop writes for an election. The next turn takes the step itself.
+    // The step itself follows in the next turn, under the new leader.
     const successor = step.movesLeader ? successorOf(this.#goal, roster) : undefined;
     if (successor !== undefined) return this.#moveLeader(successor);
     const obstacle = step.action === 'promote' ? this.#learnerObstacle(step, roster) : undefined;
@@ -122,8 +122,8 @@ export class StepRun {
     const learner = roster.members.find(({ id }) => id === member.id)!;
     if (learner.name === '') {
       const text = startText(member.name, this.cluster.startFlags(roster, learner, member.name));
-      if (text !== (this.#startTexts.get(learner.id) ?? text))
-        this.#say('  the members have changed, and so have the flags');
+      const shown = this.#startTexts.get(learner.id);
+      if (shown !== undefined && shown !== text) this.#say('  the members have changed, and so have the flags');
       this.#startTexts.set(learner.id, text);
       this.#logOnce(text);
       return `${member.name} has not started`;
