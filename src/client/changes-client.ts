@@ -8,7 +8,7 @@ import {
   ChangeResult,
   MemberServiceService as Members,
 } from '../gen/raftctl/v1/member.js';
-import { callAny, callLeader, inOneCluster, isTransient, unary, type Write } from './routing/calls.js';
+import { callAny, callLeader, checkBeforeRead, isTransient, unary, type Write } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
 import type { KnownLeader } from './routing/directory.js';
@@ -175,7 +175,8 @@ function sendChange(context: ClientContext, request: member.ChangeMembersRequest
 
 /** A dry run has its own method, which viewers may call. */
 async function* planChange(context: ClientContext, change: member.ChangeMembersRequest): ChangeEvents {
-  const { event } = await callLeader(context, inOneCluster(context, unary(Members.planChange, { change })));
+  await checkBeforeRead(context);
+  const { event } = await callLeader(context, unary(Members.planChange, { change }));
   if (event !== undefined) yield event;
 }
 

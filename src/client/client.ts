@@ -15,7 +15,7 @@ import { listEvents, type WatchOptions, watchEvents } from './events.js';
 import { checkJoiners, type Joiner, statusIfUp } from './joiners.js';
 import { KvClient, proposeOnce, type ReadConsistency, RegisterClient, read } from './kv-client.js';
 import { type BatchItem, type BatchOutcome, proposeStream } from './propose-stream.js';
-import { backOff, callAny, callLeader, callNode, inOneCluster, readLeader, unary } from './routing/calls.js';
+import { backOff, callAny, callLeader, callNode, checkBeforeRead, readLeader, unary } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import { ClientContext, type UnansweredChange } from './routing/context.js';
 import type { KnownLeader } from './routing/directory.js';
@@ -260,11 +260,9 @@ export class Client {
     id?: number,
   ): Promise<AsyncGenerator<snapshot.SaveSnapshotResponse>> {
     const method = snapshot.SnapshotServiceService.saveSnapshot;
+    await checkBeforeRead(this.#context);
     const source = id ?? (stale ? undefined : (await this.leader()).leader.id);
-    const download = inOneCluster(this.#context, async (node, _, signal) =>
-      node.download(method, { stale, reason }, signal),
-    );
-    return callAny(this.#context, download, source);
+    return callAny(this.#context, async (node, _, signal) => node.download(method, { stale, reason }, signal), source);
   }
 
   /** The snapshots that one node stores. */

@@ -6,6 +6,7 @@ import { ConfState } from '../gen/raft/v1/raft.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import type { Member } from '../gen/raftctl/v1/member.js';
 import type { ClientContext } from './routing/context.js';
+import type { Directory } from './routing/directory.js';
 import { explainAbsence, ofRunningNode } from './routing/no-leader.js';
 import type { Answer, LedBy, Probe } from './routing/survey.js';
 import {
@@ -51,6 +52,8 @@ export interface Stranger {
   readonly incarnation: number;
   /** Whether it knows a leader of its own cluster. Not reported for etcd. */
   readonly hasLeader?: boolean;
+  /** Whether it is at an endpoint and in another cluster, so that either cluster may be meant. */
+  readonly isSecondCluster?: boolean;
 }
 
 /** A whole cluster as this client sees it, whether there is a leader or not. */
@@ -94,7 +97,7 @@ const clockJumpMsMin = 2000;
 export async function viewCluster(context: ClientContext): Promise<ClusterView> {
   let probes = await freshSurvey(context);
   for (let looks = 1; ; looks++) {
-    const sight = sightOf(probes, context.settings.discover);
+    const sight = sightOf(probes, context);
     if (sight instanceof RaftctlError) throw sight;
     if (looks === handOverLooksMax || !mayBeHandingOver(sight)) return sight;
     await sleep(electionPollMs);
@@ -144,7 +147,7 @@ export async function* watchCluster(context: ClientContext, signal: AbortSignal)
     // The first survey may outlast the signal, if a node is silent. Its result still counts.
     do {
       changed = deferred();
-      yield sightOf([...probes.values()], context.settings.discover);
+      yield sightOf([...probes.values()], context);
       if (!stop.aborted) await changed.promise;
     } while (!stop.aborted);
   } finally {
@@ -193,7 +196,8 @@ function hasClockJumped({ clockAheadMs, rttMs }: Answer, { wallClockMs }: NodeSt
   return Math.abs(wallClockMs - Date.now() - clockAheadMs) > clockJumpMsMin + rttMs;
 }
 
-function sightOf(probes: readonly Probe[], everyVoterAsked: boolean): ClusterSight {
+function sightOf(probes: readonly Probe[], { settings, directory }: ClientContext): ClusterSight {
+  const everyVoterAsked = settings.discover;
   const newest = newestFirst(probes)[0]?.status;
   if (newest === undefined || newest.clusterId === '') return explainAbsence(probes, everyVoterAsked);
   const { clusterId, incarnation } = newest;
@@ -222,12 +226,14 @@ function sightOf(probes: readonly Probe[], everyVoterAsked: boolean): ClusterSig
     leader,
     nodes: [...ids].sort((a, b) => a - b).map((id) => nodeView(id, members.get(id), probes, answers)),
     absence: leader === undefined ? explainAbsence(probes, everyVoterAsked) : undefined,
-    strangers: strangers.map(toStranger),
+    strangers: strangers.map((answer) => toStranger(answer, directory)),
   };
 }
 
-function toStranger({ address, status: { id, clusterId, incarnation, leader } }: Answer): Stranger {
-  return { address, id, clusterId, incarnation, hasLeader: leader !== 0 };
+function toStranger({ address, status }: Answer, directory: Directory): Stranger {
+  const { id, clusterId, incarnation, leader } = status;
+  const isSecondCluster = directory.isSecondCluster(address, status);
+  return { address, id, clusterId, incarnation, hasLeader: leader !== 0, isSecondCluster };
 }
 
 function nodeView(id: number, member: Member | undefined, probes: readonly Probe[], answers: Answer[]): NodeView {

@@ -91,7 +91,7 @@ export async function survey(ask: Ask, options: EtcdOptions, last?: Survey): Pro
     .sort((a, b) => Number(!a.name) - Number(!b.name) || a.name.localeCompare(b.name, 'en', { numeric: true }));
   const strangers = all
     .filter((answer) => !answers.includes(answer) && options.endpoints.includes(answer.url))
-    .map((answer) => ({ address: answer.url, id: answer.id, clusterId: answer.clusterId, incarnation: 0 }));
+    .map(({ url, id, clusterId }) => ({ address: url, id, clusterId, incarnation: 0, isSecondCluster: true }));
   return { clusterId, members, leader: leaderAmong(members), strangers, hasTwin };
 }
 

@@ -102,6 +102,25 @@ test('the advertised address replaces a listed one that other nodes cannot dial,
   expect(addressAfter('no answer')).toBe('listed:2');
 });
 
+test('the endpoint of a member needs no check if the cluster reaches that member', () => {
+  const directory = new Directory({ endpoints: ['n1:1', 'n2:1'], discover: true } as Partial<Settings> as Settings);
+  const unprovenIf = (connected: boolean) => {
+    directory.learn('n1:1', { ...status(1, 5, 'n2:1'), links: [PeerLink.create({ id: 2, connected })] });
+    return directory.unprovenEndpoints();
+  };
+  expect(unprovenIf(true)).toEqual([]);
+  expect(unprovenIf(false)).toEqual(['n2:1']);
+});
+
+test('an empty node counts as a member only if it advertises the address of that member', () => {
+  const directory = new Directory({ endpoints: ['n1:1', 'tunnel:2'], discover: true } as Partial<Settings> as Settings);
+  directory.learn('n1:1', status(1, 5, 'listed:2'));
+  directory.learn('tunnel:2', NodeStatus.fromPartial({ id: 2, address: 'other:2' }));
+  expect(directory.addressOf(2)).toBe('listed:2');
+  directory.learn('tunnel:2', NodeStatus.fromPartial({ id: 2, address: 'listed:2' }));
+  expect(directory.addressOf(2)).toBe('tunnel:2');
+});
+
 test.each([
   ['a node that has missed the removal of founder 3', false, 1, { 1: 'a', 2: 'b', 3: 'c' }],
   ['a node after all founders were replaced', false, 1, {}],
@@ -116,5 +135,5 @@ test.each([
   };
   const directory = new Directory({ endpoints: ['n1:1'] } as Partial<Settings> as Settings);
   directory.learn('n1:1', founded({ 1: 'a', 2: 'b' }));
-  expect(directory.isOtherCluster({ ...founded(instances), incarnation })).toBe(isOther);
+  expect(directory.isSecondCluster('n1:1', { ...founded(instances), incarnation })).toBe(isOther);
 });

@@ -173,16 +173,9 @@ export function nameOf(id: number, { nodes }: ClusterView): string {
   return nameIn(nodes, id);
 }
 
-/**
- * E_WRONG_CLUSTER if an endpoint leads to a second cluster. Among raftctl's own nodes, these do not count: an empty
- * node, another incarnation, and a node at a member's address.
- */
-export function twoClustersError({ strangers, nodes, clusterId, incarnation, etcd }: ClusterView) {
-  const others = strangers.filter(
-    (node) =>
-      (etcd || nodes.every(({ member }) => member?.address !== node.address)) &&
-      (node.clusterId === clusterId ? node.incarnation === incarnation : node.clusterId !== ''),
-  );
+/** E_WRONG_CLUSTER if an endpoint leads to a second cluster. */
+export function twoClustersError({ strangers, clusterId }: ClusterView) {
+  const others = strangers.filter(({ isSecondCluster }) => isSecondCluster);
   return others.length === 0 ? undefined : twoClusters(clusterId, others);
 }
 

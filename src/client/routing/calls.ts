@@ -8,6 +8,7 @@ import { awaitLeader } from './lookout.js';
 import { readNearest } from './nearest.js';
 import { explainAbsence, isUnavailable, isUnconnected, unreachableLeader } from './no-leader.js';
 import {
+  hasCluster,
   isAnswer,
   leaderIn,
   locates,
@@ -47,10 +48,11 @@ export function unary<Request, Response>(method: Method<Request, Response>, requ
   return (node, deadlineMs, signal) => node.unary(method, request, deadlineMs, signal);
 }
 
-/** Makes a read check the endpoints like a write. A backup or a plan of the wrong cluster would do harm later. */
-export function inOneCluster<Result>(context: ClientContext, attempt: Attempt<Result>): Attempt<Result> {
-  return (node, deadlineMs, signal) =>
-    requireOneCluster(context, deadlineMs).then(() => attempt(node, deadlineMs, signal));
+/** Checks the endpoints as a write does. Call it before a backup or a plan: one of the wrong cluster does harm later. */
+export async function checkBeforeRead(context: ClientContext): Promise<void> {
+  if (context.root.isOneCluster) return;
+  const call = new Call(context, async () => {}, undefined);
+  await call.retry(() => call.tryCheck());
 }
 
 /** Calls the leader. Follows leader hints and waits for elections. Gives up early if no quorum is reachable. */
@@ -139,6 +141,7 @@ class Call<Result> implements UnansweredChange {
         if (!(thrown instanceof RaftctlError)) throw thrown;
         // Other nodes have just named this leader, so the fault lies between it and this client.
         if (!cached && hop === 0 && isUnconnected(thrown)) throw unreachableLeader(`node ${leader.id}`, thrown);
+        if (cached && isReusedAddress(thrown)) return this.tryLeader();
         const hint = thrown.leaderHint;
         const next = hint?.address ? directory.learnHint(hint, leader.address) : undefined;
         if (next === undefined || next.address === leader.address || hop === hopsMax) throw thrown;
@@ -148,11 +151,20 @@ class Call<Result> implements UnansweredChange {
   }
 
   async tryNode(id: number): Promise<Result> {
-    const address = this.context.directory.addressOf(id) ?? (await this.#findNode(id));
+    const { directory } = this.context;
+    const address = directory.addressOf(id) ?? (await this.#findNode(id));
     // The caller chose this node, so waiting for an election does not help.
     this.#mayPass = false;
     if (this.write) await requireOneCluster(this.context, this.#deadlineMs - roundMinMs);
-    return this.#send(address);
+    // The check may have found the node in a later incarnation.
+    return this.#send(directory.addressOf(id) ?? address);
+  }
+
+  /** The first member that answers lists the others, so that the check need not wait for them. */
+  async tryCheck(): Promise<void> {
+    const probes = await survey(this.context, this.#deadlineMs, (seen) => seen.some(hasCluster));
+    if (!probes.some(hasCluster)) throw this.#explain(probes);
+    await requireOneCluster(this.context, this.#deadlineMs);
   }
 
   async tryAny(): Promise<Result> {
@@ -294,6 +306,11 @@ class Call<Result> implements UnansweredChange {
     this.#mayPass = error.retryable && error.code !== 'E_NO_QUORUM' && probes.some(isAnswer);
     return error;
   }
+}
+
+/** Whether another program, another cluster or an empty node answers at the address. */
+function isReusedAddress({ code, changed }: RaftctlError): boolean {
+  return changed === 'no' && ['E_WRONG_CLUSTER', 'E_NOT_BOOTSTRAPPED', 'E_NOT_RAFTNODE', 'E_TLS'].includes(code);
 }
 
 /** Exponential backoff with jitter. @param attempt counts from 1 */

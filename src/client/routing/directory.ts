@@ -1,5 +1,6 @@
 import { isEndpoint, isLocalAddress, normalizeAddress } from '../../base/address.js';
 import { RaftctlError } from '../../base/errors.js';
+import { isLinkAlive } from '../../base/limits.js';
 import { BOOTSTRAP_INDEX, FIRST_INCARNATION } from '../../base/peer-facts.js';
 import type { NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
@@ -34,6 +35,10 @@ export class Directory {
   askedMs = 0;
   readonly #endpoints: readonly string[];
   readonly #addressOf = new Map<number, string>();
+  /** Nodes without a cluster, by id. They are kept apart, because a wiped machine may have the id of a member. */
+  readonly #emptyNodes = new Map<number, { address: string; advertised: string }>();
+  /** The members to which the last node that answered was connected. */
+  #heard: readonly number[] = [];
   /** The addresses in the newest member list, and the applied index of the node that reported it. */
   #listed = { index: -1, addressOf: new Map<number, string>() };
   /** The client's cluster: the configured one, or else that of the first endpoint that answered. */
@@ -84,6 +89,14 @@ export class Directory {
     return this.#endpoints.filter((endpoint) => !known.has(endpoint));
   }
 
+  /** Endpoints at which a member is listed that neither this client nor the last node that answered has reached. */
+  unprovenEndpoints(): string[] {
+    return [...this.#addressOf]
+      .filter(([id, address]) => !this.#heard.includes(id) && !this.#confirmed.has(address))
+      .map(([, address]) => address)
+      .filter((address) => this.#endpoints.includes(address));
+  }
+
   /** If this node has met a later incarnation, returns the endpoints at which it may run. */
   laterEndpoints({ laterNodes }: NodeStatus): string[] {
     const later = laterNodes.filter(({ incarnation }) => incarnation > this.#incarnation);
@@ -98,7 +111,9 @@ export class Directory {
 
   /** The address at which the node answered, or else its address in the member list. */
   addressOf(id: number): string | undefined {
-    return this.#addressOf.get(id);
+    const known = this.#addressOf.get(id);
+    const empty = this.#emptyNodes.get(id);
+    return empty !== undefined && (known === undefined || known === empty.advertised) ? empty.address : known;
   }
 
   /** Whether to ask this address for its status before a call. Through a tunnel, it may lead to another cluster. */
@@ -152,7 +167,7 @@ export class Directory {
     if (status.clusterId !== '' && this.#endpoints.includes(address)) this.#clusterId ??= status.clusterId;
     this.#ledEndpoints.delete(address);
     this.#confirmed.delete(address);
-    if (this.isOtherCluster(status)) return false;
+    if (this.#isOtherCluster(status)) return false;
     if (this.#founders.length === 0) this.#founders = foundersOf(status);
     if (status.clusterId !== '' && status.incarnation < this.#incarnation) return false;
     if (this.#endpoints.includes(address)) {
@@ -172,6 +187,13 @@ export class Directory {
     if (status.leader !== 0) this.ledTerm = Math.max(this.ledTerm, status.hardState?.term ?? 0);
     this.askedMs = performance.now();
     this.#confirmed.add(address);
+    if (status.clusterId === '') {
+      if (this.#emptyNodes.size < addressesMax)
+        this.#emptyNodes.set(status.id, { address, advertised: status.address });
+      return true;
+    }
+    this.#emptyNodes.delete(status.id);
+    this.#heard = status.links.filter((link) => isLinkAlive(link) && !link.saysAddress).map(({ id }) => id);
     if (this.settings.discover) {
       this.#learnMembers(status);
       this.#learnAdvertised(status);
@@ -180,15 +202,20 @@ export class Directory {
     return true;
   }
 
-  /** Whether a node has another cluster id, or comes from another bootstrap under the same id. */
-  isOtherCluster(status: NodeStatus): boolean {
-    if (status.clusterId === '') return false;
-    return status.clusterId !== this.#clusterId || !mayShareBootstrap(this.#founders, foundersOf(status));
+  /** Whether an endpoint leads to a second cluster. An empty node or another incarnation is not a second cluster. */
+  isSecondCluster(address: string, status: NodeStatus): boolean {
+    return this.#endpoints.includes(address) && this.#isOtherCluster(status);
   }
 
   /** Records that an address gave no status. */
   learnFailure(address: string): void {
     this.#ledEndpoints.delete(address);
+  }
+
+  /** Whether a node has another cluster id, or comes from another bootstrap under the same id. */
+  #isOtherCluster(status: NodeStatus): boolean {
+    if (status.clusterId === '') return false;
+    return status.clusterId !== this.#clusterId || !mayShareBootstrap(this.#founders, foundersOf(status));
   }
 
   /** A listed address replaces a known one only if the member has moved. The client may reach it by another name. */

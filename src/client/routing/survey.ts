@@ -28,6 +28,9 @@ export const electionPollMs = 100;
 /** While a client is in use, it asks for the members at this interval. */
 const refreshMs = 5000;
 
+/** The wait for a member that may be down, before a first write. Commands must stay usable while a machine hangs. */
+const unprovenWaitMs = 250;
+
 type IsEnough = (probes: readonly Probe[]) => boolean;
 
 /**
@@ -164,28 +167,36 @@ export async function requireOneCluster({ root }: ClientContext, deadlineMs: num
   const timer = setTimeout(expired.resolve, Math.max(0, Math.min(deadlineMs - performance.now(), TIMEOUT_MS_MAX)));
   await Promise.race([root.endpointCheck, expired.promise]).finally(() => clearTimeout(timer));
   if (root.isOneCluster) return;
-  throw new RaftctlError('E_CONN_TIMEOUT', `no answer from ${root.directory.unknownEndpoints().join(', ')} in time`, {
-    facts: ['an endpoint that is not in the member list may belong to another cluster'],
+  const silent = [...root.directory.unknownEndpoints(), ...root.directory.unprovenEndpoints()];
+  throw new RaftctlError('E_CONN_TIMEOUT', `no answer from ${silent.join(', ')} in time`, {
+    facts: ['an endpoint that the cluster does not reach may belong to another cluster'],
     hint: 'leave that endpoint out, or raise --timeout',
     retryable: true,
   });
 }
 
 async function checkEndpoints(context: ClientContext): Promise<void> {
-  const limitMs = context.dialDeadline();
-  const probes = context.directory.unknownEndpoints().map((address) => probe(context, address, limitMs));
-  // A node of an old incarnation is foreign too, but it is not another cluster.
-  const isOfOtherCluster = ({ status }: Answer) => context.directory.isOtherCluster(status);
-  const foreign = (await Promise.all(probes)).filter(isAnswer).filter(isOfOtherCluster);
-  if (foreign.length > 0) {
-    const others = foreign.map(({ address, status: { clusterId } }) => ({ address, clusterId }));
-    throw twoClusters(context.directory.clusterId, others);
-  }
+  const { directory, settings } = context;
+  const soonMs = performance.now() + Math.min(unprovenWaitMs, settings.timeoutMs / 4);
+  const probes = await Promise.all([
+    ...directory.unknownEndpoints().map((address) => probe(context, address, context.dialDeadline())),
+    ...directory.unprovenEndpoints().map((address) => probe(context, address, context.dialDeadline(soonMs))),
+  ]);
+  const others = probes
+    .filter(isAnswer)
+    .filter(({ address, status }) => directory.isSecondCluster(address, status))
+    .map(({ address, status: { clusterId } }) => ({ address, clusterId }));
+  if (others.length > 0) throw twoClusters(directory.clusterId, others);
   context.root.isOneCluster = true;
 }
 
 export function isAnswer(probe: Probe): probe is Answer {
   return 'status' in probe;
+}
+
+/** False for a new or wiped node, and for a failed probe. */
+export function hasCluster(probe: Probe): boolean {
+  return isAnswer(probe) && probe.status.clusterId !== '';
 }
 
 /** Why the probe of an address failed; undefined if it succeeded or was not made. */
@@ -196,10 +207,13 @@ export function errorAt(address: string | undefined, probes: readonly Probe[]): 
 
 /**
  * The answers from the latest incarnation of the client's cluster. An incarnation with a leader takes precedence,
- * because a node of a restored copy may listen at a member's address.
+ * because a node of a restored copy may listen at a member's address. A member takes precedence over an empty node with
+ * its id.
  */
 export function answersOf(probes: readonly Probe[]): Answer[] {
-  const own = probes.filter(isAnswer).filter(({ isForeign }) => !isForeign);
+  const answers = probes.filter(isAnswer).filter(({ isForeign }) => !isForeign);
+  const memberIds = new Set(answers.filter(hasCluster).map(({ status }) => status.id));
+  const own = answers.filter((answer) => hasCluster(answer) || !memberIds.has(answer.status.id));
   const led = own.filter(({ status }) => status.leader !== 0);
   const latest = Math.max(...(led.length > 0 ? led : own).map(({ status }) => status.incarnation));
   return own.filter(({ status }) => status.incarnation === latest);
@@ -221,7 +235,7 @@ export function leaderIn(probes: readonly Probe[]): LedBy | undefined {
   for (const { leader: id, hardState, links } of answers) {
     const term = hardState?.term ?? 0;
     if (id === 0 || term < (leader?.term ?? 0)) continue;
-    const own = answers.find((answer) => answer.id === id);
+    const own = answers.find((answer) => answer.id === id && answer.clusterId !== '');
     const leads = own === undefined ? links.every((link) => link.id !== id || isLinkAlive(link)) : own.leader === id;
     if (leads) leader = { id, term };
   }
@@ -250,7 +264,8 @@ export function locatesLeader(probes: readonly Probe[], directory: Directory): b
 export function locates(id: number, probes: readonly Probe[], directory: Directory): boolean {
   if (directory.addressOf(id) === undefined) return false;
   const isAsked = (endpoint: string) => probes.some(({ address }) => address === endpoint);
-  return answersOf(probes).some(({ status }) => status.id === id) || directory.unknownEndpoints().every(isAsked);
+  const hasAnswered = answersOf(probes).some((answer) => answer.status.id === id && hasCluster(answer));
+  return hasAnswered || directory.unknownEndpoints().every(isAsked);
 }
 
 /** Errors that prove that the node is running. */

@@ -1,0 +1,97 @@
+import { describe, expect, test } from 'vitest';
+import { deferred } from '../../src/base/deferred.js';
+import { RaftctlError } from '../../src/base/errors.js';
+import { createClient } from '../../src/client/index.js';
+import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
+import { SaveSnapshotResponse } from '../../src/gen/raftctl/v1/snapshot.js';
+import { afterThisTest } from '../clean-up.js';
+import { errorOf, FakeNode, startTrio } from './fake-node.js';
+
+// After a restore, the endpoints in a script often name both the old machines and the new ones.
+
+const written = { index: 7, term: 1, version: 1 };
+
+function serve<Nodes extends FakeNode[]>(nodes: Nodes): Nodes {
+  for (const node of nodes) {
+    node.on('put', () => written);
+    node.onStream('saveSnapshot', async function* () {
+      yield SaveSnapshotResponse.create();
+    });
+    afterThisTest(() => node.stop());
+  }
+  return nodes;
+}
+
+function connect(...nodes: FakeNode[]) {
+  const client = createClient({ endpoints: nodes.map(({ address }) => address), dialTimeoutMs: 60_000 });
+  afterThisTest(() => client.close());
+  return client;
+}
+
+/** Makes the node the only voter of a cluster. */
+function leadAlone(node: FakeNode, cluster: Partial<NodeStatus>): void {
+  const { id } = node.status;
+  const alone = { id, leader: id, role: Role.LEADER, confState: { voters: [id] } };
+  node.status = NodeStatus.fromPartial({ ...cluster, ...alone, members: [{ id, address: node.address }] });
+}
+
+/** Holds the status of a node back until the client has asked another node twice. So that one answers first. */
+function answerAfter(other: FakeNode, node: FakeNode): void {
+  const askedTwice = deferred<void>();
+  other.on('getStatus', () => {
+    if (other.requests('getStatus').length > 1) askedTwice.resolve();
+    return { status: other.status };
+  });
+  node.on('getStatus', () => askedTwice.promise.then(() => ({ status: node.status })));
+}
+
+describe('an endpoint at which a member is listed', () => {
+  test('stops a write if another cluster answers there', async () => {
+    const nodes = serve(await startTrio());
+    leadAlone(nodes[2], { clusterId: 'd'.repeat(32) });
+    answerAfter(nodes[0], nodes[2]);
+    const client = connect(...nodes);
+    await client.leader();
+    expect((await client.view()).strangers).toMatchObject([{ id: 3, isSecondCluster: true }]);
+    expect((await errorOf(client.kv.put('key', '1'))).message).toContain('two clusters');
+    expect(nodes.flatMap((node) => node.requests('put'))).toEqual([]);
+  });
+
+  test('does not stop a write if it hangs', async () => {
+    const nodes = serve(await startTrio());
+    nodes[2].on('getStatus', () => deferred<object>().promise);
+    expect(await connect(...nodes).kv.put('key', '1')).toMatchObject(written);
+  });
+});
+
+test('a backup comes from the restored cluster, although the old one answers first', async () => {
+  const [restored, ...old] = serve([await FakeNode.start(4), ...(await startTrio())]);
+  leadAlone(restored, { clusterId: old[0].status.clusterId, incarnation: 9 });
+  answerAfter(old[0], restored);
+  const client = connect(...old, restored);
+  await client.leader();
+  await (await client.saveSnapshot(false, '')).next();
+  expect([restored, ...old].map((node) => node.requests('saveSnapshot').length)).toEqual([1, 0, 0, 0]);
+});
+
+test('an empty node with the id of the leader does not take its place', async () => {
+  const [wiped, leader, follower] = serve([await FakeNode.start(1), ...(await startTrio())]);
+  const client = connect(wiped, follower);
+  expect(await client.view()).toMatchObject({ leader: { address: leader.address }, strangers: [{ clusterId: '' }] });
+  await client.kv.put('key', '1');
+  expect([wiped, leader].map((node) => node.requests('put').length)).toEqual([0, 1]);
+});
+
+test.each(['E_WRONG_CLUSTER', 'E_NOT_BOOTSTRAPPED'] as const)(
+  'a client finds the new leader after %s at the address of the old one',
+  async (code) => {
+    const [first, second, third] = serve(await startTrio());
+    const client = connect(first, second);
+    await client.kv.put('key', '1');
+    first.status = NodeStatus.fromPartial({ id: 1, clusterId: code === 'E_WRONG_CLUSTER' ? 'd'.repeat(32) : '' });
+    first.on('put', () => new RaftctlError(code, 'another node has this address'));
+    for (const { status } of [second, third]) status.leader = 2;
+    await client.kv.put('key', '2');
+    expect(second.requests('put')).toHaveLength(1);
+  },
+);
