@@ -4,11 +4,15 @@ import type { ClusterView } from '../client/index.js';
 import { ClusterService, MaintenanceService } from '../gen/etcdserverpb/etcd.js';
 import type { Roster, RosterMember } from '../membership/single-steps/goal.js';
 import type { EtcdConnection } from './connection.js';
+import { unnamedCorruptIds } from './maintenance/transfer.js';
 import { refuseStrangers } from './survey.js';
 import { corruptIds, viewCluster } from './view.js';
 
 /** etcd's membership calls. The interface `SingleSteps` of the command line describes the methods. */
 export class EtcdSteps {
+  /** Found once, because each member reads its whole database for it. */
+  #unnamedCorrupt: readonly number[] | undefined;
+
   constructor(private readonly connection: EtcdConnection) {}
 
   async roster(): Promise<Roster> {
@@ -20,7 +24,8 @@ export class EtcdSteps {
     }
     const view = await viewCluster(survey, this.connection);
     const isStalled = (id: number) => view.nodes.some((node) => node.id === id && node.status?.applyStalled);
-    const corrupt = corruptIds(members);
+    this.#unnamedCorrupt ??= await unnamedCorruptIds(this.connection, members);
+    const corrupt = [...corruptIds(members), ...this.#unnamedCorrupt];
     const statuses = members.flatMap(({ status }) => status ?? []);
     const commit = Math.max(...statuses.map(({ raftIndex }) => raftIndex));
     return {

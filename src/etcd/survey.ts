@@ -186,8 +186,9 @@ function noAnswer(probes: Probes, clusterId: string): RaftctlError {
     }
     return new RaftctlError('E_WRONG_CLUSTER', `${url} belongs to cluster ${result.clusterId}, not to ${clusterId}`);
   });
-  // A refusal explains more than a member that is down.
-  const worst = errors.reduce((first, next) => (first.retryable && !next.retryable ? next : first));
+  // A refusal or a failed login explains more than a member that is down.
+  const weightOf = ({ retryable, code }: RaftctlError) => (retryable ? Number(code === 'E_NO_QUORUM') : 2);
+  const worst = errors.reduce((first, next) => (weightOf(next) > weightOf(first) ? next : first));
   const others = errors.filter((error) => error !== worst).map(({ message }) => message);
   return worst.with({ changed: 'no', facts: [...new Set([...worst.facts, ...others])] });
 }

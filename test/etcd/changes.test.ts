@@ -253,7 +253,7 @@ describeWithEtcd('changes of the members of etcd', () => {
     const body = JSON.stringify({ action: 'ACTIVATE', alarm: 'CORRUPT', memberID: BigInt(`0x${id}`).toString() });
     await fetch(`${etcd.member(leader).clientUrl}/v3/maintenance/alarm`, { method: 'POST', body });
     const { stderr } = await etcd.raftctl(['leader', 'transfer', corrupt, '--yes']);
-    expect(stderr).toMatch(/^warning: alarm CORRUPT for .*has the alarm CORRUPT/ms);
+    expect(stderr).toMatch(/^warning: alarm CORRUPT for .*is corrupt/ms);
     expect((await member(`remove ${leader} --yes`)).stderr).toContain(`moving the leadership to ${sound}`);
   });
 

@@ -87,6 +87,22 @@ describeWithEtcd('cluster maintain, if it must skip a member,', () => {
     await expect(cluster.etcdctl(['get', 'key', '--rev=2'])).rejects.toThrow('compacted');
   });
 
+  test('compacts nothing for a user who may not defragment', async () => {
+    const cluster = await startEtcd({ members: 1, password: 'secret' });
+    const setUp = await cluster.shell(`set -e
+      etcdctl put key old; etcdctl put key new
+      etcdctl role add reader; etcdctl role grant-permission reader read '' --prefix
+      etcdctl user add bob:bob; etcdctl user grant-role bob reader`);
+    expect(setUp).toMatchObject(succeeded);
+    for (const args of [
+      [...maintain, '--yes'],
+      ['cluster', 'verify'],
+    ]) {
+      expect(await cluster.raftctl(args, { ETCDCTL_USER: 'bob:bob' })).toMatchObject({ exitCode: 4 });
+    }
+    expect(await cluster.etcdctl(['get', 'key', '--rev=2'])).toContain('old');
+  });
+
   test('and a backup refuse a cluster with the alarm CORRUPT', async () => {
     const cluster = await startEtcd({ members: 1 });
     const body = JSON.stringify({ action: 'ACTIVATE', alarm: 'CORRUPT', memberID: '1' });

@@ -81,6 +81,25 @@ describeWithEtcd('operations on etcd', () => {
     expect(diverged).toMatchObject({ exitCode: 14, stdout: expect.stringMatching(`${id} +DIFFERS`) });
   });
 
+  test('damage is found right after a compaction, and an alarm without a name keeps that member from leading', async () => {
+    const cluster = await startEtcd();
+    const [leader, [victim = '', sound = '']] = [await cluster.leader(), await cluster.followers()];
+    await cluster.etcdctl(['put', 'colour', 'green']);
+    await cluster.etcdctl(['compact', '2', '--physical']);
+    await cluster.etcdctl(['defrag', '--cluster']);
+    // The other members keep the hash that they stored during the compaction.
+    await cluster.kill(victim);
+    changeValueIn(join(cluster.member(victim).dataDir, 'member/snap/db'));
+    await cluster.restart(victim);
+    expect(await cluster.raftctl(['cluster', 'verify'])).toMatchObject({ exitCode: 14 });
+
+    const body = JSON.stringify({ action: 'ACTIVATE', alarm: 'CORRUPT' });
+    await fetch(`${cluster.member(leader).clientUrl}/v3/maintenance/alarm`, { method: 'POST', body });
+    expect((await cluster.raftctl(['leader', 'transfer', victim, '--yes'])).stderr).toContain(`${victim} is corrupt`);
+    const removal = await cluster.raftctl(['member', 'remove', leader, '--yes']);
+    expect(removal.stderr).toContain(`moving the leadership to ${sound}`);
+  });
+
   test('cluster verify names a leader that has lost writes', async () => {
     const cluster = await startEtcd();
     for (const name of ['old', 'new']) {

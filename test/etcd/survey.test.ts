@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { RaftctlError } from '../../src/base/errors.js';
 import type { EtcdOptions } from '../../src/etcd/channel.js';
 import { survey } from '../../src/etcd/survey.js';
 import { MemberListResponse, StatusResponse } from '../../src/gen/etcdserverpb/etcd.js';
@@ -24,4 +25,11 @@ test('the advertised URLs of a busy cluster are used', async () => {
 test.each([5, 5000])('a local cluster with the same ids, at index %i, is not used', async (local) => {
   const urls = await urlsThroughTunnel((url) => (url === 'http://tunnel' ? 100 : local));
   expect(urls).toEqual(['http://tunnel', undefined]);
+});
+
+test('a failed login explains more than an endpoint that is down', async () => {
+  const ask = (url: string) =>
+    Promise.reject(new RaftctlError(url === 'http://m1' ? 'E_CONN_REFUSED' : 'E_NO_QUORUM', url, { retryable: true }));
+  const options = { endpoints: ['http://m1', 'http://m2'] } as Partial<EtcdOptions> as EtcdOptions;
+  await expect(survey(ask, options)).rejects.toMatchObject({ code: 'E_NO_QUORUM' });
 });

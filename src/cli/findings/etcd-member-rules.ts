@@ -119,9 +119,10 @@ export const etcdMemberRules: Rules = {
       const reason = ` (${error?.message ?? 'it was not asked'})`;
       if (running) {
         const what = `${name} runs, but does not serve this client${reason}`;
-        const tlsHint = error?.code === 'E_TLS' ? view.nodes.find((node) => node.id === id)?.error?.hint : undefined;
+        const isRefused = error?.code === 'E_TLS' || error?.code === 'E_PERMISSION';
+        const ownHint = isRefused ? view.nodes.find((node) => node.id === id)?.error?.hint : undefined;
         const otherUrl = `add a URL that reaches ${name} to the endpoints, or correct its --advertise-client-urls`;
-        const next = [tlsHint ?? otherUrl];
+        const next = [ownHint ?? otherUrl];
         yield { ...finding, id: 'unserved-here', severity: 'warning', what, next };
         continue;
       }

@@ -15,7 +15,7 @@ type HashAnswer = StateHash | RaftctlError;
 /** A member with one of these findings would never reach the index. */
 const haltedCodes = ['W_FENCED', 'W_LOST_ENTRIES', 'W_WIPED', 'W_FORMAT'];
 
-/** Waits for the hash of each member. */
+/** Waits for the hash of each member. @throws RaftctlError E_PERMISSION if all of them refuse this caller */
 export async function collectHashes(
   client: Pick<Adapter, 'awaitStateHash'>,
   view: ClusterView,
@@ -32,7 +32,10 @@ export async function collectHashes(
     return answer.catch((thrown) => (thrown instanceof RaftctlError ? thrown : Promise.reject(thrown)));
   };
   const members = view.nodes.filter(({ member }) => member !== undefined);
-  return new Map(await Promise.all(members.map(async (node) => [node.id, await ask(node)] as const)));
+  const answers = await Promise.all(members.map(async (node) => [node.id, await ask(node)] as const));
+  const denials = answers.filter(([, answer]) => answer instanceof RaftctlError && answer.code === 'E_PERMISSION');
+  if (denials[0] !== undefined && denials.length === answers.length) throw denials[0][1];
+  return new Map(answers);
 }
 
 /** Compares the state hashes at an index. The most common hash counts as correct, and the leader breaks a tie. */

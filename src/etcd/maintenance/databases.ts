@@ -13,6 +13,7 @@ export class EtcdDatabases {
 
   async inspect() {
     const { revision } = await readBarrier(this.connection, 'leader');
+    await this.#requireAdmin();
     return { revision, isFull: (await this.#spaceAlarms()).length > 0 };
   }
 
@@ -41,6 +42,16 @@ export class EtcdDatabases {
     for (const alarm of await this.#spaceAlarms()) {
       await this.connection.call('voter', MaintenanceService.alarm, { ...alarm, action: AlarmAction.DEACTIVATE });
     }
+  }
+
+  /**
+   * etcd lets more users compact than defragment, and a compaction cannot be undone. A hash needs the same role as a
+   * defragmentation, and costs nothing for a future revision.
+   */
+  async #requireAdmin(): Promise<void> {
+    const request = { revision: String(Number.MAX_SAFE_INTEGER) };
+    const result = await orError(this.connection.call('leader', MaintenanceService.hashKv, request));
+    if (result instanceof RaftctlError && result.code === 'E_PERMISSION') throw result;
   }
 
   /** Includes the alarms of members that have been removed. They still stop all writes. */

@@ -94,15 +94,13 @@ export async function awaitStateHash(connection: EtcdConnection, id: number, rev
   for (; ; await sleep(pollMs)) {
     const { header, raftAppliedIndex, isLearner } = await connection.call(id, MaintenanceService.status, {});
     if (isLearner) return { phase: MISSED, hash: '', reason: 'etcd does not hash a learner' };
-    let answer = await orError(hashAt(revision));
-    if (answer instanceof RaftctlError && isCompacted(answer)) {
-      // Older versions refuse the revision of the last compaction, unless it is asked for as 0, the current one.
-      answer = await hashAt(0);
-      if (answer.header?.revision !== revision) return { phase: MISSED, hash: '', reason: 'was compacted; try again' };
-    }
+    // For the revision of a compaction, etcd returns a stored hash, and 3.4 refuses. For 0, it reads the current data.
+    const current = header?.revision === revision ? await hashAt(0) : undefined;
+    const answer = current?.header?.revision === revision ? current : await orError(hashAt(revision));
     if (!(answer instanceof RaftctlError)) {
       return { phase: DONE, hash: String(answer.hash), compactedTo: answer.compactRevision };
     }
+    if (isCompacted(answer)) return { phase: MISSED, hash: '', reason: 'was compacted; try again' };
     if (!answer.message.includes('future revision')) throw answer;
     commit ??= await highest(connection, ({ raftIndex }) => raftIndex);
     // The member has applied the entries that made the revision, so it lacks writes. The text serves as its hash.

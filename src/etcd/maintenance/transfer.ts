@@ -1,5 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { MAX_LAG_DEFAULT } from '../../base/limits.js';
+import { majority } from '../../base/majority.js';
 import { wireId } from '../../base/wide-ids.js';
 import { MaintenanceService } from '../../gen/etcdserverpb/etcd.js';
 import type { TransferLeaderResponse } from '../../gen/raftctl/v1/leader.js';
@@ -23,7 +24,7 @@ export async function transferLeader(
   const from = leader?.id ?? 0;
   if (target === from) return { from, to: from, term: raftTerm, elapsedMs: 0, unchanged: true };
   const others = members.filter(({ id }) => id !== from);
-  const corrupt = corruptIds(members);
+  const corrupt = [...corruptIds(members), ...(await unnamedCorruptIds(connection, members))];
   const following = others.filter(({ id, status }) => status?.leader === wireId(from) && !corrupt.includes(id));
   const successor = target === undefined ? newestVoter(following) : others.find(({ id }) => id === target);
   if (successor === undefined) {
@@ -33,7 +34,7 @@ export async function transferLeader(
   }
   checkSuccessor(successor, raftIndex, maxLag);
   if (corrupt.includes(successor.id)) {
-    const message = `${successor.name} has the alarm CORRUPT, and would send its data to other members`;
+    const message = `the data of ${successor.name} is corrupt, and a leader sends its data to other members`;
     throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl doctor' });
   }
 
@@ -50,6 +51,24 @@ export async function transferLeader(
     throw new RaftctlError('E_TRANSFER_TIMEOUT', `${name} has not taken over`, { facts, hint, changed: 'unknown' });
   }
   return { from, to, term: own.raftTerm, elapsedMs, unchanged: false };
+}
+
+/**
+ * If an alarm CORRUPT names no member, returns the voters whose hash differs from that of a majority. The alarm stops
+ * all writes, so sound members have the same revision.
+ */
+export async function unnamedCorruptIds(connection: EtcdConnection, members: readonly SurveyedMember[]) {
+  if (!corruptIds(members).includes(0)) return [];
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const hashOf = async ({ id, status }: SurveyedMember) => {
+    const answer = status && (await orError(connection.call(id, MaintenanceService.hashKv, { revision: '0' })));
+    return answer === undefined || answer instanceof RaftctlError ? [] : [{ id, hash: answer.hash }];
+  };
+  const hashes = (await Promise.all(voters.map(hashOf))).flat();
+  const usual = hashes.find(
+    ({ hash }) => hashes.filter((other) => other.hash === hash).length >= majority(voters.length),
+  );
+  return hashes.filter(({ hash }) => usual !== undefined && hash !== usual.hash).map(({ id }) => id);
 }
 
 /** The voter that has applied most, of those that answer. */

@@ -46,7 +46,7 @@ export class Requests {
   /** @param minor the 6 of etcd 3.6 */
   constructor(
     seed: number,
-    private readonly minor: number,
+    readonly minor: number,
   ) {
     this.isOld = minor < 6;
     this.#random = seededRandom(seed);

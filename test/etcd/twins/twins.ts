@@ -126,8 +126,9 @@ export class Twins {
     const answer = await this.#same(method.path.replace(/.*\//, ''), request, async (twin) => {
       const own = await twin.call(method, request);
       if (typeof own !== 'string') normalize?.(own);
-      // If a transaction has several faults, the old etcd finds them in another order.
-      else if (this.requests.isOld && method.path === KVService.txn.path && /not found|mvcc/.test(own)) return unfit;
+      // If a transaction has several faults, etcd before 3.7 finds them in another order.
+      else if (this.requests.minor < 7 && method.path === KVService.txn.path && /not found|mvcc/.test(own))
+        return unfit;
       return own;
     });
     if (typeof answer === 'string') return false;
