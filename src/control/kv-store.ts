@@ -17,6 +17,7 @@ import { type NodeApi, type ProposalResult, turnOf } from '../node/api.js';
 import type { StateView } from '../node/ports.js';
 import {
   answerLeaseKeys,
+  answerLeases,
   answerRange,
   answerReadOnlyTxn,
   answerTxn,
@@ -137,6 +138,11 @@ export class KvStore {
 
   async revoke(id: string, call?: StoreCall): Promise<number> {
     return (await this.#command({ $case: 'revoke', value: { id, serial: 0 } }, call)).revision;
+  }
+
+  /** The ids of all leases. */
+  async leases(call?: StoreCall): Promise<{ ID: string }[]> {
+    return (await this.#read(answerLeases, call)).leases;
   }
 
   /** The keys of a lease. A long list is read in slices, so it may miss or include changes during the call. */

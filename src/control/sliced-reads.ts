@@ -8,12 +8,15 @@ import type { Sliced } from '../state-machine/index.js';
 /** `from` identifies the connection. */
 export type ReadCall = CallOptions & { readonly caller?: { readonly from: string } };
 
-type Answer = Partial<RangeResponse & PutResponse & DeleteRangeResponse & TxnResponse & { keys: Uint8Array[] }>;
+type Lists = { keys: Uint8Array[]; leases: object[] };
+type Answer = Partial<RangeResponse & PutResponse & DeleteRangeResponse & TxnResponse & Lists>;
 
 /** Memory for the unfinished responses of a node. One more read may run outside this limit. */
 const sharedBytesMax = 32 * 1024 * 1024;
 /** The limit of open calls bounds the memory of responses up to this size. */
 const smallBytesMax = 32 * 1024;
+/** The id of a lease on the wire. */
+const leaseBytes = 12;
 
 interface Read<Result = unknown> {
   readonly begin: () => Sliced<Result>;
@@ -143,8 +146,8 @@ async function pause(call: ReadCall): Promise<void> {
 }
 
 /** The approximate size of a response. */
-function bytesOf({ kvs, prevKv, prevKvs, responses = [], keys = [] }: Answer): number {
-  let bytes = 0;
+function bytesOf({ kvs, prevKv, prevKvs, responses = [], keys = [], leases = [] }: Answer): number {
+  let bytes = leases.length * leaseBytes;
   for (const key of keys) bytes += key.length;
   for (const { key, value } of kvs ?? prevKvs ?? (prevKv ? [prevKv] : [])) bytes += key.length + value.length;
   for (const { response } of responses) bytes += response ? bytesOf(response.value) : 0;

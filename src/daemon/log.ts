@@ -8,6 +8,8 @@ import { LineOutput, unblocked } from './line-output.js';
 
 /** Size of the buffer for a blocked stderr. */
 const waitingBytesMax = 256 * 1024;
+/** Longer text is cut. It may come from a caller, and quoting megabytes of it would take seconds. */
+const textLengthMax = 16 * 1024;
 
 /** How the log is written. */
 export interface LogOptions {
@@ -85,6 +87,7 @@ function plainValue(value: unknown): string {
 }
 
 function quoteControl(text: string): string {
+  if (text.length > textLengthMax) return `${quoteControl(text.slice(0, textLengthMax))}…`;
   return text.replace(/\p{C}/gu, (char) => `\\u{${(char.codePointAt(0) ?? 0).toString(16)}}`);
 }
 

@@ -64,8 +64,11 @@ export interface ReadPermits {
    * @param isSmall the caller keeps only a small result, so it does not wait for memory, and is never refused
    */
   ask(isSmall?: boolean): Promise<void> | undefined;
-  /** Reports the size of a result, before the next query asks. */
-  found(bytes: number): void;
+  /**
+   * Reports the size of a result, before the next query asks.
+   * @param sent for a part of a stream: resolves when that part has left
+   */
+  found(bytes: number, sent?: Promise<unknown>): void;
 }
 
 /** Cancellation and throttling of a call. */
@@ -187,7 +190,7 @@ export interface NodeApi {
 
   triggerSnapshot(keepEntries: number): Promise<{ snapshot: SnapshotInfo; logFirst: number }>;
   /** Takes a snapshot for download. Unless `stale`, it includes every write acknowledged before the call. */
-  saveSnapshot(stale: boolean, reason: string, options?: CallOptions): Promise<SnapshotSource>;
+  saveSnapshot(stale: boolean, options?: CallOptions): Promise<SnapshotSource>;
   listSnapshots(): readonly SnapshotInfo[];
 
   logInfo(): { log: LogStatus; terms: TermRun[] };

@@ -171,8 +171,8 @@ export class RaftNode implements NodeApi {
     this.context.requireRunning();
     return this.parts.snapshots.take(keepEntries);
   };
-  saveSnapshot: NodeApi['saveSnapshot'] = async (stale, reason, call) =>
-    this.parts.snapshots.save(reason, stale ? Promise.resolve() : this.parts.reading.untilFlushed(call));
+  saveSnapshot: NodeApi['saveSnapshot'] = async (stale, call) =>
+    this.parts.snapshots.save(stale ? Promise.resolve() : this.parts.reading.untilFlushed(call));
   listSnapshots: NodeApi['listSnapshots'] = () => this.options.store.snapshots.list();
 
   logInfo: NodeApi['logInfo'] = () => ({ log: logStatus(this.context), terms: termRuns(this.options.store) });

@@ -132,14 +132,14 @@ export class Snapshots {
    * Takes a snapshot of the flushed state for download, without compacting the log.
    * @param flushed resolves when the flushed state is new enough
    */
-  async save(reason: string, flushed: Promise<unknown>): Promise<SnapshotSource> {
+  async save(flushed: Promise<unknown>): Promise<SnapshotSource> {
     const { store, logger } = this.context.options;
     const { index } = await this.unlessDiskHangs(flushed.then(() => this.create())).catch((thrown: unknown) => {
       if (!(thrown instanceof RaftctlError && thrown.code === 'E_NO_SPACE')) throw thrown;
       throw thrown.with({ hint: 'free some space there, or save from another node: --from ID' });
     });
     const source = store.snapshots.open(index);
-    logger.info('a snapshot is read', { index, reason });
+    logger.info('a snapshot is read', { index });
     if (source !== undefined) return source;
     throw new RaftctlError('E_OVERLOADED', 'the snapshot was replaced by another one at once', { retryable: true });
   }

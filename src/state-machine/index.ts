@@ -21,6 +21,7 @@
 export { CustomMachine, codecOf } from './custom-machine.js';
 export {
   answerLeaseKeys,
+  answerLeases,
   answerRange,
   answerReadOnlyTxn,
   answerTxn,

@@ -56,6 +56,12 @@ test('a client that knows nothing can list the services and link one with all th
   expect(nodeStatus?.field['hardState']?.message?.typeName).toBe('raft.v1.HardState');
 });
 
+test('a large request is refused, because the response would repeat it', async () => {
+  control = await ControlServer.start(new FakeNode(), {}, addReflection);
+  const refused = ask({ host: 'h'.repeat(2000), list_services: '*' });
+  await expect(refused).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
+});
+
 test('reflection is off by default', async () => {
   control = await ControlServer.start(new FakeNode());
   await expect(ask({ list_services: '*' })).rejects.toMatchObject({ code: status.UNIMPLEMENTED });

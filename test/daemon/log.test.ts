@@ -23,6 +23,13 @@ test('outside text cannot break a line or control the terminal', () => {
   expect(lines[0]?.match(/[\p{C}]/gu)).toEqual(['\n']);
 });
 
+test('megabytes of outside text are cut', () => {
+  const { lines, logger } = logTo({});
+  logger.info('refused', { text: '\x7f'.repeat(1_000_000), next: 1 });
+  expect(lines[0]?.length).toBeLessThan(100_000);
+  expect(lines[0]?.slice(-9)).toBe('… next=1\n');
+});
+
 test('lines below the level are left out, in both forms', () => {
   for (const format of ['human', 'json'] as const) {
     const { lines, logger } = logTo({ level: 'warn', format });

@@ -2,6 +2,7 @@ import { on } from 'node:events';
 import { type ClientDuplexStream, Metadata } from '@grpc/grpc-js';
 import { expect, test, vi } from 'vitest';
 import { createClient } from '../../src/client/library/index.js';
+import { ReadTurns } from '../../src/control/server/read-turns.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
 import {
   KVClient,
@@ -47,6 +48,18 @@ async function watch(client: WatchClient, key: string) {
   expect(await next()).toMatchObject({ created: true });
   return next;
 }
+
+test('a long list of leases is complete, and each of its slices counts as a read', async () => {
+  const { daemons, leader } = await start([1]);
+  const leases = daemons.clientOf(LeaseClient, leader);
+  const ids = Array.from({ length: 2100 }, (_, at) => String(at + 1));
+  await Promise.all(ids.map((ID) => unary(leases, LeaseService.leaseGrant, { ID, TTL: '600' })));
+  const found = vi.spyOn(ReadTurns.prototype, 'found');
+  afterThisTest(() => found.mockRestore());
+  const listed = await unary(leases, LeaseService.leaseLeases, {});
+  expect(listed.leases.map(({ ID }) => ID).sort()).toEqual(ids.sort());
+  expect(found.mock.calls.length).toBeGreaterThanOrEqual(3);
+});
 
 test('a follower renews, reports and watches a lease through a change of the leader', async () => {
   const { daemons, leader, follower } = await start([1, 2, 3]);

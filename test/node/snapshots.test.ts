@@ -290,7 +290,7 @@ it('saves all acknowledged writes, including those whose apply is not flushed ye
   const leader = await cluster.leader();
   for (let count = 0; count < 5; count++) {
     const { index } = await put(leader, `key-${count}`);
-    const saved = await leader.node.saveSnapshot(false, 'backup');
+    const saved = await leader.node.saveSnapshot(false);
     expect(saved.info.index).toBeGreaterThanOrEqual(index);
   }
 });

@@ -52,7 +52,7 @@ describe('a single node', () => {
     const { node } = await cluster.leader();
     await setFree(1, full, FULL);
     await expect(node.triggerSnapshot(0)).rejects.toMatchObject({ code: 'E_NO_SPACE', retryable: true });
-    await expect(node.saveSnapshot(false, '')).rejects.toMatchObject({ hint: expect.stringContaining('--from ID') });
+    await expect(node.saveSnapshot(false)).rejects.toMatchObject({ hint: expect.stringContaining('--from ID') });
     await setFree(1, ample, AMPLE);
     expect((await node.triggerSnapshot(0)).snapshot.index).toBeGreaterThan(0);
   });
@@ -127,7 +127,7 @@ describe('a cluster', () => {
     const stuck = Promise.allSettled([put(leader, 'a', '"second"')]);
     await cluster.until(() => (leader.node.status().diskStalledMs ?? 0) > 5000 || undefined);
     expect(leader.node.status().leader).toBe(leader.id);
-    await expect(leader.node.saveSnapshot(false, '')).rejects.toMatchObject({ code: 'E_DISK' });
+    await expect(leader.node.saveSnapshot(false)).rejects.toMatchObject({ code: 'E_DISK' });
     await cluster.start(others[0]);
     await cluster.until(() => ![0, leader.id].includes(leader.node.status().leader) || undefined);
     expect(whyNotReady(leader.node.status())).toEqual(['its disk completes no flush']);

@@ -56,6 +56,8 @@ interface AdmissionOptions {
   /** Bytes read from a connection; undefined if it is authenticated or closed. */
   strangerBytes(from: string): number | undefined;
   disconnect(from: string, reason: string): void;
+  /** Resets the streams of requests whose next message has been incomplete for this long. */
+  expirePartialMessages?(ageMs: number): void;
   /** Called for each E_OVERLOADED. */
   onRefused(reason: string): void;
 }
@@ -239,6 +241,7 @@ export class Admission {
     this.#isMemoryFull = isFull;
     for (const call of [...this.#strangers, ...this.#logins])
       this.#expire(call, limits.strangerRequestMs, limits.shortUnreadMs);
+    this.options.expirePartialMessages?.(isFull ? limits.strangerRequestMs : limits.requestMs);
     let arrivals = 0;
     for (const call of this.#calls.values()) {
       this.#expire(call, limits.requestMs, isFull ? limits.shortUnreadMs : limits.unreadMs);

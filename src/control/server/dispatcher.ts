@@ -100,7 +100,7 @@ export class Dispatcher {
     }
   }
 
-  /** Registers plain grpc-js handlers for streams of requests: those of the transport and of reflection. */
+  /** Registers plain grpc-js handlers for streams of requests: those of the transport. */
   addService(service: ServiceDefinition, implementation: UntypedServiceImplementation): void {
     for (const [name, method] of Object.entries(service)) {
       assert(method.requestStream, 'a plain handler reads its own requests');
@@ -158,7 +158,7 @@ export class Dispatcher {
       const rank = rankOf(method.path, caller, callers);
       const permits = {
         ask: (isSmall = false) => (isSmall ? this.#readTurns.askSmall(call) : this.#readTurns.ask(call)),
-        found: (bytes: number) => this.#readTurns.found(call, bytes),
+        found: (bytes: number, sent?: Promise<unknown>) => this.#readTurns.found(call, bytes, sent),
       };
       const call: Call = new Call(stream, respond, caller, rank, permits, observe, statusOf);
       this.#firstCall ??= call;

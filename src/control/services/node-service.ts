@@ -97,7 +97,7 @@ export function snapshotService(node: NodeApi, trail: AuditTrail): Handlers<Snap
     }),
     saveSnapshot: stream('reads', async ({ stale, reason }, call) => {
       trail.record(call, { verb: 'snapshot save', target: `node ${node.id}`, reason });
-      const source = await node.saveSnapshot(stale, reason, { signal: call.signal });
+      const source = await node.saveSnapshot(stale, { signal: call.signal });
       // Not awaited on its own: the file must be opened before a newer snapshot can replace it.
       call.send({ part: { $case: 'snapshot', value: source.info } }).catch(() => {});
       for await (const chunk of source.chunks()) await call.send({ part: { $case: 'chunk', value: chunk } });
@@ -131,13 +131,19 @@ async function sendEntries(node: NodeApi, request: ListEntriesRequest, call: Cal
     const turn = turnOf(call);
     if (turn !== undefined) await turn;
     const page = readPage(node, from, last, Math.min(left, pageEntriesMax));
-    call.permits.found(page.reduce((bytes, { size }) => bytes + size, 0));
-    for (const entry of page) await call.send(entry);
+    const sent = sendPage(page, call);
+    const bytes = page.reduce((sum, { size }) => sum + size, 0);
+    call.permits.found(bytes, sent);
+    await sent;
     const end = page.at(-1);
     if (end === undefined) return;
     from = end.entry.index + 1;
     left -= page.length;
   }
+}
+
+async function sendPage(page: readonly DescribedEntry[], call: Call<ListEntriesResponse>): Promise<void> {
+  for (const entry of page) await call.send(entry);
 }
 
 function readPage(node: NodeApi, from: number, to: number, entriesMax: number): DescribedEntry[] {

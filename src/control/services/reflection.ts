@@ -1,9 +1,10 @@
 import { readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
+import { Duplex } from 'node:stream';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import { type DescriptorProto, type FileDescriptorProto, FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
-import type { Server } from '@grpc/grpc-js';
+import type { MethodDefinition, ServiceDefinition, UntypedServiceImplementation } from '@grpc/grpc-js';
 import {
   type EnumTypeDefinition,
   loadSync,
@@ -11,9 +12,16 @@ import {
   type PackageDefinition,
 } from '@grpc/proto-loader';
 import { ReflectionService } from '@grpc/reflection';
+import type { MessageInput } from '../../wire/index.js';
+import type { Dispatcher } from '../server/dispatcher.js';
+import { watch } from '../server/handler.js';
+import { serveRequests } from '../server/request-stream.js';
+
+/** A request names one symbol or file, and its response repeats it. */
+const requestBytesMax = 1024;
 
 /** Registers gRPC reflection, from the proto files of the package. */
-export function addReflection(server: Pick<Server, 'addService'>): void {
+export function addReflection(dispatcher: Dispatcher): void {
   const root = join(dirname(createRequire(import.meta.url).resolve('raftctl/package.json')), 'proto');
   const files = readdirSync(join(root, 'raftctl/v1')).map((name) => `raftctl/v1/${name}`);
   const definition = loadSync([...files, 'etcdserverpb/etcd.proto', 'grpc/health/v1/health.proto'], {
@@ -21,7 +29,31 @@ export function addReflection(server: Pick<Server, 'addService'>): void {
     keepCase: true,
   });
   const services = Object.keys(definition).filter((name) => name !== 'raftctl.v1.TransportService');
-  new ReflectionService(withLinkedDescriptors(definition), { services }).addToServer(server);
+  new ReflectionService(withLinkedDescriptors(definition), { services }).addToServer({
+    addService(service: ServiceDefinition, implementation: UntypedServiceImplementation) {
+      for (const [name, method] of Object.entries(service)) {
+        const handler = toHandler(method, implementation[name] as (stream: unknown) => void);
+        dispatcher.add({ method }, { method: handler });
+      }
+    },
+  });
+}
+
+/** The library writes responses without back-pressure. So it gets each request on a stream of its own. */
+function toHandler(method: MethodDefinition<unknown, unknown>, handle: (stream: Duplex) => void) {
+  const decode = (input: MessageInput) => {
+    if (Buffer.isBuffer(input) && input.length <= requestBytesMax) return method.requestDeserialize(input);
+    throw new Error(`it is larger than ${requestBytesMax} bytes`);
+  };
+  const answer = (request: unknown) =>
+    new Promise((resolve) => {
+      const stream = new Duplex({ objectMode: true, read() {}, write: resolve });
+      handle(stream);
+      stream.emit('data', request);
+    });
+  return watch<unknown, unknown>((_, call) =>
+    serveRequests(call, decode, async (request) => call.send(await answer(request))),
+  );
 }
 
 /** Repairs the loader's file descriptors. They lack imports and full type names, so clients cannot link them. */

@@ -18,6 +18,7 @@ import { HttpConnections, type HttpHandler } from './http-connections.js';
 import { superviseSessions } from './http2-sessions.js';
 import { http2ServersOf, superviseStreams } from './http2-streams.js';
 import { defaultListenerLimits, Listener } from './listener.js';
+import { PartialMessages } from './partial-messages.js';
 import { nameOf, ReadPacer } from './read-pacer.js';
 import { ReceiveWindows, strangerStreamsMax } from './receive-window.js';
 
@@ -34,6 +35,7 @@ export const serverOptions: ServerOptions = {
 
 /** grpc-js destroys connections this long after GOAWAY. The node stops sooner. */
 const drainMs = 60_000;
+const reflection = '/grpc.reflection.';
 
 /** The node's cluster, which it may join only after the server has started. */
 interface Membership {
@@ -52,6 +54,7 @@ export class GrpcServer {
   readonly #http2Servers = http2ServersOf(this.#server);
   readonly #windows = new ReceiveWindows(this.#http2Servers);
   readonly #pacer = new ReadPacer(monotonicClock);
+  readonly #partialMessages = new PartialMessages(monotonicClock);
   readonly #sessions = new Set<Http2Session>();
   readonly #isPlain: boolean;
   #http: HttpConnections | undefined;
@@ -67,9 +70,12 @@ export class GrpcServer {
     for (const server of this.#http2Servers) {
       superviseSessions(server);
       superviseStreams(server);
-      server.on('session', (session) =>
-        this.#sessions.add(session.once('close', () => this.#sessions.delete(session))),
-      );
+      server.on('session', (session) => {
+        this.#sessions.add(session.once('close', () => this.#sessions.delete(session)));
+        session.on('stream', (stream, { ':path': path = '' }) => {
+          if (isLasting(path) && !stream.destroyed) this.#partialMessages.add(stream);
+        });
+      });
     }
     const { tls } = credentials;
     this.#isPlain = tls === undefined;
@@ -98,6 +104,7 @@ export class GrpcServer {
         log.warn(reason, 'connection cut', { from, reason });
         this.#pacer.disconnect(from);
       },
+      expirePartialMessages: (ageMs) => this.#partialMessages.expire(ageMs),
       onRefused: (reason) => log.warn(reason, 'call refused', { code: 'E_OVERLOADED', reason }),
     });
     const callers = new Callers({
@@ -158,12 +165,16 @@ export class GrpcServer {
     const isSnapshot = path === TransportServiceService.sendSnapshot.path;
     if (rank === 'peer') this.#windows.widen(from, isSnapshot ? windowLimits.snapshot : windowLimits.peer);
     else if (rank !== 'stranger') this.#windows.widen(from, windowLimits.client);
-    const isLasting = path === WatchService.watch.path || path === LeaseService.leaseKeepAlive.path;
-    if (isLasting) this.#windows.allowLastingStreams(from);
+    if (isLasting(path)) this.#windows.allowLastingStreams(from);
     // Without TLS, no handshake shows that a follower's connection for forwarded writes belongs to a member.
     if (this.#isPlain && path === ProposalServiceService.forward.path) this.listener.connections.markMember(from);
     return this.listener.connections.refusalOf(from, rank);
   }
+}
+
+/** Whether a method is a stream of small requests that a client may keep open for ever. */
+function isLasting(path: string): boolean {
+  return path === WatchService.watch.path || path === LeaseService.leaseKeepAlive.path || path.startsWith(reflection);
 }
 
 function listenerLimits(logger: Logger): typeof defaultListenerLimits {

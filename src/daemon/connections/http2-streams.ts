@@ -2,6 +2,10 @@ import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from 'node:h
 import { type Server, status } from '@grpc/grpc-js';
 import { limitTimeout } from '../../control/index.js';
 
+/** Time for the status of a call to leave. Node has no event for that, so it is polled. */
+const statusMs = 5000;
+const statusPollMs = 100;
+
 /**
  * The HTTP/2 servers of grpc-js, from a private field. The version of grpc-js is pinned, and tests fail without the field.
  * @param server its connection injector must exist already
@@ -46,8 +50,21 @@ function dropIllegalHeaders(headers: IncomingHttpHeaders): void {
 
 /** Runs after grpc-js has taken the stream. */
 function superviseStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
-  stream.on('close', releaseCall);
+  stream.on('finish', closeIfUnended).on('close', releaseCall);
   if (!hasEncoding(headers)) stream.prependOnceListener('data', refuseCompressed);
+}
+
+/**
+ * grpc-js keeps a partial request until the caller closes the stream, even after the call has ended. So the stream is
+ * closed after its status, with NO_ERROR (RFC 9113 §8.1).
+ */
+function closeIfUnended(this: ServerHttp2Stream): void {
+  if (this.readableEnded || this.destroyed) return;
+  const limitMs = performance.now() + statusMs;
+  const timer = setInterval(() => {
+    if (this.state.localClose || performance.now() > limitMs) this.destroy();
+  }, statusPollMs).unref();
+  this.on('close', () => clearInterval(timer));
 }
 
 function hasEncoding(headers: IncomingHttpHeaders): boolean {

@@ -1,20 +1,16 @@
 import { randomBytes } from 'node:crypto';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { usageError } from '../../base/errors.js';
 import { type Handlers, unary, watch } from '../../control/server/handler.js';
+import { serveRequests } from '../../control/server/request-stream.js';
 import { requireMember } from '../../control/services/propose-stream.js';
-import { LeaseKeepAliveRequest, type LeaseService, type LeaseStatus } from '../../gen/etcdserverpb/etcd.js';
+import { LeaseKeepAliveRequest, type LeaseService } from '../../gen/etcdserverpb/etcd.js';
 import type { LeaseClockServiceService } from '../../gen/raftctl/v1/lease.js';
-import { readLeases, readRevisions } from '../../state-machine/index.js';
 import type { EtcdContext } from '../context.js';
-import { serveRequests } from '../request-stream.js';
 import type { LeaseClock } from './lease-clock.js';
 import { checksMax, type LeaseRouter } from './lease-router.js';
 
 /** The shortest TTL, in election timeouts, as in etcd. */
 const ttlElectionsMin = 1.5;
-/** Leases that are listed before the node's loop runs again. */
-const sliceLeases = 1000;
 
 /** etcd's Lease service. Grants and revocations go through the log. The leader answers for the time. */
 export function leaseService(context: EtcdContext, router: LeaseRouter): Handlers<LeaseService> {
@@ -43,7 +39,7 @@ export function leaseService(context: EtcdContext, router: LeaseRouter): Handler
     }),
     leaseLeases: unary('reads', async (_, call) => {
       await store.sync(call);
-      const leases = await listLeases(context, call.signal);
+      const leases = await store.leases(call);
       return { header: context.header(), leases };
     }),
   };
@@ -65,17 +61,4 @@ export function leaseClockService({ node }: EtcdContext, clock: LeaseClock): Han
 /** Below 2^53, so that clients in JavaScript and Lua can hold it in a number. */
 function randomId(): string {
   return String(randomBytes(8).readBigUInt64BE() >> 11n || 1n);
-}
-
-async function listLeases({ node }: EtcdContext, signal: AbortSignal): Promise<LeaseStatus[]> {
-  const { leaseChanges } = readRevisions(node.machineView());
-  const leases: LeaseStatus[] = [];
-  for (let after = 0; ; await nextTurn(undefined, { signal })) {
-    const goal = leases.length + sliceLeases;
-    for (const { id, serial } of readLeases(node.machineView(), after)) {
-      after = serial;
-      if (serial > leaseChanges || leases.push({ ID: id }) === goal) break;
-    }
-    if (leases.length < goal) return leases;
-  }
 }

@@ -5,6 +5,7 @@ import { KV_ANSWER_BYTES_MAX } from '../../base/kv-limits.js';
 import { callerError } from '../../control/error-status.js';
 import type { Call } from '../../control/server/call.js';
 import { type Handlers, watch } from '../../control/server/handler.js';
+import { serveRequests } from '../../control/server/request-stream.js';
 import { pooledCodecs } from '../../control/services/kv-service.js';
 import {
   type Event,
@@ -16,7 +17,6 @@ import {
   WatchService,
 } from '../../gen/etcdserverpb/etcd.js';
 import type { EtcdContext } from '../context.js';
-import { serveRequests } from '../request-stream.js';
 import { eventBytes, fragmentsOf, keyText, type SharedEvent } from './events.js';
 import type { Subscriber, Watch, WatchHub } from './watch-hub.js';
 import { contains, type KeySpan } from './watch-index.js';

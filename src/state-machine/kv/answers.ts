@@ -18,7 +18,7 @@ import type { KvPosition, KvRevisions } from '../../gen/raftctl/v1/store.js';
 import type { StateView } from '../../node/ports.js';
 import { encode } from '../../wire/index.js';
 import { checkRevision, endOf, type Found, type KeyRange, keysBefore, keyValueOf } from './history.js';
-import { type Change, leaseKeys, NO_BYTES, readChange, readRevisions } from './records.js';
+import { type Change, leaseKeys, NO_BYTES, readChange, readLeases, readRevisions } from './records.js';
 import { KvError } from './refusals.js';
 import { checkTxnRevision, holdsFor, holdsForNoKey } from './txn.js';
 
@@ -94,6 +94,20 @@ export function* answerLeaseKeys(view: StateView, id: string): Sliced<{ keys: Ui
     if (next !== undefined) yield bytes;
   }
   return { keys };
+}
+
+/** The ids of the leases, oldest first. Leases that are granted after the first slice are left out. */
+export function* answerLeases(view: StateView): Sliced<{ leases: { ID: string }[] }> {
+  const { leaseChanges } = readRevisions(view);
+  const leases: { ID: string }[] = [];
+  for (let after = 0; ; yield leases.length * PAIR_BYTES) {
+    const goal = leases.length + SLICE_WORK / RECORD_WORK;
+    for (const { id, serial } of readLeases(view, after)) {
+      after = serial;
+      if (serial > leaseChanges || leases.push({ ID: id }) === goal) break;
+    }
+    if (leases.length < goal) return { leases };
+  }
 }
 
 /** The rest of a `KvTxnOutcome`. */

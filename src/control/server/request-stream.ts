@@ -1,6 +1,6 @@
-import { decodeRequest } from '../control/request-checks.js';
-import type { Call } from '../control/server/call.js';
-import type { MessageInput } from '../wire/index.js';
+import type { MessageInput } from '../../wire/index.js';
+import { decodeRequest } from '../request-checks.js';
+import type { Call } from './call.js';
 
 /** A stream is not read while this many of its requests are unanswered. */
 const unansweredMax = 1024;
