@@ -136,7 +136,9 @@ export class EtcdConnection {
       const errors: RaftctlError[] = (thrown as AggregateError).errors;
       const facts = errors.map(({ message }) => message);
       if (facts.every((fact) => fact.includes('for learner'))) {
-        throw new RaftctlError('E_REFUSED', 'a learner takes no login', { hint: 'give the client URL of a voter' });
+        throw new RaftctlError('E_REFUSED', 'an etcd learner cannot check passwords', {
+          hint: 'give the client URL of a voter',
+        });
       }
       const hint =
         'a password needs a quorum, and a voter among the endpoints; a client certificate needs neither; only if most machines are destroyed: etcdutl snapshot restore --help';

@@ -112,12 +112,13 @@ test('the endpoint of a member needs no check if the cluster reaches that member
   expect(unprovenIf(false)).toEqual(['n2:1']);
 });
 
-test('an empty node counts as a member only if it advertises the address of that member', () => {
+test('an empty node counts as a member only if it has the data directory of that member', () => {
   const directory = new Directory({ endpoints: ['n1:1', 'tunnel:2'], discover: true } as Partial<Settings> as Settings);
-  directory.learn('n1:1', status(1, 5, 'listed:2'));
-  directory.learn('tunnel:2', NodeStatus.fromPartial({ id: 2, address: 'other:2' }));
+  const members = [{ id: 2, address: 'listed:2', instance: 'own' }];
+  directory.learn('n1:1', NodeStatus.fromPartial({ id: 1, clusterId: 'c', members }));
+  directory.learn('tunnel:2', NodeStatus.fromPartial({ id: 2, address: 'listed:2', instance: 'other' }));
   expect(directory.addressOf(2)).toBe('listed:2');
-  directory.learn('tunnel:2', NodeStatus.fromPartial({ id: 2, address: 'listed:2' }));
+  directory.learn('tunnel:2', NodeStatus.fromPartial({ id: 2, address: 'listed:2', instance: 'own' }));
   expect(directory.addressOf(2)).toBe('tunnel:2');
 });
 

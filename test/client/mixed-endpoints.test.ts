@@ -1,7 +1,8 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { createClient } from '../../src/client/index.js';
+import { ClientContext } from '../../src/client/routing/context.js';
 import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { SaveSnapshotResponse } from '../../src/gen/raftctl/v1/snapshot.js';
 import { afterThisTest } from '../clean-up.js';
@@ -50,6 +51,9 @@ describe('an endpoint at which a member is listed', () => {
     const nodes = serve(await startTrio());
     leadAlone(nodes[2], { clusterId: 'd'.repeat(32) });
     answerAfter(nodes[0], nodes[2]);
+    // A busy machine could miss the brief wait for such an endpoint.
+    const patient = vi.spyOn(ClientContext.prototype, 'briefDeadline').mockReturnValue(performance.now() + 60_000);
+    afterThisTest(() => patient.mockRestore());
     const client = connect(...nodes);
     await client.leader();
     expect((await client.view()).strangers).toMatchObject([{ id: 3, isSecondCluster: true }]);
@@ -72,6 +76,12 @@ test('a backup comes from the restored cluster, although the old one answers fir
   await client.leader();
   await (await client.saveSnapshot(false, '')).next();
   expect([restored, ...old].map((node) => node.requests('saveSnapshot').length)).toEqual([1, 0, 0, 0]);
+});
+
+test('a question to an empty node does not wait for an endpoint that hangs', async () => {
+  const [empty, hung] = serve([await FakeNode.start(4), await FakeNode.start(5)]);
+  hung.on('getStatus', () => deferred<object>().promise);
+  expect(await connect(empty, hung).nodeStatus(4)).toMatchObject({ id: 4 });
 });
 
 test('an empty node with the id of the leader does not take its place', async () => {

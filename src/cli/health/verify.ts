@@ -15,7 +15,7 @@ type HashAnswer = StateHash | RaftctlError;
 /** A member with one of these findings would never reach the index. */
 const haltedCodes = ['W_FENCED', 'W_LOST_ENTRIES', 'W_WIPED', 'W_FORMAT'];
 
-/** Waits for the hash of each member. @throws RaftctlError E_PERMISSION if all of them refuse this caller */
+/** Waits for the hash of each member. @throws RaftctlError E_PERMISSION if that is why none has answered */
 export async function collectHashes(
   client: Pick<Adapter, 'awaitStateHash'>,
   view: ClusterView,
@@ -33,8 +33,9 @@ export async function collectHashes(
   };
   const members = view.nodes.filter(({ member }) => member !== undefined);
   const answers = await Promise.all(members.map(async (node) => [node.id, await ask(node)] as const));
-  const denials = answers.filter(([, answer]) => answer instanceof RaftctlError && answer.code === 'E_PERMISSION');
-  if (denials[0] !== undefined && denials.length === answers.length) throw denials[0][1];
+  const errors = answers.flatMap(([, answer]) => (answer instanceof RaftctlError ? answer : []));
+  const denial = errors.find(({ code }) => code === 'E_PERMISSION');
+  if (denial !== undefined && errors.length === answers.length) throw denial;
   return new Map(answers);
 }
 

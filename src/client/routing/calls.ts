@@ -48,7 +48,7 @@ export function unary<Request, Response>(method: Method<Request, Response>, requ
   return (node, deadlineMs, signal) => node.unary(method, request, deadlineMs, signal);
 }
 
-/** Checks the endpoints as a write does. Call it before a backup or a plan: one of the wrong cluster does harm later. */
+/** Checks the endpoints as a write does. Backups and plans need this, because people later act on them. */
 export async function checkBeforeRead(context: ClientContext): Promise<void> {
   if (context.root.isOneCluster) return;
   const call = new Call(context, async () => {}, undefined);
@@ -160,7 +160,7 @@ class Call<Result> implements UnansweredChange {
     return this.#send(directory.addressOf(id) ?? address);
   }
 
-  /** The first member that answers lists the others, so that the check need not wait for them. */
+  /** Checks the endpoints. It first gets the member list, so that the check does not wait long for a dead member. */
   async tryCheck(): Promise<void> {
     const probes = await survey(this.context, this.#deadlineMs, (seen) => seen.some(hasCluster));
     if (!probes.some(hasCluster)) throw this.#explain(probes);
@@ -289,7 +289,12 @@ class Call<Result> implements UnansweredChange {
 
   async #findNode(id: number): Promise<string> {
     const { directory } = this.context;
-    const probes = await survey(this.context, this.#deadlineMs, (seen) => locates(id, seen, directory));
+    // If an empty node has the id, another endpoint may still know a member with it.
+    const doubtEndsMs = this.context.briefDeadline();
+    const hasAnswered = (probe: Probe) => isAnswer(probe) && probe.address === directory.addressOf(id);
+    const isEnough = (seen: readonly Probe[]) =>
+      locates(id, seen, directory) || (performance.now() > doubtEndsMs && seen.some(hasAnswered));
+    const probes = await survey(this.context, this.#deadlineMs, isEnough);
     const address = directory.addressOf(id);
     if (address !== undefined) return address;
     if (!probes.some(isAnswer)) throw this.#explain(probes);

@@ -4,6 +4,8 @@ import { Directory } from './directory.js';
 import type { Settings, TlsOptions } from './options.js';
 import { Sessions } from './sessions.js';
 
+const briefWaitMs = 250;
+
 /** A write that was sent and has no response yet. */
 export interface UnansweredChange {
   /** How to find out its outcome, or to retry it. */
@@ -74,6 +76,11 @@ export class ClientContext {
   /** The deadline for reaching one address. */
   dialDeadline(callDeadlineMs = Infinity): number {
     return Math.min(callDeadlineMs, performance.now() + this.settings.dialTimeoutMs);
+  }
+
+  /** The end of a wait for an answer that a call can do without. Calls must stay quick while a machine hangs. */
+  briefDeadline(): number {
+    return this.dialDeadline(performance.now() + Math.min(briefWaitMs, this.settings.timeoutMs / 4));
   }
 
   close(): void {

@@ -36,11 +36,11 @@ export class Directory {
   readonly #endpoints: readonly string[];
   readonly #addressOf = new Map<number, string>();
   /** Nodes without a cluster, by id. They are kept apart, because a wiped machine may have the id of a member. */
-  readonly #emptyNodes = new Map<number, { address: string; advertised: string }>();
+  readonly #emptyNodes = new Map<number, { address: string; instance: string }>();
   /** The members to which the last node that answered was connected. */
   #heard: readonly number[] = [];
-  /** The addresses in the newest member list, and the applied index of the node that reported it. */
-  #listed = { index: -1, addressOf: new Map<number, string>() };
+  /** The newest member list, and the applied index of the node that reported it. */
+  #listed = { index: -1, members: new Map<number, Member>() };
   /** The client's cluster: the configured one, or else that of the first endpoint that answered. */
   #clusterId: string | undefined;
   /** The founders of the client's cluster, as the first node reported them. */
@@ -89,7 +89,7 @@ export class Directory {
     return this.#endpoints.filter((endpoint) => !known.has(endpoint));
   }
 
-  /** Endpoints at which a member is listed that neither this client nor the last node that answered has reached. */
+  /** The endpoints of members that seem down. Another cluster may have taken such an address. */
   unprovenEndpoints(): string[] {
     return [...this.#addressOf]
       .filter(([id, address]) => !this.#heard.includes(id) && !this.#confirmed.has(address))
@@ -103,17 +103,21 @@ export class Directory {
     if (later.length === 0) return [];
     // The client may know a member's address by another name, and any unknown endpoint may be such a name.
     const addresses = later.map(({ id, address }) =>
-      address === this.#listed.addressOf.get(id) ? this.#addressOf.get(id) : address,
+      address === this.#listed.members.get(id)?.address ? this.#addressOf.get(id) : address,
     );
     const candidates = new Set([...addresses, ...this.unknownEndpoints()]);
     return this.#endpoints.filter((endpoint) => candidates.has(endpoint));
   }
 
-  /** The address at which the node answered, or else its address in the member list. */
+  /**
+   * The address at which the node answered, or else its address in the member list. An empty node counts as a member
+   * only if it has that member's data directory, as a joining learner does.
+   */
   addressOf(id: number): string | undefined {
     const known = this.#addressOf.get(id);
     const empty = this.#emptyNodes.get(id);
-    return empty !== undefined && (known === undefined || known === empty.advertised) ? empty.address : known;
+    if (empty === undefined) return known;
+    return known === undefined || this.#listed.members.get(id)?.instance === empty.instance ? empty.address : known;
   }
 
   /** Whether to ask this address for its status before a call. Through a tunnel, it may lead to another cluster. */
@@ -189,7 +193,7 @@ export class Directory {
     this.#confirmed.add(address);
     if (status.clusterId === '') {
       if (this.#emptyNodes.size < addressesMax)
-        this.#emptyNodes.set(status.id, { address, advertised: status.address });
+        this.#emptyNodes.set(status.id, { address, instance: status.instance ?? '' });
       return true;
     }
     this.#emptyNodes.delete(status.id);
@@ -225,11 +229,11 @@ export class Directory {
     const isNewer = index > this.#listed.index;
     for (const { id, address } of listed) {
       if (this.#joiners.get(address) === id) this.#joiners.delete(address);
-      const hasMoved = isNewer && (this.#listed.addressOf.get(id) ?? address) !== address;
+      const hasMoved = isNewer && (this.#listed.members.get(id)?.address ?? address) !== address;
       if (!this.#addressOf.has(id)) this.#add(id, address);
       else if (hasMoved) this.#addressOf.set(id, address);
     }
-    if (isNewer) this.#listed = { index, addressOf: new Map(listed.map(({ id, address }) => [id, address])) };
+    if (isNewer) this.#listed = { index, members: new Map(listed.map((member) => [member.id, member])) };
     if (index === this.#listed.index && listed.length > 0) this.#forgetRemoved();
   }
 
@@ -249,7 +253,7 @@ export class Directory {
   /** A removed machine may be silent, and would then delay every survey. Endpoints are asked in any case. */
   #forgetRemoved(): void {
     for (const [id, address] of this.#addressOf) {
-      if (!this.#listed.addressOf.has(id) && !this.#endpoints.includes(address)) this.#addressOf.delete(id);
+      if (!this.#listed.members.has(id) && !this.#endpoints.includes(address)) this.#addressOf.delete(id);
     }
   }
 }

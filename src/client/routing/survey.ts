@@ -28,9 +28,6 @@ export const electionPollMs = 100;
 /** While a client is in use, it asks for the members at this interval. */
 const refreshMs = 5000;
 
-/** The wait for a member that may be down, before a first write. Commands must stay usable while a machine hangs. */
-const unprovenWaitMs = 250;
-
 type IsEnough = (probes: readonly Probe[]) => boolean;
 
 /**
@@ -166,21 +163,20 @@ export async function requireOneCluster({ root }: ClientContext, deadlineMs: num
   const expired = deferred<void>();
   const timer = setTimeout(expired.resolve, Math.max(0, Math.min(deadlineMs - performance.now(), TIMEOUT_MS_MAX)));
   await Promise.race([root.endpointCheck, expired.promise]).finally(() => clearTimeout(timer));
-  if (root.isOneCluster) return;
-  const silent = [...root.directory.unknownEndpoints(), ...root.directory.unprovenEndpoints()];
+  const silent = root.directory.unknownEndpoints();
+  if (root.isOneCluster || silent.length === 0) return;
   throw new RaftctlError('E_CONN_TIMEOUT', `no answer from ${silent.join(', ')} in time`, {
-    facts: ['an endpoint that the cluster does not reach may belong to another cluster'],
+    facts: ['an endpoint that is not in the member list may belong to another cluster'],
     hint: 'leave that endpoint out, or raise --timeout',
     retryable: true,
   });
 }
 
 async function checkEndpoints(context: ClientContext): Promise<void> {
-  const { directory, settings } = context;
-  const soonMs = performance.now() + Math.min(unprovenWaitMs, settings.timeoutMs / 4);
+  const { directory } = context;
   const probes = await Promise.all([
     ...directory.unknownEndpoints().map((address) => probe(context, address, context.dialDeadline())),
-    ...directory.unprovenEndpoints().map((address) => probe(context, address, context.dialDeadline(soonMs))),
+    ...directory.unprovenEndpoints().map((address) => probe(context, address, context.briefDeadline())),
   ]);
   const others = probes
     .filter(isAnswer)

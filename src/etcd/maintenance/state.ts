@@ -94,7 +94,8 @@ export async function awaitStateHash(connection: EtcdConnection, id: number, rev
   for (; ; await sleep(pollMs)) {
     const { header, raftAppliedIndex, isLearner } = await connection.call(id, MaintenanceService.status, {});
     if (isLearner) return { phase: MISSED, hash: '', reason: 'etcd does not hash a learner' };
-    // For the revision of a compaction, etcd returns a stored hash, and 3.4 refuses. For 0, it reads the current data.
+    // Revision 0 makes etcd hash its current data. For the revision of a compaction, it would return a stored hash,
+    // which hides later damage.
     const current = header?.revision === revision ? await hashAt(0) : undefined;
     const answer = current?.header?.revision === revision ? current : await orError(hashAt(revision));
     if (!(answer instanceof RaftctlError)) {
