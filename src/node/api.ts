@@ -64,11 +64,8 @@ export interface ReadPermits {
    * @param isSmall the caller keeps only a small result, so it does not wait for memory, and is never refused
    */
   ask(isSmall?: boolean): Promise<void> | undefined;
-  /**
-   * Reports the size of a result, before the next query asks.
-   * @param sent for a part of a stream: resolves when that part has left
-   */
-  found(bytes: number, sent?: Promise<unknown>): void;
+  /** Reports the size of a result, before the next query asks. */
+  found(bytes: number): void;
 }
 
 /** Cancellation and throttling of a call. */

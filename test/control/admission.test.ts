@@ -18,6 +18,7 @@ const paths = {
   announce: '/raftctl.v1.MemberService/Announce',
   health: '/grpc.health.v1.Health/Check',
 };
+const eventsPath = '/etcdserverpb.Watch/Watch';
 const watchPath = '/raftctl.v1.ClusterService/WatchStatus';
 
 const bytes = (given: Buffer) => given;
@@ -71,6 +72,8 @@ async function start(limits: Partial<typeof defaultAdmissionLimits> = {}, bytesA
     { call: { ...method(watchPath), responseStream: true } },
     { call: watch(() => new Promise(() => {})) },
   );
+  const sendMuch = watch<Buffer, Buffer>((_, call) => call.send(Buffer.alloc(1024 * 1024)));
+  dispatcher.add({ call: { ...method(eventsPath), responseStream: true } }, { call: sendMuch });
   dispatcher.addService(
     { call: { ...method(peerPath), requestStream: true } },
     { call: async (_: unknown, respond: (error: null, value: Buffer) => void) => respond(null, await wait()) },
@@ -326,6 +329,16 @@ test('a caller that does not read its response is disconnected, sooner if memory
   await until(() => cut.length > 0);
   expect(cut).toEqual([`127.0.0.1:${session.socket.localPort}`]);
   expect(admission.openCalls).toBe(0);
+});
+
+test('a caller that does not read its stream is disconnected only if memory is full', async () => {
+  const { cut, memory, session } = await start({ messageMemoryMax: 1000, harmlessCallsMax: 0, shortUnreadMs: 1 });
+  await once(begin(session, eventsPath).end(emptyMessage), 'response');
+  const { reads } = memory;
+  await until(() => memory.reads > reads + 1);
+  expect(cut).toEqual([]);
+  memory.bytes = 1001;
+  await until(() => cut.length > 0);
 });
 
 test.each([

@@ -1,7 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Reader, ReadTurns, type RefusalOfRead } from '../../src/control/server/read-turns.js';
 
@@ -137,19 +136,4 @@ test('many slow connections get one response each', async () => {
   for (let count = 0; count < 120; count++) void read(`slow ${count % 40}`);
   await read('other');
   expect(answered).toHaveLength(41);
-});
-
-test('a page of a stream counts for its connection until it has left, and only once', async () => {
-  const turns = new ReadTurns(
-    () => undefined,
-    () => 0,
-  );
-  const [listing, other] = [callOf('app'), callOf('app')];
-  const sent = deferred<void>();
-  turns.found({ ...listing, hasOneResponse: false }, 4 * 1024 * 1024, sent.promise);
-  const held = turns.ask(other);
-  expect(await Promise.race([held, nextTurn('still waits')])).toBe('still waits');
-  sent.resolve();
-  await held;
-  expect(listing.stream.listenerCount('cancelled')).toBe(0);
 });

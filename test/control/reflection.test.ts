@@ -50,6 +50,8 @@ test('a client that knows nothing can list the services and link one with all th
   );
   const reserved = found.flatMap(({ messageType }) => messageType.flatMap(({ reservedRange }) => reservedRange));
   expect(reserved.filter(({ start, end }) => end <= start)).toEqual([]);
+  const nested = found.flatMap(({ messageType }) => messageType.flatMap(({ nestedType }) => nestedType));
+  expect(nested.filter(({ options }) => options?.mapEntry).map(({ name }) => name)).toContain('SettingsEntry');
   const registry = createFileRegistry(create(FileDescriptorSetSchema, { file: inOrder(found) }));
   const getStatus = registry.getService('raftctl.v1.ClusterService')?.method['getStatus'];
   const nodeStatus = getStatus?.output.field['status']?.message;

@@ -48,6 +48,15 @@ test('a node resets a watch whose message does not arrive in time', async () => 
   expect(stream.rstCode).toBe(constants.NGHTTP2_INTERNAL_ERROR);
 });
 
+test('a stream that the node has paused in the middle of a message is not reset', () => {
+  const messages = new PartialMessages(() => 0);
+  const stream = new PassThrough();
+  messages.add(stream);
+  stream.pause().emit('data', frame(10).subarray(0, -1));
+  messages.expire(0);
+  expect(stream.destroyed).toBe(false);
+});
+
 test('only the age of the last, incomplete message counts, wherever the chunks end', () => {
   const bytes = Buffer.concat([frame(0), frame(300), frame(2)]);
   const boundaries = [0, 5, 310, 317];

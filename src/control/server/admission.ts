@@ -21,7 +21,7 @@ export const defaultAdmissionLimits = {
   /** Time for a request to arrive. */
   requestMs: 30_000,
   strangerRequestMs: 1000,
-  /** Time for the caller to read a finished response. The short one is for strangers, and while memory is full. */
+  /** Time for the caller to read a response. The short one is for strangers, and while memory is full. */
   unreadMs: 60_000,
   shortUnreadMs: 5000,
   /** Memory is full if buffers take more bytes than this. */
@@ -280,7 +280,7 @@ export class Admission {
     const ageMs = performance.now() - call.phaseSinceMs;
     if (call.phase === 'receiving' && ageMs >= requestMs) call.fail(this.#errors.tooSlow);
     // A status would not reach a caller that does not read.
-    else if (call.isFinished && ageMs >= unreadMs)
+    else if ((call.isFinished || (this.#isMemoryFull && call.rank === 'client')) && call.unreadMs >= unreadMs)
       this.disconnect(call, `it has not read a response in ${unreadMs / 1000} s`);
   }
 }

@@ -72,6 +72,8 @@ export class Call<Response = never> {
   #lastSend: Promise<void> | undefined;
   /** The `reject` of each write in flight. */
   #writes: Set<(reason: unknown) => void> | undefined;
+  /** When a response of a stream last left, or began to wait while no other did. */
+  #progressMs = 0;
 
   /** @param respond undefined if the method has a stream of responses */
   constructor(
@@ -92,6 +94,12 @@ export class Call<Response = never> {
 
   get isFinished(): boolean {
     return this.phase === 'finished';
+  }
+
+  /** For how long the caller has read nothing while a response waits. */
+  get unreadMs(): number {
+    if (this.isFinished) return performance.now() - this.phaseSinceMs;
+    return this.#writes?.size ? performance.now() - this.#progressMs : 0;
   }
 
   /** Aborted by `abort`. It is created on demand, because it costs a seventh of a read. */
@@ -166,6 +174,7 @@ export class Call<Response = never> {
     const timer = setTimeout(onStall, this.stallMs).unref();
     const { promise, resolve, reject } = deferred<void>();
     this.#writes ??= new Set();
+    if (this.#writes.size === 0) this.#progressMs = performance.now();
     this.#writes.add(reject);
     if (performance.now() < this.deadlineMs - timerSlackMs) this.stream.write(response, () => resolve());
     try {
@@ -173,6 +182,7 @@ export class Call<Response = never> {
     } finally {
       clearTimeout(timer);
       this.#writes.delete(reject);
+      this.#progressMs = performance.now();
     }
   }
 }

@@ -158,7 +158,7 @@ export class Dispatcher {
       const rank = rankOf(method.path, caller, callers);
       const permits = {
         ask: (isSmall = false) => (isSmall ? this.#readTurns.askSmall(call) : this.#readTurns.ask(call)),
-        found: (bytes: number, sent?: Promise<unknown>) => this.#readTurns.found(call, bytes, sent),
+        found: (bytes: number) => this.#readTurns.found(call, bytes),
       };
       const call: Call = new Call(stream, respond, caller, rank, permits, observe, statusOf);
       this.#firstCall ??= call;

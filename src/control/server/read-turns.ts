@@ -1,4 +1,3 @@
-import type { EventEmitter } from 'node:events';
 import type { RaftctlError } from '../../base/errors.js';
 import type { Caller } from '../callers/callers.js';
 import type { Call } from './call.js';
@@ -17,7 +16,7 @@ const countedBytesMin = 8 * 1024;
 export interface Reader extends Pick<Call, 'rank' | 'signal' | 'hasOneResponse'> {
   readonly caller: Pick<Caller, 'from' | 'via' | 'identity'>;
   /** grpc-js emits `cancelled` at the end of every call, after its response has left. */
-  readonly stream: Pick<EventEmitter, 'on' | 'off'> & { readonly cancelled: boolean };
+  readonly stream: { readonly cancelled: boolean; once(event: 'cancelled', listener: () => void): unknown };
 }
 
 interface Read {
@@ -79,11 +78,10 @@ export class ReadTurns {
     return new Promise((start) => this.#queueOf(call, 'small').push({ call, start, isSmall: true }));
   }
 
-  /** Charges the size of a result to this turn. It also counts for the connection until the call ends, or until `sent`. */
-  found(call: Reader, bytes: number, sent?: Promise<unknown>): void {
+  /** Charges the size of a result to this turn, and to the connection. Streams wait for each response themselves. */
+  found(call: Reader, bytes: number): void {
     if (this.#endsMs !== undefined) this.#bytes += bytes;
-    const isCounted = bytes >= countedBytesMin && (call.hasOneResponse || sent !== undefined);
-    if (isCounted && !call.stream.cancelled) this.#countUntilSent(call, bytes, sent);
+    if (bytes >= countedBytesMin && call.hasOneResponse && !call.stream.cancelled) this.#countUntilSent(call, bytes);
     this.#startNext();
   }
 
@@ -106,12 +104,11 @@ export class ReadTurns {
     return backlog !== undefined && backlog.bytes >= share ? backlog : undefined;
   }
 
-  #countUntilSent({ caller, stream }: Reader, bytes: number, sent: Promise<unknown> | undefined): void {
+  #countUntilSent({ caller, stream }: Reader, bytes: number): void {
     const backlog: Backlog = this.#backlogs.get(caller.from) ?? { bytes: 0, held: new Map() };
     this.#backlogs.set(caller.from, backlog);
     backlog.bytes += bytes;
-    const release = () => {
-      stream.off('cancelled', release);
+    stream.once('cancelled', () => {
       backlog.bytes -= bytes;
       if (backlog.bytes === 0) this.#backlogs.delete(caller.from);
       for (const [read, onAbort] of [...backlog.held].reverse()) {
@@ -119,10 +116,7 @@ export class ReadTurns {
         this.#resume(read);
       }
       backlog.held.clear();
-    };
-    stream.on('cancelled', release);
-    // After a failure, the bytes stay in memory until the call has ended.
-    sent?.then(() => stream.cancelled || release()).catch(() => {});
+    });
   }
 
   /** An aborted read gets a turn despite the backlog. It then fails in `turnOf`, and frees its slot in the node. */

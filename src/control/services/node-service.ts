@@ -131,19 +131,13 @@ async function sendEntries(node: NodeApi, request: ListEntriesRequest, call: Cal
     const turn = turnOf(call);
     if (turn !== undefined) await turn;
     const page = readPage(node, from, last, Math.min(left, pageEntriesMax));
-    const sent = sendPage(page, call);
-    const bytes = page.reduce((sum, { size }) => sum + size, 0);
-    call.permits.found(bytes, sent);
-    await sent;
+    call.permits.found(page.reduce((bytes, { size }) => bytes + size, 0));
+    for (const entry of page) await call.send(entry);
     const end = page.at(-1);
     if (end === undefined) return;
     from = end.entry.index + 1;
     left -= page.length;
   }
-}
-
-async function sendPage(page: readonly DescribedEntry[], call: Call<ListEntriesResponse>): Promise<void> {
-  for (const entry of page) await call.send(entry);
 }
 
 function readPage(node: NodeApi, from: number, to: number, entriesMax: number): DescribedEntry[] {

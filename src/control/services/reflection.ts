@@ -17,7 +17,7 @@ import type { Dispatcher } from '../server/dispatcher.js';
 import { watch } from '../server/handler.js';
 import { serveRequests } from '../server/request-stream.js';
 
-/** A request names one symbol or file, and its response repeats it. */
+/** Enough for the name of a symbol or file. Each response repeats its request, so large ones would fill the memory. */
 const requestBytesMax = 1024;
 
 /** Registers gRPC reflection, from the proto files of the package. */
@@ -39,7 +39,7 @@ export function addReflection(dispatcher: Dispatcher): void {
   });
 }
 
-/** The library writes responses without back-pressure. So it gets each request on a stream of its own. */
+/** The library ignores back-pressure. So it writes each response to a stand-in stream, and the handler sends it. */
 function toHandler(method: MethodDefinition<unknown, unknown>, handle: (stream: Duplex) => void) {
   const decode = (input: MessageInput) => {
     if (Buffer.isBuffer(input) && input.length <= requestBytesMax) return method.requestDeserialize(input);
@@ -63,6 +63,7 @@ export function withLinkedDescriptors(definition: PackageDefinition): PackageDef
     const file = fromBinary(FileDescriptorProtoSchema, bytes);
     files.set(file.name, file);
   }
+  for (const file of files.values()) file.messageType.forEach(nameMapEntries);
   const fileOfType = new Map([...files.values()].flatMap((file) => typeNames(file).map((name) => [name, file.name])));
   for (const file of files.values()) link(file, fileOfType);
   const linked = [...files.values()].map((file) => Buffer.from(toBinary(FileDescriptorProtoSchema, file)));
@@ -82,6 +83,17 @@ function isType(described: Described): described is MessageTypeDefinition<object
 
 function encodedFiles(described: Described): Buffer[] {
   return isType(described) ? described.fileDescriptorProtos : [];
+}
+
+/** The entry of a map `settings` must be named `SettingsEntry`. The loader names it `Settings`. */
+function nameMapEntries({ field, nestedType }: DescriptorProto): void {
+  for (const nested of nestedType) {
+    nameMapEntries(nested);
+    const map = nested.options?.mapEntry ? field.find(({ typeName }) => typeName === nested.name) : undefined;
+    if (map === undefined) continue;
+    nested.name = `${map.name.replace(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase())}Entry`;
+    map.typeName = nested.name;
+  }
 }
 
 /** Full names of the types of a file, each with its leading dot. */

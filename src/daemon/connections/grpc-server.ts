@@ -172,7 +172,7 @@ export class GrpcServer {
   }
 }
 
-/** Whether a method is a stream of small requests that a client may keep open for ever. */
+/** Whether a method is a stream of requests that a viewer or a client of etcd may keep open for ever. */
 function isLasting(path: string): boolean {
   return path === WatchService.watch.path || path === LeaseService.leaseKeepAlive.path || path.startsWith(reflection);
 }

@@ -2,8 +2,9 @@ import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from 'node:h
 import { type Server, status } from '@grpc/grpc-js';
 import { limitTimeout } from '../../control/index.js';
 
-/** Time for the status of a call to leave. Node has no event for that, so it is polled. */
-const statusMs = 5000;
+/** A status that has not left after this time is dropped. */
+const statusMs = 60_000;
+/** Node has no event for a status that has left. */
 const statusPollMs = 100;
 
 /**

@@ -18,6 +18,7 @@ export class PartialMessages {
   add(stream: Readable): void {
     let prefixSeen = 0;
     let bytesLeft = 0;
+    let isOpen = true;
     stream.on('data', (chunk: Buffer) => {
       for (let at = 0; at < chunk.length; ) {
         if (prefixSeen < prefixBytes) {
@@ -32,17 +33,20 @@ export class PartialMessages {
         prefixSeen = 0;
         this.#sinceMs.delete(stream);
       }
-      if (prefixSeen > 0 && !this.#sinceMs.has(stream)) this.#sinceMs.set(stream, this.clock());
+      if (isOpen && prefixSeen > 0 && !this.#sinceMs.has(stream)) this.#sinceMs.set(stream, this.clock());
     });
-    stream.on('close', () => this.#sinceMs.delete(stream));
+    stream.on('close', () => {
+      isOpen = false;
+      this.#sinceMs.delete(stream);
+    });
   }
 
-  /** Resets the streams whose message has been incomplete for this long. */
+  /** Resets the streams whose message has been incomplete for this long. A stream that the node has paused is spared. */
   expire(ageMs: number): void {
     for (const [stream, sinceMs] of this.#sinceMs) {
       if (this.clock() - sinceMs < ageMs) return;
       this.#sinceMs.delete(stream);
-      stream.on('error', () => {}).destroy(new Error('the request did not arrive in time'));
+      if (!stream.isPaused()) stream.on('error', () => {}).destroy(new Error('the request did not arrive in time'));
     }
   }
 }
