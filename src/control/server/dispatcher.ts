@@ -100,7 +100,7 @@ export class Dispatcher {
     }
   }
 
-  /** Registers plain grpc-js handlers for streams of requests: those of the transport. */
+  /** Registers the transport's plain grpc-js handlers, which read streams of requests. */
   addService(service: ServiceDefinition, implementation: UntypedServiceImplementation): void {
     for (const [name, method] of Object.entries(service)) {
       assert(method.requestStream, 'a plain handler reads its own requests');

@@ -35,7 +35,6 @@ export const serverOptions: ServerOptions = {
 
 /** grpc-js destroys connections this long after GOAWAY. The node stops sooner. */
 const drainMs = 60_000;
-const reflection = '/grpc.reflection.';
 
 /** The node's cluster, which it may join only after the server has started. */
 interface Membership {
@@ -172,9 +171,10 @@ export class GrpcServer {
   }
 }
 
-/** Whether a method is a stream of requests that a viewer or a client of etcd may keep open for ever. */
+/** Whether a method is a stream of requests that its caller may leave idle for ever. */
 function isLasting(path: string): boolean {
-  return path === WatchService.watch.path || path === LeaseService.leaseKeepAlive.path || path.startsWith(reflection);
+  if (path.startsWith('/grpc.reflection.')) return true;
+  return path === WatchService.watch.path || path === LeaseService.leaseKeepAlive.path;
 }
 
 function listenerLimits(logger: Logger): typeof defaultListenerLimits {
