@@ -34,7 +34,7 @@ export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer
     const nameOf = (node: number) => withNames(String(node), view?.nodes ?? []);
     if (view) {
       this.progress(await this.clusterLine(view.clusterId));
-      // The cluster refuses a corrupt successor only if the alarm names it.
+      // The transfer refuses a corrupt successor, but cannot always tell which member is corrupt.
       const alarm = assess(view).findings.find(({ code }) => code === 'W_CORRUPT');
       if (alarm) this.caution({ code: alarm.code, message: `${alarm.what}; compare with raftctl cluster verify` });
       if (!this.flags.yes) await confirm(`Move the leadership to ${id === undefined ? 'another voter' : nameOf(id)}?`);

@@ -87,8 +87,8 @@ function plainValue(value: unknown): string {
 }
 
 function quoteControl(text: string): string {
-  if (text.length > textLengthMax) return `${quoteControl(text.slice(0, textLengthMax))}…`;
-  return text.replace(/\p{C}/gu, (char) => `\\u{${(char.codePointAt(0) ?? 0).toString(16)}}`);
+  const kept = text.length > textLengthMax ? `${text.slice(0, textLengthMax)}…` : text;
+  return kept.replace(/\p{C}/gu, (char) => `\\u{${(char.codePointAt(0) ?? 0).toString(16)}}`);
 }
 
 /** Size of the buffer for a slow disk. */

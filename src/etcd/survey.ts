@@ -187,8 +187,8 @@ function noAnswer(probes: Probes, clusterId: string): RaftctlError {
     return new RaftctlError('E_WRONG_CLUSTER', `${url} belongs to cluster ${result.clusterId}, not to ${clusterId}`);
   });
   // A refusal or a failed login explains more than a member that is down.
-  const weightOf = ({ retryable, code }: RaftctlError) => (retryable ? Number(code === 'E_NO_QUORUM') : 2);
-  const worst = errors.reduce((first, next) => (weightOf(next) > weightOf(first) ? next : first));
+  const refusal = errors.find(({ retryable }) => !retryable);
+  const worst = refusal ?? errors.find(({ code }) => code === 'E_NO_QUORUM') ?? errors[0]!;
   const others = errors.filter((error) => error !== worst).map(({ message }) => message);
   return worst.with({ changed: 'no', facts: [...new Set([...worst.facts, ...others])] });
 }

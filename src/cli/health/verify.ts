@@ -15,7 +15,7 @@ type HashAnswer = StateHash | RaftctlError;
 /** A member with one of these findings would never reach the index. */
 const haltedCodes = ['W_FENCED', 'W_LOST_ENTRIES', 'W_WIPED', 'W_FORMAT'];
 
-/** Waits for the hash of each member. @throws RaftctlError E_PERMISSION if that is why none has answered */
+/** Waits for the hash of each member. @throws RaftctlError E_PERMISSION if all fail, and one denies access */
 export async function collectHashes(
   client: Pick<Adapter, 'awaitStateHash'>,
   view: ClusterView,

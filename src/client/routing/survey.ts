@@ -163,6 +163,7 @@ export async function requireOneCluster({ root }: ClientContext, deadlineMs: num
   const expired = deferred<void>();
   const timer = setTimeout(expired.resolve, Math.max(0, Math.min(deadlineMs - performance.now(), TIMEOUT_MS_MAX)));
   await Promise.race([root.endpointCheck, expired.promise]).finally(() => clearTimeout(timer));
+  // A member that seems down does not fail the call. Only an unknown endpoint does.
   const silent = root.directory.unknownEndpoints();
   if (root.isOneCluster || silent.length === 0) return;
   throw new RaftctlError('E_CONN_TIMEOUT', `no answer from ${silent.join(', ')} in time`, {

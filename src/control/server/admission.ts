@@ -278,9 +278,11 @@ export class Admission {
 
   #expire(call: Call, requestMs: number, unreadMs: number): void {
     const ageMs = performance.now() - call.phaseSinceMs;
+    // Open streams have their own timer, `Call.stallMs`. It is too long while memory is full.
+    const mustRead = call.isFinished || (this.#isMemoryFull && call.rank === 'client');
     if (call.phase === 'receiving' && ageMs >= requestMs) call.fail(this.#errors.tooSlow);
     // A status would not reach a caller that does not read.
-    else if ((call.isFinished || (this.#isMemoryFull && call.rank === 'client')) && call.unreadMs >= unreadMs)
+    else if (mustRead && call.unreadMs >= unreadMs)
       this.disconnect(call, `it has not read a response in ${unreadMs / 1000} s`);
   }
 }

@@ -72,7 +72,7 @@ export class Call<Response = never> {
   #lastSend: Promise<void> | undefined;
   /** The `reject` of each write in flight. */
   #writes: Set<(reason: unknown) => void> | undefined;
-  /** When a response of a stream last left, or began to wait while no other did. */
+  /** The start of the current wait for the caller to read. Each response that leaves resets it. */
   #progressMs = 0;
 
   /** @param respond undefined if the method has a stream of responses */

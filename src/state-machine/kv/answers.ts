@@ -100,13 +100,14 @@ export function* answerLeaseKeys(view: StateView, id: string): Sliced<{ keys: Ui
 export function* answerLeases(view: StateView): Sliced<{ leases: { ID: string }[] }> {
   const { leaseChanges } = readRevisions(view);
   const leases: { ID: string }[] = [];
-  for (let after = 0; ; yield leases.length * PAIR_BYTES) {
+  for (let after = 0; ; ) {
     const goal = leases.length + SLICE_WORK / RECORD_WORK;
     for (const { id, serial } of readLeases(view, after)) {
       after = serial;
       if (serial > leaseChanges || leases.push({ ID: id }) === goal) break;
     }
     if (leases.length < goal) return { leases };
+    yield leases.length * PAIR_BYTES;
   }
 }
 
