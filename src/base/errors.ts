@@ -126,13 +126,24 @@ export function rethrowAfterChanges(thrown: unknown): never {
   throw thrown instanceof RaftctlError && thrown.changed === 'no' ? thrown.with({ changed: 'unknown' }) : thrown;
 }
 
-/** E_WRONG_CLUSTER for endpoints that do not belong to the cluster with the id `own`. */
-export function twoClusters(own: string | undefined, others: readonly { address: string; clusterId: string }[]) {
-  return new RaftctlError('E_WRONG_CLUSTER', 'the endpoints belong to two clusters', {
-    facts: others.map(
-      ({ address, clusterId }) =>
-        `${address} belongs to ${clusterId === own ? 'another cluster with the same id' : `cluster ${clusterId}`}`,
-    ),
-    hint: 'give endpoints of only one cluster',
+/** The cluster that has answered at an endpoint. */
+export interface EndpointCluster {
+  readonly address: string;
+  readonly clusterId: string;
+  readonly clusterName?: string;
+  /** Whether it is not the cluster that this client took first. */
+  readonly isOther: boolean;
+}
+
+/** E_WRONG_CLUSTER if the endpoints lead to two clusters. It lists both sides, because either may be the right one. */
+export function twoClusters(endpoints: readonly EndpointCluster[]): RaftctlError | undefined {
+  const own = endpoints.filter(({ isOther }) => !isOther);
+  const others = endpoints.filter(({ isOther }) => isOther);
+  if (others.length === 0) return undefined;
+  const facts = [...own, ...others].map(({ address, clusterId, clusterName, isOther }) => {
+    const cluster = clusterName ? `cluster ${clusterId} (${clusterName})` : `cluster ${clusterId}`;
+    return `${address} belongs to ${isOther && clusterId === own[0]?.clusterId ? 'another cluster with the same id' : cluster}`;
   });
+  const hint = 'give only the endpoints of the cluster that you mean';
+  return new RaftctlError('E_WRONG_CLUSTER', 'the endpoints belong to two clusters', { facts, hint });
 }

@@ -6,7 +6,6 @@ import { ConfState } from '../gen/raft/v1/raft.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import type { Member } from '../gen/raftctl/v1/member.js';
 import type { ClientContext } from './routing/context.js';
-import type { Directory } from './routing/directory.js';
 import { explainAbsence, ofRunningNode } from './routing/no-leader.js';
 import type { Answer, LedBy, Probe } from './routing/survey.js';
 import {
@@ -52,8 +51,6 @@ export interface Stranger {
   readonly incarnation: number;
   /** Whether it knows a leader of its own cluster. Not reported for etcd. */
   readonly hasLeader?: boolean;
-  /** Whether it is at an endpoint and in another cluster, so that either cluster may be meant. */
-  readonly isSecondCluster?: boolean;
 }
 
 /** A whole cluster as this client sees it, whether there is a leader or not. */
@@ -73,6 +70,8 @@ export interface ClusterView {
   /** Why there is no leader, or why it does not answer this client; undefined if it does. */
   readonly absence: RaftctlError | undefined;
   readonly strangers: readonly Stranger[];
+  /** Set if an endpoint leads to a second cluster, so that either cluster may be meant. */
+  readonly twoClusters?: RaftctlError | undefined;
   /** Facts that only an etcd cluster has. Its `incarnation` and `configIndex` are 0. */
   readonly etcd?: {
     /** `NOSPACE` or `CORRUPT`, with the member that caused it. */
@@ -226,14 +225,14 @@ function sightOf(probes: readonly Probe[], { settings, directory }: ClientContex
     leader,
     nodes: [...ids].sort((a, b) => a - b).map((id) => nodeView(id, members.get(id), probes, answers)),
     absence: leader === undefined ? explainAbsence(probes, everyVoterAsked) : undefined,
-    strangers: strangers.map((answer) => toStranger(answer, directory)),
+    strangers: strangers.map(toStranger),
+    twoClusters: directory.twoClusters(),
   };
 }
 
-function toStranger({ address, status }: Answer, directory: Directory): Stranger {
+function toStranger({ address, status }: Answer): Stranger {
   const { id, clusterId, incarnation, leader } = status;
-  const isSecondCluster = directory.isSecondCluster(address, status);
-  return { address, id, clusterId, incarnation, hasLeader: leader !== 0, isSecondCluster };
+  return { address, id, clusterId, incarnation, hasLeader: leader !== 0 };
 }
 
 function nodeView(id: number, member: Member | undefined, probes: readonly Probe[], answers: Answer[]): NodeView {

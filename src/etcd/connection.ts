@@ -4,7 +4,7 @@ import type { Method } from '../client/routing/connection.js';
 import { AuthService, KVService, RangeRequest } from '../gen/etcdserverpb/etcd.js';
 import { Channel, type EtcdOptions } from './channel.js';
 import { isEndedByElection, orError } from './errors.js';
-import { refuseStrangers, type Survey, type SurveyedMember, survey } from './survey.js';
+import { type Survey, type SurveyedMember, survey } from './survey.js';
 
 /** The receiver of a call: a member by the stand-in of its id, the leader, or a voter, which is the leader if possible. */
 export type Receiver = number | 'leader' | 'voter';
@@ -94,7 +94,7 @@ export class EtcdConnection {
   async #urlOf(to: Receiver): Promise<string> {
     const known = this.#last && receiverIn(this.#last, to);
     const member = known?.url === undefined ? receiverIn(await this.survey(), to) : known;
-    if (this.#last) refuseStrangers(this.#last);
+    if (this.#last?.twoClusters) throw this.#last.twoClusters;
     if (member?.url !== undefined) return member.url;
     if (member !== undefined) throw unreachable(member);
     if (typeof to === 'number') throw new RaftctlError('E_NOT_FOUND', `there is no member ${to}`);

@@ -5,7 +5,6 @@ import { ClusterService, MaintenanceService } from '../gen/etcdserverpb/etcd.js'
 import type { Roster, RosterMember } from '../membership/single-steps/goal.js';
 import type { EtcdConnection } from './connection.js';
 import { unnamedCorruptIds } from './maintenance/transfer.js';
-import { refuseStrangers } from './survey.js';
 import { corruptIds, viewCluster } from './view.js';
 
 /** etcd's membership calls. The interface `SingleSteps` of the command line describes the methods. */
@@ -17,7 +16,7 @@ export class EtcdSteps {
 
   async roster(): Promise<Roster> {
     const survey = await this.connection.survey();
-    refuseStrangers(survey);
+    if (survey.twoClusters) throw survey.twoClusters;
     const { clusterId, members, leader } = survey;
     if (leader === undefined) {
       throw new RaftctlError('E_NO_LEADER', 'there is no leader', { retryable: true, hint: 'raftctl doctor' });

@@ -29,6 +29,8 @@ export interface Survey {
   readonly leader: SurveyedMember | undefined;
   /** Endpoints that belong to another cluster, or to a copy with the same id. */
   readonly strangers: readonly Stranger[];
+  /** Set if there are strangers. */
+  readonly twoClusters?: RaftctlError | undefined;
   /** Whether the advertised URLs lead to another cluster with the same ids. Only the endpoints are used then. */
   readonly hasTwin: boolean;
 }
@@ -89,15 +91,11 @@ export async function survey(ask: Ask, options: EtcdOptions, last?: Survey): Pro
   const members = newest.members
     .map((member) => toSurveyed(member, answers, probes))
     .sort((a, b) => Number(!a.name) - Number(!b.name) || a.name.localeCompare(b.name, 'en', { numeric: true }));
-  const strangers = all
-    .filter((answer) => !answers.includes(answer) && options.endpoints.includes(answer.url))
-    .map(({ url, id, clusterId }) => ({ address: url, id, clusterId, incarnation: 0, isSecondCluster: true }));
-  return { clusterId, members, leader: leaderAmong(members), strangers, hasTwin };
-}
-
-/** @throws RaftctlError E_WRONG_CLUSTER if an endpoint belongs to another cluster */
-export function refuseStrangers({ clusterId, strangers }: Survey): void {
-  if (strangers.length > 0) throw twoClusters(clusterId, strangers);
+  const endpoints = all
+    .filter(({ url }) => options.endpoints.includes(url))
+    .map((one) => ({ address: one.url, id: one.id, clusterId: one.clusterId, isOther: !answers.includes(one) }));
+  const strangers = endpoints.filter(({ isOther }) => isOther).map((one) => ({ ...one, incarnation: 0 }));
+  return { clusterId, members, leader: leaderAmong(members), strangers, twoClusters: twoClusters(endpoints), hasTwin };
 }
 
 /**

@@ -54,7 +54,7 @@ test('a later incarnation at an advertised address counts only after the endpoin
   const led = (id: number, incarnation: number) => ({ ...status(id, 5, 'local:2'), leader: id, incarnation });
   directory.learn('tunnel:1', led(1, 1));
   expect(directory.learn('local:2', led(2, 2))).toBe(false);
-  directory.learnFailure('tunnel:1');
+  directory.forgetAnswer('tunnel:1');
   expect(directory.learn('local:2', led(2, 2))).toBe(true);
 });
 
@@ -134,7 +134,21 @@ test.each([
     const members = Object.entries(byId).map(([id, instance]) => ({ id: Number(id), instance, addedIndex: 1 }));
     return NodeStatus.fromPartial({ clusterId: 'c', incarnation: 1, members: [...members, { id: 9, addedIndex: 50 }] });
   };
-  const directory = new Directory({ endpoints: ['n1:1'] } as Partial<Settings> as Settings);
+  const directory = new Directory({ endpoints: ['n1:1', 'n2:1'] } as Partial<Settings> as Settings);
   directory.learn('n1:1', founded({ 1: 'a', 2: 'b' }));
-  expect(directory.isSecondCluster('n1:1', { ...founded(instances), incarnation })).toBe(isOther);
+  directory.learn('n2:1', { ...founded(instances), incarnation });
+  expect(directory.twoClusters() !== undefined).toBe(isOther);
+});
+
+test('the error about two clusters lists both, also if the stale endpoint answers first', () => {
+  const directory = new Directory({ endpoints: ['n1:1', 'n2:1', 'stale:1'] } as Partial<Settings> as Settings);
+  directory.learn('stale:1', NodeStatus.fromPartial({ clusterId: 'b', clusterName: 'staging' }));
+  for (const address of ['n2:1', 'n1:1']) {
+    directory.learn(address, NodeStatus.fromPartial({ clusterId: 'a', clusterName: 'production' }));
+  }
+  expect(directory.twoClusters()?.facts).toEqual([
+    'stale:1 belongs to cluster b (staging)',
+    'n1:1 belongs to cluster a (production)',
+    'n2:1 belongs to cluster a (production)',
+  ]);
 });

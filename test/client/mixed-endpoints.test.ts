@@ -56,7 +56,7 @@ describe('an endpoint at which a member is listed', () => {
     afterThisTest(() => patient.mockRestore());
     const client = connect(...nodes);
     await client.leader();
-    expect((await client.view()).strangers).toMatchObject([{ id: 3, isSecondCluster: true }]);
+    expect(await client.view()).toMatchObject({ strangers: [{ id: 3 }], twoClusters: { code: 'E_WRONG_CLUSTER' } });
     expect((await errorOf(client.kv.put('key', '1'))).message).toContain('two clusters');
     expect(nodes.flatMap((node) => node.requests('put'))).toEqual([]);
   });

@@ -1,4 +1,3 @@
-import { twoClusters } from '../../base/errors.js';
 import { nameIn } from '../../base/words.js';
 import type { ChangeRecord, ClusterView, LogStatus, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
 import { phaseNames, progressNames, roleName, spaceNames } from '../../client/wire-names.js';
@@ -173,15 +172,8 @@ export function nameOf(id: number, { nodes }: ClusterView): string {
   return nameIn(nodes, id);
 }
 
-/** E_WRONG_CLUSTER if an endpoint leads to a second cluster. */
-export function twoClustersError({ strangers, clusterId }: ClusterView) {
-  const others = strangers.filter(({ isSecondCluster }) => isSecondCluster);
-  return others.length === 0 ? undefined : twoClusters(clusterId, others);
-}
-
-/** Returns the view, for a command whose exit code is a verdict. @throws RaftctlError as `twoClustersError` */
+/** Returns the view, for a command whose exit code is a verdict. @throws RaftctlError E_WRONG_CLUSTER */
 export function ofOneCluster(view: ClusterView): ClusterView {
-  const error = twoClustersError(view);
-  if (error !== undefined) throw error;
+  if (view.twoClusters !== undefined) throw view.twoClusters;
   return view;
 }

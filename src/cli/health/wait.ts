@@ -3,7 +3,7 @@ import { whyNotReady } from '../../base/readiness.js';
 import { isWideId, shownId } from '../../base/wide-ids.js';
 import { formatDuration } from '../../base/words.js';
 import { phaseNames, resultNames } from '../../client/wire-names.js';
-import { type NodeData, twoClustersError } from '../cluster/cluster-data.js';
+import type { NodeData } from '../cluster/cluster-data.js';
 import { phaseText } from '../cluster/configuration.js';
 import type { Adapter } from '../command/adapter.js';
 import { parseId } from '../command/flag-values.js';
@@ -45,7 +45,7 @@ export async function waitFor(
   try {
     for await (const view of client.watch(stop.signal)) {
       if (view instanceof RaftctlError && !view.retryable && view.code !== 'E_NOT_BOOTSTRAPPED') throw view;
-      last = view instanceof RaftctlError ? view : (twoClustersError(view) ?? assess(view));
+      last = view instanceof RaftctlError ? view : (view.twoClusters ?? assess(view));
       const logged = conditions.map(conditionLine);
       conditions = last instanceof RaftctlError ? allUnmet(last.message) : await checkAll(last);
       for (const line of conditions.map(conditionLine)) if (!logged.includes(line)) log?.(line);

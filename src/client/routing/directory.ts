@@ -1,5 +1,5 @@
 import { isEndpoint, isLocalAddress, normalizeAddress } from '../../base/address.js';
-import { RaftctlError } from '../../base/errors.js';
+import { type EndpointCluster, RaftctlError, twoClusters } from '../../base/errors.js';
 import { isLinkAlive } from '../../base/limits.js';
 import { BOOTSTRAP_INDEX, FIRST_INCARNATION } from '../../base/peer-facts.js';
 import type { NodeStatus } from '../../gen/raftctl/v1/cluster.js';
@@ -49,6 +49,8 @@ export class Directory {
   #certifiedId: string | undefined;
   /** The latest incarnation that is known to have a leader. */
   #incarnation = 0;
+  /** The cluster in the last answer of each endpoint. */
+  readonly #clusterAt = new Map<string, EndpointCluster>();
   /** The endpoints that had a leader in their last answer. */
   readonly #ledEndpoints = new Set<string>();
   /** Whether an endpoint may be a tunnel: it is on this machine, or its node advertises another address. */
@@ -169,9 +171,13 @@ export class Directory {
       });
     }
     if (status.clusterId !== '' && this.#endpoints.includes(address)) this.#clusterId ??= status.clusterId;
-    this.#ledEndpoints.delete(address);
+    this.forgetAnswer(address);
     this.#confirmed.delete(address);
-    if (this.#isOtherCluster(status)) return false;
+    const isOther = this.#isOtherCluster(status);
+    if (status.clusterId !== '' && this.#endpoints.includes(address)) {
+      this.#clusterAt.set(address, { address, clusterId: status.clusterId, clusterName: status.clusterName, isOther });
+    }
+    if (isOther) return false;
     if (this.#founders.length === 0) this.#founders = foundersOf(status);
     if (status.clusterId !== '' && status.incarnation < this.#incarnation) return false;
     if (this.#endpoints.includes(address)) {
@@ -206,14 +212,15 @@ export class Directory {
     return true;
   }
 
-  /** Whether an endpoint leads to a second cluster. An empty node or another incarnation is not a second cluster. */
-  isSecondCluster(address: string, status: NodeStatus): boolean {
-    return this.#endpoints.includes(address) && this.#isOtherCluster(status);
+  /** E_WRONG_CLUSTER if an endpoint leads to a second cluster. An empty node or another incarnation is not one. */
+  twoClusters(): RaftctlError | undefined {
+    return twoClusters(this.#endpoints.flatMap((endpoint) => this.#clusterAt.get(endpoint) ?? []));
   }
 
-  /** Records that an address gave no status. */
-  learnFailure(address: string): void {
+  /** Forgets the last status of an address, because it has given another one or none. */
+  forgetAnswer(address: string): void {
     this.#ledEndpoints.delete(address);
+    this.#clusterAt.delete(address);
   }
 
   /** Whether a node has another cluster id, or comes from another bootstrap under the same id. */

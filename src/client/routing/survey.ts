@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deferred } from '../../base/deferred.js';
-import { RaftctlError, twoClusters } from '../../base/errors.js';
+import { RaftctlError } from '../../base/errors.js';
 import { isLinkAlive, TIMEOUT_MS_MAX } from '../../base/limits.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
@@ -129,7 +129,7 @@ export async function probe(
     return { address, status, rttMs, clockAheadMs, isForeign };
   } catch (thrown) {
     if (!(thrown instanceof RaftctlError)) throw thrown;
-    if (!signal?.aborted) context.directory.learnFailure(address);
+    if (!signal?.aborted) context.directory.forgetAnswer(address);
     return { address, error: thrown };
   }
 }
@@ -175,15 +175,12 @@ export async function requireOneCluster({ root }: ClientContext, deadlineMs: num
 
 async function checkEndpoints(context: ClientContext): Promise<void> {
   const { directory } = context;
-  const probes = await Promise.all([
+  await Promise.all([
     ...directory.unknownEndpoints().map((address) => probe(context, address, context.dialDeadline())),
     ...directory.unprovenEndpoints().map((address) => probe(context, address, context.briefDeadline())),
   ]);
-  const others = probes
-    .filter(isAnswer)
-    .filter(({ address, status }) => directory.isSecondCluster(address, status))
-    .map(({ address, status: { clusterId } }) => ({ address, clusterId }));
-  if (others.length > 0) throw twoClusters(directory.clusterId, others);
+  const error = directory.twoClusters();
+  if (error !== undefined) throw error;
   context.root.isOneCluster = true;
 }
 
