@@ -102,11 +102,11 @@ export class ChangesClient {
   }
 
   /** Leaves a joint configuration manually. @throws RaftctlError E_NOT_JOINT; E_CONFLICT if another change owns it */
-  async leave(id = '', requestId = ''): Promise<member.LeaveJointResponse> {
+  async leave(id = ''): Promise<member.LeaveJointResponse> {
     const changeId = id || (await this.#runningId());
     // A leader that is being removed hands over during this call. The id lets its successor recognize the retry.
     const write = { idempotent: changeId !== '', hint: 'raftctl status' };
-    return callLeader(this.context, unary(Members.leaveJoint, { requestId, changeId }), write);
+    return callLeader(this.context, unary(Members.leaveJoint, { requestId: '', changeId }), write);
   }
 
   /** Empty if no change is running. */

@@ -39,7 +39,7 @@ export function promotionText(
 /** The new learners that must have caught up before the change ends. */
 export function sparesOf({ from, to, request }: Pick<ChangeRecord, 'from' | 'to' | 'request'>): number[] {
   if (request?.keepSpare !== true || to === undefined) return [];
-  return except(settledSets(to).learners, from === undefined ? [] : memberIds(settledSets(from)));
+  return except(settledSets(to).learners, memberIds(settledSets(from)));
 }
 
 /** @throws RaftctlError E_USAGE if the request has a policy but no node to promote, or no spare to keep */

@@ -25,15 +25,16 @@ export interface Target extends TargetSets {
   readonly members: readonly Member[];
 }
 
-/** The sets of a configuration; if it is joint, the sets after leaving it. */
-export function settledSets({ voters, learners, learnersNext }: ConfState): TargetSets {
+/** The sets of a configuration; if it is joint, the sets after leaving it. A missing one has no members. */
+export function settledSets(confState: ConfState | undefined): TargetSets {
+  const { voters = [], learners = [], learnersNext = [] } = confState ?? {};
   return { voters: ascending(voters), learners: ascending([...learners, ...learnersNext]) };
 }
 
 /** `voters 1,2,3 -> 1,2,4`. It names only the sets that differ. */
 export function describeTransition(from: ConfState | undefined, to: ConfState | undefined): string {
   const changed = (['voters', 'learners'] as const).flatMap((set) => {
-    const [before, after] = [from, to].map((state) => (state && settledSets(state)[set].join(',')) || 'none');
+    const [before, after] = [from, to].map((state) => settledSets(state)[set].join(',') || 'none');
     return before === after ? [] : `${set} ${before} -> ${after}`;
   });
   return changed.join(', ') || 'members unchanged';

@@ -1,7 +1,7 @@
 import { Args } from '@oclif/core';
 import { RaftctlError } from '../../../src/base/errors.js';
 import { ChangeCommand } from '../../../src/cli/member/change-command.js';
-import { recordedChange, toSets } from '../../../src/cli/member/change-data.js';
+import { recordedChange } from '../../../src/cli/member/change-data.js';
 import { setsText } from '../../../src/cli/member/change-progress.js';
 import { fetchChange } from '../../../src/cli/member/change-status.js';
 import { begunReversal, requireSameOptions, reversal } from '../../../src/cli/member/target.js';
@@ -24,9 +24,9 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
       requireSameOptions(begun, this.flags);
       return this.flags['dry-run'] ? this.output({ ...recordedChange(begun), dryRun: true }) : this.resume(begun);
     }
-    const { record } = await fetchChange(client, this.args.id ?? '');
+    const { record, data } = await fetchChange(client, this.args.id ?? '');
     const target = this.#reversal(record, await client.listMembersOfLeader());
-    this.progress(`back from change ${record.id}: ${setsText(toSets(record.to), toSets(record.from))}`);
+    this.progress(`back from change ${record.id}: ${setsText(data.to, data.from)}`);
     return this.change(target);
   }
 

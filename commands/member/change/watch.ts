@@ -1,6 +1,5 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
-import { stillRunning } from '../../../src/cli/member/change-data.js';
 import { waitFlags } from '../../../src/cli/member/change-flags.js';
 import { changeStatusOutput, fetchChange } from '../../../src/cli/member/change-status.js';
 import { followChange, reportFor } from '../../../src/cli/member/follow.js';
@@ -26,7 +25,7 @@ export default class MemberChangeWatch extends ClusterCommand<typeof MemberChang
       return changeStatusOutput(before, this.tableOptions.width);
     }
     const reporting = { quiet: this.quiet, verbose: this.verbose, format: this.format };
-    const { detached } = await followChange((signal) => client.changes.watch(before.id, signal), {
+    await followChange((signal) => client.changes.watch(before.id, signal), {
       id: before.id,
       report: reportFor(before.id, reporting, process.stderr, process.env),
       wait: true,
@@ -36,7 +35,7 @@ export default class MemberChangeWatch extends ClusterCommand<typeof MemberChang
       emit: this.emit,
     });
     const { data, end } = await fetchChange(client, before.id);
-    this.fail(end ?? (detached ? stillRunning(data.id, data.phase) : undefined));
+    this.fail(end);
     return changeStatusOutput(data, this.tableOptions.width);
   }
 }

@@ -4,10 +4,10 @@ import type {
   ChangeMembersResponse,
   ChangePlan,
   ChangeRecord,
-  ConfState,
   GetChangeResponse,
 } from '../../client/index.js';
 import { checkNames, phaseNames, promoteWhenNames, resultNames } from '../../client/wire-names.js';
+import { settledSets } from '../../membership/index.js';
 import { nodeName } from '../../membership/words.js';
 import { isoTime } from '../terminal/units.js';
 
@@ -17,8 +17,6 @@ export type ChangeData = ReturnType<typeof toChangeData>;
 export type ChangeRecordData = ReturnType<typeof toRecordData>;
 /** `data` of `member change status`. */
 export type ChangeStatusData = ReturnType<typeof toChangeStatusData>;
-/** Voters and learners, ascending. */
-export type SetsData = ReturnType<typeof toSets>;
 
 /** Combines a plan with the last event of its change. */
 export function toChangeData(plan: ChangePlan, last: ChangeMembersResponse, dryRun: boolean) {
@@ -82,18 +80,11 @@ export function recordedChange(record: ChangeRecord): ChangeData {
 /** The fields that a plan and a record share. */
 export function outlineOf({ from, to, steps, members }: ChangePlan | ChangeRecord) {
   return {
-    from: toSets(from),
-    to: toSets(to),
+    from: settledSets(from),
+    to: settledSets(to),
     steps: steps.map(({ phase, text }) => ({ phase: phaseNames[phase], text })),
     members: members.map(({ id, name, address }) => ({ id, name, address })),
   };
-}
-
-/** The voters and learners after a joint configuration is left. */
-export function toSets(confState: ConfState | undefined) {
-  const sorted = (ids: readonly number[] = []) => [...ids].sort((a, b) => a - b);
-  const learners = [...(confState?.learners ?? []), ...(confState?.learnersNext ?? [])];
-  return { voters: sorted(confState?.voters), learners: sorted(learners) };
 }
 
 /** Converts a record. `member.proto` describes the fields; unset ones become null. */

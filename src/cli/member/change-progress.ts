@@ -1,10 +1,11 @@
 import { formatBytes, formatDuration, nameIn } from '../../base/words.js';
 import type { CatchUp, ChangeMembersResponse, QuorumAcks } from '../../client/index.js';
 import { checkNames, phaseNames } from '../../client/wire-names.js';
+import type { TargetSets } from '../../membership/index.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage, fitSentence } from '../terminal/table.js';
 import { formatIds } from '../terminal/units.js';
-import { type ChangeStatusData, hasEnded, outlineOf, type SetsData } from './change-data.js';
+import { type ChangeStatusData, hasEnded, outlineOf } from './change-data.js';
 
 const snapshotCounters = ['snapshotBytesWritten', 'snapshotBytesSent'] as const;
 
@@ -138,8 +139,8 @@ export function heartbeatLine(progress: ChangeProgress, nowMs: number): string {
 }
 
 /** `{1,2,3} -> {1,3,4}   learners {} -> {5}`. */
-export function setsText(from: SetsData, to: SetsData): string {
-  const arrow = (set: keyof SetsData) => `{${from[set].join(',')}} -> {${to[set].join(',')}}`;
+export function setsText(from: TargetSets, to: TargetSets): string {
+  const arrow = (set: keyof TargetSets) => `{${from[set].join(',')}} -> {${to[set].join(',')}}`;
   return `${arrow('voters')}   learners ${arrow('learners')}`;
 }
 

@@ -1,10 +1,11 @@
 import { DISTANT_RTT_MS } from '../../base/limits.js';
 import { counted, nameIn } from '../../base/words.js';
+import type { TargetSets } from '../../membership/index.js';
 import { describeCuts } from '../../membership/words.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
 import { formatIds, orUnknown } from '../terminal/units.js';
-import type { ChangeData, SetsData } from './change-data.js';
+import type { ChangeData } from './change-data.js';
 import { setsText } from './change-progress.js';
 
 export const memberColumns = ['ID', 'NAME', 'NOW', 'AFTER', 'CHANGE'];
@@ -62,7 +63,7 @@ function memberRows({ from, to, members }: ChangeData): string[][] {
   });
 }
 
-function setName(id: number, { voters, learners }: SetsData): string {
+function setName(id: number, { voters, learners }: TargetSets): string {
   if (voters.includes(id)) return 'voter';
   return learners.includes(id) ? 'learner' : '-';
 }

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import type { ChangeMembersRequest, Client } from '../../client/index.js';
-import { sameSets, wantedSets } from '../../membership/index.js';
+import { sameSets, settledSets, wantedSets } from '../../membership/index.js';
 import type { Adapter } from '../command/adapter.js';
 import { isDeeperThan, isMapping } from '../files/yaml-file.js';
-import { type ChangeData, endOf, recordedChange, toChangeData, toSets } from './change-data.js';
+import { type ChangeData, endOf, recordedChange, toChangeData } from './change-data.js';
 import { planFlags } from './change-flags.js';
 import { fetchChange } from './change-status.js';
 import { checkNewNodes } from './joiner.js';
@@ -186,7 +186,7 @@ export async function earlierResult(client: Client, request: ChangeMembersReques
   try {
     const { record } = await fetchChange(client, request.requestId);
     if (record.endedMs === 0) return undefined;
-    const reached = toSets(record.to);
+    const reached = settledSets(record.to);
     if (!sameSets(wantedSets(reached, request), reached)) {
       const hint = 'make a new plan with another --request-id';
       throw new RaftctlError('E_CONFLICT', `another request has used the id of this plan, ${record.id}`, { hint });

@@ -2,10 +2,16 @@ import { Flags, type Interfaces } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import type { ChangeRecord, Client, ListMembersResponse, Member } from '../../client/index.js';
 import { phaseNames, resultNames } from '../../client/wire-names.js';
-import { addressConflict, differingOptions, sameSets, settledSets, wantedSets } from '../../membership/index.js';
+import {
+  addressConflict,
+  differingOptions,
+  sameSets,
+  settledSets,
+  type TargetSets,
+  wantedSets,
+} from '../../membership/index.js';
 import { findDuplicate } from '../command/flag-values.js';
 import { idFlag, idSetFlag, joinerFlag, zonedAddressFlag } from '../command/flags.js';
-import { type SetsData, toSets } from './change-data.js';
 import { type ChangeTarget, type PlanFlagValues, type spareFlag, toRequest } from './change-flags.js';
 import { resolveJoiner } from './joiner.js';
 
@@ -219,9 +225,9 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
       hint: `raftctl member change abort ${id}`,
     });
   }
-  const before = toSets(record.from);
-  const now = toSets(current.confState);
-  const wanted = toSets(record.to);
+  const before = settledSets(record.from);
+  const now = settledSets(current.confState);
+  const wanted = settledSets(record.to);
   const isDone = resultNames[record.result] === 'done';
   if (isDone && sameSets(before, wanted) && record.configIndex > record.fromIndex) {
     throw new RaftctlError('E_REFUSED', `change ${id} only updated members, and their old details are not recorded`, {
@@ -239,8 +245,8 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
   const ids = [...before.voters, ...before.learners];
   const peers = members.filter(({ id }) => ids.includes(id) && !current.members.some((known) => known.id === id));
   return {
-    voters: { ids: before.voters },
-    learners: { ids: before.learners },
+    voters: { ids: [...before.voters] },
+    learners: { ids: [...before.learners] },
     peers,
     ifConfigIndex: current.configIndex,
   };
@@ -251,15 +257,15 @@ export async function begunReversal(client: Client, requestId: string | undefine
   const [last, ...earlier] = requestId === undefined ? [] : await client.changes.list(0);
   const undone = id === undefined ? earlier[0] : earlier.find((record) => record.id === id);
   if (last === undefined || last.id !== requestId || undone === undefined) return undefined;
-  return sameSets(toSets(last.to), toSets(undone.from)) ? last : undefined;
+  return sameSets(settledSets(last.to), settledSets(undone.from)) ? last : undefined;
 }
 
 /** `--voters 1,2 --learners none`. */
-function asFlags({ voters, learners }: SetsData): string {
+function asFlags({ voters, learners }: TargetSets): string {
   return `--voters ${voters.join(',')} --learners ${learners.length === 0 ? 'none' : learners.join(',')}`;
 }
 
-function setsWords({ voters, learners }: SetsData): string {
+function setsWords({ voters, learners }: TargetSets): string {
   return `voters ${voters.join(',')}${learners.length === 0 ? '' : `, learners ${learners.join(',')}`}`;
 }
 
@@ -273,8 +279,8 @@ export async function waitingChange(client: Client, ids: readonly number[], flag
   const [newest] = await client.changes.list(1);
   if (newest === undefined || resultNames[newest.result] !== 'running') return undefined;
   if (phaseNames[newest.phase] !== 'ready' && newest.promotionRequested !== true) return undefined;
-  const { voters } = toSets(newest.from);
-  const newVoters = toSets(newest.to).voters.filter((id) => !voters.includes(id));
+  const { voters } = settledSets(newest.from);
+  const newVoters = settledSets(newest.to).voters.filter((id) => !voters.includes(id));
   if (!newVoters.some((id) => ids.includes(id))) return undefined;
   if (newVoters.length !== ids.length || !newVoters.every((id) => ids.includes(id))) {
     const hint = `raftctl member promote ${newVoters.join(' ')}`;

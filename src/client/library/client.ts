@@ -302,7 +302,6 @@ const checkOptions = check.object(
     discover: check.boolean,
     clientId: check.text,
     onRetry: check.callback,
-    random: check.callback,
   } satisfies Record<keyof ClientOptions, check.Check>,
   ['endpoints'],
 );

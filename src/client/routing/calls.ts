@@ -323,7 +323,7 @@ export function backOff(context: ClientContext, attempt: number, deadlineMs = In
   return pause(context, backOffMinMs * 2 ** attempt, deadlineMs);
 }
 
-function pause({ settings, signal }: ClientContext, longestMs: number, deadlineMs: number): Promise<void> {
-  const jitteredMs = (Math.min(backOffMaxMs, longestMs) * (1 + settings.random())) / 2;
+function pause({ signal }: ClientContext, longestMs: number, deadlineMs: number): Promise<void> {
+  const jitteredMs = (Math.min(backOffMaxMs, longestMs) * (1 + Math.random())) / 2;
   return sleep(Math.max(0, Math.min(jitteredMs, deadlineMs - performance.now())), undefined, { signal });
 }

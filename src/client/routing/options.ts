@@ -32,8 +32,6 @@ export interface ClientOptions {
   readonly clientId?: string;
   /** Called before each retry, with the error of the last attempt. */
   readonly onRetry?: (error: RaftctlError) => void;
-  /** The source of the backoff jitter. Default: `Math.random`. */
-  readonly random?: () => number;
 }
 
 /** TLS credentials, as the contents of PEM files. */
@@ -58,6 +56,6 @@ export type Settings = ReturnType<typeof toSettings>;
 /** Fills in the defaults. */
 export function toSettings(options: ClientOptions) {
   const dialTimeoutMs = options.dialTimeoutMs ?? defaultDialTimeoutMs;
-  const { timeoutMs = defaultTimeoutMs, discover = true, random = Math.random } = options;
-  return { ...options, timeoutMs, dialTimeoutMs, discover, random };
+  const { timeoutMs = defaultTimeoutMs, discover = true } = options;
+  return { ...options, timeoutMs, dialTimeoutMs, discover };
 }

@@ -1,0 +1,130 @@
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import MemberChangeStatus from '../../commands/member/change/status.js';
+import MemberChangeWatch from '../../commands/member/change/watch.js';
+import { RaftctlError } from '../../src/base/errors.js';
+import { ChangePhase, ChangeResult, GetChangeResponse } from '../../src/gen/raftctl/v1/member.js';
+import { type FakeNode, notLeader, startTrio, withoutLeader } from '../client/fake-node.js';
+import { bareEnvironment } from './bare-environment.js';
+import { doneRecord, event, record, stuckChange, telling } from './change-fixture.js';
+import { documentOf, runCommand } from './run-command.js';
+
+let nodes: [FakeNode, FakeNode, FakeNode];
+let at: string[];
+
+beforeEach(async () => {
+  bareEnvironment();
+  nodes = await startTrio();
+  at = ['-e', nodes[0].address, '--timeout', '2s'];
+});
+afterEach(() => {
+  for (const node of nodes) node.stop();
+  vi.unstubAllEnvs();
+});
+
+const lost = new RaftctlError('E_OUTCOME_UNKNOWN', 'the leadership was lost', { changed: 'unknown', retryable: true });
+const answer = (change = record()) => GetChangeResponse.fromPartial({ change, canAbort: true, fromLeader: true });
+
+describe('member change status', () => {
+  const status = (...flags: string[]) => runCommand(MemberChangeStatus, 'member:change:status', [...flags, ...at]);
+
+  test('names the missing nodes of a stuck change, gives advice, and exits with 5', async () => {
+    nodes[0].on('getChange', () => stuckChange());
+    const run = await status();
+    expect(run).toMatchObject({ exitCode: 5, stderr: '' });
+    expect(run.stdout.replace(/joint for [^:]+/, 'joint for 4m11s')).toBe(
+      [
+        'change 01J8Z3P2QK4T   joint for 4m11s: stuck, nothing moved for 4m11s',
+        '  {1,2,3} -> {1,3,4}   learners {} -> {5}   against config @118',
+        '  requested 2026-09-15T10:00:00Z by anna@desk: OPS-412',
+        '  joint: commits and elections need both',
+        '  in   {1,3,4}  needs 2  acknowledged 1  missing 3,4',
+        '  out  {1,2,3}  needs 2  acknowledged 1,2  missing 3',
+        '  do: start or reconnect one of n3, n4: the incoming voters need 2 of {1,3,4}',
+        '  cannot be aborted now: leaving, forwards or back, needs 2 of {1,3,4}: n3, n4 are not in reach',
+        '',
+      ].join('\n'),
+    );
+    expect(documentOf(await status('--json'))).toMatchObject({
+      exitCode: 5,
+      data: { stuck: true, canAbort: false, quorums: [{ missing: [3, 4] }, { missing: [3] }] },
+      errors: [{ code: 'E_CHANGE_STUCK' }],
+    });
+  });
+
+  test.each([
+    ['runs', () => record(), 8, 'E_PENDING'],
+    ['was carried out', doneRecord, 0, undefined],
+    [
+      'was taken back',
+      () => record({ result: ChangeResult.ABORTED, phase: ChangePhase.ABORTED, endedMs: 1 }),
+      1,
+      'E_ABORTED',
+    ],
+    [
+      'was given up',
+      () => record({ result: ChangeResult.FAILED, phase: ChangePhase.FAILED, endedMs: 1 }),
+      1,
+      'E_CHANGE_FAILED',
+    ],
+  ] as const)('has the right exit code for a change that %s', async (_, make, exitCode, code) => {
+    nodes[0].on('getChange', () => answer(make()));
+    const run = await status('--json');
+    expect(run.exitCode).toBe(exitCode);
+    expect(documentOf(run).errors[0]?.code).toBe(code);
+  });
+
+  test('is answered without a leader, by the node with the newest configuration', async () => {
+    withoutLeader(nodes);
+    nodes[2].status.configIndex = 119;
+    nodes[2].on('getChange', () => ({ ...stuckChange(), fromLeader: false }));
+    const run = await status();
+    expect(run.exitCode).toBe(5);
+    expect(run.stdout).toContain('no leader answers: acknowledgements are unknown');
+  });
+
+  test('is shown again with --watch until the change has ended', async () => {
+    const answers = [answer(), answer(), answer(doneRecord())];
+    nodes[0].on('getChange', () => answers.shift() ?? answer(doneRecord()));
+    const run = await status('--watch');
+    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done @121 after 1m12s') });
+    expect(run.stderr).toContain('change 01J8Z3P2QK4T   joint for');
+  });
+});
+
+describe('member change watch', () => {
+  const watch = () => runCommand(MemberChangeWatch, 'member:change:watch', [...at]);
+
+  test('follows the change to its end, over a change of leader', async () => {
+    let current = record();
+    for (const node of nodes) node.on('getChange', () => answer(current));
+    nodes[0].onStream('watchChange', async function* () {
+      yield { event: event(ChangePhase.JOINT, 'joint') };
+      for (const node of nodes) node.status.leader = 2;
+      nodes[0].onStream('watchChange', () => telling(notLeader(nodes[1])));
+      yield lost;
+    });
+    nodes[1].onStream('watchChange', async function* () {
+      yield { event: event(ChangePhase.LEAVING_JOINT, 'leaving') };
+      current = doneRecord();
+      yield { event: event(ChangePhase.DONE, 'done') };
+    });
+    const run = await watch();
+    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done @121') });
+    expect(run.stderr).toBe('  joint            joint\n  leaving-joint    leaving\n  done             done\n');
+  });
+
+  test('exits with 0 if the change ends just as the wait times out', async () => {
+    nodes[0].on('getChange', () => answer(nodes[0].requests('getChange').length > 1 ? doneRecord() : record()));
+    nodes[0].onStream('watchChange', async function* () {
+      yield { event: event(ChangePhase.JOINT, 'joint') };
+      await new Promise(() => {});
+    });
+    const run = await runCommand(MemberChangeWatch, 'member:change:watch', [...at, '--wait-timeout', '1ms']);
+    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done @121') });
+  });
+
+  test('returns at once if the change has ended', async () => {
+    nodes[0].on('getChange', () => answer(doneRecord()));
+    expect(await watch()).toMatchObject({ exitCode: 0, stderr: '', stdout: expect.stringContaining('done @121') });
+  });
+});
