@@ -74,3 +74,14 @@ test('the data of a node that has lost entries is to be kept while there is no l
   expect(firstStep(leaderless())).toContain('keep its data');
   expect(firstStep(steady())).toContain('raftctl member replace 1');
 });
+
+test('an empty node at the address of a member that its peers reach is not taken for data loss', () => {
+  const view = steady();
+  const hidden = (node: (typeof view.nodes)[number]) =>
+    node.id === 2 && node.member ? { ...node, status: undefined, member: { ...node.member, instance: 'f00d' } } : node;
+  const strangers = [{ id: 2, address: '10.0.0.2:7400', clusterId: '', incarnation: 0 }];
+  expect(assess({ ...view, nodes: view.nodes.map(hidden), strangers }).findings).toMatchObject([
+    { id: 'wrong-address', what: expect.stringContaining('the other members reach the real n2') },
+    { id: 'unserved-here' },
+  ]);
+});

@@ -118,6 +118,12 @@ describe('a node that joins', () => {
     expect((await runCommand(MemberPlan, 'member:plan', target)).stderr).toContain(start);
   });
 
+  test('keeps the id that it has announced, even if this client cannot reach it', async () => {
+    const { stderr } = await runCommand(MemberAdd, 'member:add', ['127.0.0.1:6', ...at]);
+    expect(asked()?.peers).toMatchObject([{ id: 6, address: '127.0.0.1:6' }]);
+    expect(stderr).not.toContain('raftctl node start');
+  });
+
   test('is told to keep its data directory if it has had one', async () => {
     const { stderr } = await runCommand(MemberAdd, 'member:add', ['127.0.0.1:1', '--voter', ...at]);
     expect(stderr).toContain('no node answers at 127.0.0.1:1; start node 4 there with its old data directory\n');

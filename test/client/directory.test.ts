@@ -152,3 +152,17 @@ test('the error about two clusters lists both, also if the stale endpoint answer
     'n2:1 belongs to cluster a (production)',
   ]);
 });
+
+test('a member gets its listed address back when a load balancer moves on to another node', () => {
+  const directory = new Directory({ endpoints: ['balancer:1'], discover: true } as Partial<Settings> as Settings);
+  directory.learn('balancer:1', status(2, 5, 'n2:1'));
+  directory.learn('balancer:1', status(1, 5, 'n2:1'));
+  expect([1, 2].map((id) => directory.addressOf(id))).toEqual(['balancer:1', 'n2:1']);
+});
+
+test('without discovery, the endpoint of a silent member is known, but not trusted to lead to it', () => {
+  const directory = new Directory({ endpoints: ['n1:1', 'n2:1'], discover: false } as Partial<Settings> as Settings);
+  directory.learn('n1:1', status(1, 5, 'n2:1'));
+  expect([directory.unknownEndpoints(), directory.unprovenEndpoints()]).toEqual([[], ['n2:1']]);
+  expect(directory.addressOf(2)).toBeUndefined();
+});

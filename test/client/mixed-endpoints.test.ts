@@ -3,7 +3,7 @@ import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { createClient } from '../../src/client/index.js';
 import { ClientContext } from '../../src/client/routing/context.js';
-import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
+import { NodeStatus, PeerLink, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { SaveSnapshotResponse } from '../../src/gen/raftctl/v1/snapshot.js';
 import { afterThisTest } from '../clean-up.js';
 import { errorOf, FakeNode, startTrio } from './fake-node.js';
@@ -105,3 +105,42 @@ test.each(['E_WRONG_CLUSTER', 'E_NOT_BOOTSTRAPPED'] as const)(
     expect(second.requests('put')).toHaveLength(1);
   },
 );
+
+test.each([
+  { isEndpoint: true, isAdvertised: false },
+  { isEndpoint: false, isAdvertised: true },
+  { isEndpoint: true, isAdvertised: true },
+])('an empty node is not drained in place of the member with its id: %o', async ({ isEndpoint, isAdvertised }) => {
+  const [empty, ...nodes] = serve([await FakeNode.start(2), ...(await startTrio())]);
+  for (const { status } of nodes) {
+    Object.assign(status.members[1]!, { instance: 'f00d' }, isAdvertised && { address: empty.address });
+    status.links = [PeerLink.fromPartial({ id: 2, connected: true })];
+  }
+  const endpoints = [nodes[0].address, ...(isEndpoint ? [empty.address] : [])];
+  const client = createClient({ endpoints, discover: isAdvertised });
+  afterThisTest(() => client.close());
+  await client.view();
+  expect((await errorOf(client.drain(2))).exitCode).toBe(3);
+  expect(empty.requests('drain')).toEqual([]);
+});
+
+test('without discovery, a member that is down is unreachable, and not unknown', async () => {
+  const nodes = serve(await startTrio());
+  nodes[2].stop();
+  const client = createClient({ endpoints: nodes.map(({ address }) => address), discover: false });
+  afterThisTest(() => client.close());
+  expect((await errorOf(client.nodeStatus(3))).code).toBe('E_CONN_REFUSED');
+});
+
+test('a view does not wait for the advertised address of a node that has answered through a tunnel', async () => {
+  const [hung, leader, second, third] = serve([await FakeNode.start(9), ...(await startTrio())]);
+  second.status.address = hung.address;
+  for (const { status } of [leader, second, third]) status.members[1]!.address = hung.address;
+  const askedHung = deferred<void>();
+  hung.on('getStatus', () => new Promise(() => askedHung.resolve()));
+  second.on('getStatus', () => askedHung.promise.then(() => ({ status: second.status })));
+  const endpoints = [leader, second, third].map(({ address }) => address);
+  const client = createClient({ endpoints, dialTimeoutMs: 600_000, timeoutMs: 600_000 });
+  afterThisTest(() => client.close());
+  expect((await client.view()).nodes.map(({ status }) => status?.id)).toEqual([1, 2, 3]);
+});

@@ -1,3 +1,4 @@
+import { isLinkAlive } from '../../base/limits.js';
 import { describeFormat, describeLoss, refusalOf, replaceCommand, sameReleaseHint } from '../../base/peer-facts.js';
 import type { ClusterView } from '../../client/index.js';
 import { areSiblings } from '../../recovery/later-incarnation.js';
@@ -104,6 +105,10 @@ export const identityRules: Rules = {
       if (member?.address === address && advertised !== undefined) {
         const what = `${member.name} runs at ${advertised}, and another node answers at its listed address, ${address}`;
         yield { ...finding, id: 'wrong-address', code: 'W_MOVED', what, next: [updateHint(member.id, advertised)] };
+      } else if (clusterId === '' && member && runsElsewhere(member.id, view)) {
+        const what = `an empty node answers at ${address}, but the other members reach the real ${member.name}`;
+        const next = [`give an endpoint that leads to ${member.name}, and add --no-discover`];
+        yield { ...finding, id: 'wrong-address', code: 'W_WRONG_CLUSTER', what, next };
       } else if (clusterId === '') {
         const what =
           member?.id === id ? `${member.name} runs at ${address}, but its data is gone` : `${belongs} no cluster`;
@@ -267,4 +272,11 @@ export function unseenOldNodes(view: ClusterView): string[] {
   ].map(({ address }) => address);
   const dialling = new Set(statuses.flatMap(({ earlierNodes }) => earlierNodes.map(({ address }) => address)));
   return [...dialling].filter((address) => address !== '' && !seen.includes(address));
+}
+
+/** Whether peers hear a member that has had data, although it does not answer this client. Peers refuse a wiped node. */
+function runsElsewhere(id: number, view: ClusterView): boolean {
+  const node = view.nodes.find((one) => one.id === id);
+  if (node?.status !== undefined || !node?.member?.instance) return false;
+  return statusesOf(view).some(({ links }) => links.some((link) => link.id === id && isLinkAlive(link)));
 }

@@ -20,8 +20,8 @@ export interface Joiner {
 }
 
 /**
- * Completes a new member. A missing id comes from the node itself, or else from the member with this address. Otherwise
- * the node gets an unused id. A replacement at the same address inherits the zone.
+ * Completes a new member. A missing id comes from the node itself, or else from the member or announced node at
+ * its address. Otherwise the node gets an unused id. A replacement at the same address inherits the zone.
  * @throws RaftctlError E_CONFLICT if the node is a member that has lost its data
  */
 export async function resolveJoiner(client: Client, given: Joiner, current: ListMembersResponse): Promise<Member> {
@@ -32,7 +32,9 @@ export async function resolveJoiner(client: Client, given: Joiner, current: List
     if (!old || given.id !== undefined || !isTokenWithheld(thrown)) throw thrown;
     throw thrown.with({ hint: `give the id of the new node: ${replaceCommand(old.id, `ID=${address}`)}` });
   });
-  const resident = current.members.find((member) => member.id !== given.replaces && member.address === address);
+  const resident = [...current.members, ...current.announced].find(
+    (member) => member.id !== given.replaces && member.address === address,
+  );
   const id = given.id ?? status?.id ?? resident?.id ?? freshId(current);
   const known = current.members.find((member) => member.id === id);
   if (status?.id === id && status.clusterId === '' && known?.address === address && !isJoining(status, known)) {
@@ -61,14 +63,18 @@ export async function checkNewNodes(client: Client, request: ChangeMembersReques
   const { peers, voters, acceptRisks } = request;
   const silent = await client.checkJoiners(peers, acceptRisks);
   if (silent.length === 0) return [];
-  const [{ members, removed }, { clusterId }] = await Promise.all([client.listMembers(), client.whoAmI()]);
+  const [{ members, announced, removed }, { clusterId }] = await Promise.all([client.listMembers(), client.whoAmI()]);
   const known = [...members, ...removed.flatMap(({ member }) => member ?? [])];
   const others = members.filter((member) => !silent.some(({ address }) => address === member.address));
   const staying = others.filter(({ id }) => voters?.ids.includes(id));
   const seeds = (staying.length > 0 ? staying : others).slice(0, seedsMax).map(({ address }) => address);
   const join = seeds.length === 0 ? '' : ` --join ${seeds.join(',')}`;
   const tls = clusterId === undefined ? '' : ' --tls-ca FILE --tls-cert FILE --tls-key FILE';
-  return silent.flatMap(({ id, address }) =>
+  // An announced node runs, although this client cannot reach it.
+  const stopped = silent.filter(
+    (node) => !announced.some(({ id, address }) => id === node.id && address === node.address),
+  );
+  return stopped.flatMap(({ id, address }) =>
     known.some((member) => member.id === id && member.instance !== undefined)
       ? `no node answers at ${address}; start node ${id} there with its old data directory`
       : [

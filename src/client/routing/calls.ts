@@ -8,6 +8,7 @@ import { awaitLeader } from './lookout.js';
 import { readNearest } from './nearest.js';
 import { explainAbsence, isUnavailable, isUnconnected, unreachableLeader } from './no-leader.js';
 import {
+  errorAt,
   hasCluster,
   isAnswer,
   leaderIn,
@@ -41,6 +42,8 @@ const hopsMax = 3;
 const shortTimeoutMs = 1500;
 /** The minimum time that must remain to retry a write. */
 const roundMinMs = 100;
+/** How long a call to an empty node waits for a member with its id. Enough for a first status from another continent. */
+const twinWaitMs = 1000;
 const backOffMinMs = 50;
 const backOffMaxMs = 800;
 
@@ -151,13 +154,13 @@ class Call<Result> implements UnansweredChange {
   }
 
   async tryNode(id: number): Promise<Result> {
-    const { directory } = this.context;
-    const address = directory.addressOf(id) ?? (await this.#findNode(id));
+    const locate = () => this.context.directory.addressOf(id) ?? this.#findNode(id);
+    await locate();
     // The caller chose this node, so waiting for an election does not help.
     this.#mayPass = false;
     if (this.write) await requireOneCluster(this.context, this.#deadlineMs - roundMinMs);
-    // The check may have found the node in a later incarnation.
-    return this.#send(directory.addressOf(id) ?? address);
+    // The check may have found the node in a later incarnation, or an empty node at its address.
+    return this.#send(await locate());
   }
 
   /** Checks the endpoints. It first gets the member list, so that the check does not wait long for a dead member. */
@@ -260,8 +263,9 @@ class Call<Result> implements UnansweredChange {
     // A short retry finds out if the endpoints were restored too.
     this.#mayPass = false;
     const { id, clusterId, incarnation } = found.status;
+    const cluster = clusterId === '' ? 'no cluster' : `cluster ${clusterId}, incarnation ${incarnation}`;
     throw new RaftctlError('E_WRONG_CLUSTER', `${address} is not in the cluster behind the endpoints`, {
-      facts: [`found node ${id} of cluster ${clusterId}, incarnation ${incarnation}`],
+      facts: [`found node ${id} of ${cluster}`],
       hint: 'give an endpoint for each member, and add --no-discover',
       retryable: true,
     });
@@ -290,7 +294,7 @@ class Call<Result> implements UnansweredChange {
   async #findNode(id: number): Promise<string> {
     const { directory } = this.context;
     // If an empty node has the id, another endpoint may still know a member with it.
-    const doubtEndsMs = this.context.briefDeadline();
+    const doubtEndsMs = this.context.briefDeadline(twinWaitMs);
     const hasAnswered = (probe: Probe) => isAnswer(probe) && probe.address === directory.addressOf(id);
     const isEnough = (seen: readonly Probe[]) =>
       locates(id, seen, directory) || (performance.now() > doubtEndsMs && seen.some(hasAnswered));
@@ -298,6 +302,11 @@ class Call<Result> implements UnansweredChange {
     const address = directory.addressOf(id);
     if (address !== undefined) return address;
     if (!probes.some(isAnswer)) throw this.#explain(probes);
+    const member = newestFirst(probes)[0]?.status.members.find((listed) => listed.id === id);
+    if (member !== undefined) {
+      this.#mayPass = false;
+      throw errorAt(member.address, probes) ?? memberNotAsked(member);
+    }
     const message = `no node ${id} is known at ${directory.addresses().join(', ')}`;
     const details = leaderIn(probes)
       ? { hint: 'raftctl member list' }
@@ -311,6 +320,14 @@ class Call<Result> implements UnansweredChange {
     this.#mayPass = error.retryable && error.code !== 'E_NO_QUORUM' && probes.some(isAnswer);
     return error;
   }
+}
+
+/** Without discovery, the client dials only its endpoints. */
+function memberNotAsked({ id, address }: { id: number; address: string }): RaftctlError {
+  return new RaftctlError('E_CONN_REFUSED', `node ${id} is a member, but answers at none of the endpoints`, {
+    facts: [`its address is ${address}`],
+    hint: 'check that it runs, and give an endpoint for it',
+  });
 }
 
 /** Whether another program, another cluster or an empty node answers at the address. */

@@ -4,8 +4,6 @@ import { Directory } from './directory.js';
 import type { Settings, TlsOptions } from './options.js';
 import { Sessions } from './sessions.js';
 
-const briefWaitMs = 250;
-
 /** A write that was sent and has no response yet. */
 export interface UnansweredChange {
   /** How to find out its outcome, or to retry it. */
@@ -79,8 +77,8 @@ export class ClientContext {
   }
 
   /** The end of a wait for an answer that a call can do without. Calls must stay quick while a machine hangs. */
-  briefDeadline(): number {
-    return this.dialDeadline(performance.now() + Math.min(briefWaitMs, this.settings.timeoutMs / 4));
+  briefDeadline(waitMs: number): number {
+    return this.dialDeadline(performance.now() + Math.min(waitMs, this.settings.timeoutMs / 4));
   }
 
   close(): void {

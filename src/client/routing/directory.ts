@@ -85,15 +85,19 @@ export class Directory {
     return [...new Set([...this.#endpoints, ...members])];
   }
 
+  isGiven(address: string): boolean {
+    return this.#endpoints.includes(address);
+  }
+
   /** Endpoints at which no node of the cluster is known. */
   unknownEndpoints(): string[] {
-    const known = new Set(this.#addressOf.values());
+    const known = new Set(this.#memberAddresses().values());
     return this.#endpoints.filter((endpoint) => !known.has(endpoint));
   }
 
   /** The endpoints of members that seem down. Another cluster may have taken such an address. */
   unprovenEndpoints(): string[] {
-    return [...this.#addressOf]
+    return [...this.#memberAddresses()]
       .filter(([id, address]) => !this.#heard.includes(id) && !this.#confirmed.has(address))
       .map(([, address]) => address)
       .filter((address) => this.#endpoints.includes(address));
@@ -119,7 +123,9 @@ export class Directory {
     const known = this.#addressOf.get(id);
     const empty = this.#emptyNodes.get(id);
     if (empty === undefined) return known;
-    return known === undefined || this.#listed.members.get(id)?.instance === empty.instance ? empty.address : known;
+    if (this.#listed.members.get(id)?.instance === empty.instance) return empty.address;
+    if (!this.#isTwin(id, empty.instance)) return known ?? empty.address;
+    return known === empty.address ? undefined : known;
   }
 
   /** Whether to ask this address for its status before a call. Through a tunnel, it may lead to another cluster. */
@@ -178,6 +184,12 @@ export class Directory {
       this.#clusterAt.set(address, { address, clusterId: status.clusterId, clusterName: status.clusterName, isOther });
     }
     if (isOther) return false;
+    if (status.clusterId === '') {
+      const empty = { address, instance: status.instance ?? '' };
+      if (this.#emptyNodes.size < addressesMax) this.#emptyNodes.set(status.id, empty);
+      // Through a tunnel, a member's address may lead to an empty node on this machine.
+      if (this.#isTwin(status.id, empty.instance)) return false;
+    }
     if (this.#founders.length === 0) this.#founders = foundersOf(status);
     if (status.clusterId !== '' && status.incarnation < this.#incarnation) return false;
     if (this.#endpoints.includes(address)) {
@@ -197,17 +209,13 @@ export class Directory {
     if (status.leader !== 0) this.ledTerm = Math.max(this.ledTerm, status.hardState?.term ?? 0);
     this.askedMs = performance.now();
     this.#confirmed.add(address);
-    if (status.clusterId === '') {
-      if (this.#emptyNodes.size < addressesMax)
-        this.#emptyNodes.set(status.id, { address, instance: status.instance ?? '' });
-      return true;
-    }
+    if (status.clusterId === '') return true;
     this.#emptyNodes.delete(status.id);
     this.#heard = status.links.filter((link) => isLinkAlive(link) && !link.saysAddress).map(({ id }) => id);
-    if (this.settings.discover) {
-      this.#learnMembers(status);
-      this.#learnAdvertised(status);
-    }
+    // The address may be that of a load balancer, which led to another node before.
+    for (const [id, known] of this.#addressOf) if (known === address) this.#addressOf.delete(id);
+    this.#learnMembers(status);
+    this.#learnAdvertised(status);
     this.#addressOf.set(status.id, address);
     return true;
   }
@@ -221,6 +229,18 @@ export class Directory {
   forgetAnswer(address: string): void {
     this.#ledEndpoints.delete(address);
     this.#clusterAt.delete(address);
+  }
+
+  /** The address of each member. Without discovery, the listed ones are not dialled, but still identify endpoints. */
+  #memberAddresses(): ReadonlyMap<number, string> {
+    const listed = [...this.#listed.members.values()].map(({ id, address }) => [id, address] as const);
+    return new Map([...listed, ...this.#addressOf]);
+  }
+
+  /** Whether an empty node has the id of a member that runs elsewhere, with another data directory. */
+  #isTwin(id: number, instance: string): boolean {
+    const expected = this.#listed.members.get(id)?.instance;
+    return this.#heard.includes(id) && !!expected && expected !== instance;
   }
 
   /** Whether a node has another cluster id, or comes from another bootstrap under the same id. */
@@ -237,6 +257,7 @@ export class Directory {
     for (const { id, address } of listed) {
       if (this.#joiners.get(address) === id) this.#joiners.delete(address);
       const hasMoved = isNewer && (this.#listed.members.get(id)?.address ?? address) !== address;
+      if (!this.settings.discover) continue;
       if (!this.#addressOf.has(id)) this.#add(id, address);
       else if (hasMoved) this.#addressOf.set(id, address);
     }
@@ -248,7 +269,7 @@ export class Directory {
   #learnAdvertised({ links }: NodeStatus): void {
     for (const { id, dialError, saysAddress = '' } of links) {
       const known = this.#addressOf.get(id);
-      const isGuess = known !== undefined && !this.#confirmed.has(known);
+      const isGuess = this.settings.discover && known !== undefined && !this.#confirmed.has(known);
       if (isGuess && dialError !== undefined && isEndpoint(saysAddress)) this.#addressOf.set(id, saysAddress);
     }
   }

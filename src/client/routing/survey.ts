@@ -28,6 +28,9 @@ export const electionPollMs = 100;
 /** While a client is in use, it asks for the members at this interval. */
 const refreshMs = 5000;
 
+/** How long the first write waits for the endpoint of a member that seems down. */
+const unprovenWaitMs = 250;
+
 type IsEnough = (probes: readonly Probe[]) => boolean;
 
 /**
@@ -51,6 +54,11 @@ export async function survey(
   const doubtEndsMs = performance.now() + context.settings.timeoutMs / 2;
   const isInDoubt = (one: Probe) =>
     performance.now() < doubtEndsMs && laterEndpointsOf(one, context.directory).some((address) => !probes.has(address));
+  // A node that has answered through a tunnel need not answer at its advertised address too.
+  const isSettled = (address: string) =>
+    probes.has(address) ||
+    (!context.directory.isGiven(address) &&
+      answersOf([...probes.values()]).some((one) => hasCluster(one) && one.status.address === address));
   await new Promise<void>((done, fail) => {
     const ask = async (address: string) => {
       asked.add(address);
@@ -59,7 +67,7 @@ export async function survey(
         if (isAnswer(result) || !probes.has(address)) probes.set(address, result);
         askNew();
         const seen = [...probes.values()];
-        if (probes.size === asked.size || (isEnough?.(seen) && !seen.some(isInDoubt))) return done();
+        if ([...asked].every(isSettled) || (isEnough?.(seen) && !seen.some(isInDoubt))) return done();
         if (isEnough === undefined || !isAnswer(result)) return;
         await sleep(electionPollMs, undefined, { ref: false });
       }
@@ -177,7 +185,7 @@ async function checkEndpoints(context: ClientContext): Promise<void> {
   const { directory } = context;
   await Promise.all([
     ...directory.unknownEndpoints().map((address) => probe(context, address, context.dialDeadline())),
-    ...directory.unprovenEndpoints().map((address) => probe(context, address, context.briefDeadline())),
+    ...directory.unprovenEndpoints().map((address) => probe(context, address, context.briefDeadline(unprovenWaitMs))),
   ]);
   const error = directory.twoClusters();
   if (error !== undefined) throw error;
