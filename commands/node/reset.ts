@@ -38,7 +38,8 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
       permit: async (facts) => {
         await checkRemoved(facts, async () => (view = await this.#askCluster(facts.clusterId)), accepted);
         if (facts.isHalfEmpty) return;
-        const name = facts.clusterName || facts.clusterId || `n${facts.nodeId}`;
+        // A damaged directory may have lost the name.
+        const name = facts.clusterName || view?.name || facts.clusterId || `n${facts.nodeId}`;
         await confirmName(name, `empty ${dataDir} of node ${facts.nodeId}`, confirm);
       },
     });

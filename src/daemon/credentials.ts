@@ -81,6 +81,7 @@ export class Credentials {
       authorities: shortIds(tls?.authorities),
       issuers: shortIds(tls?.issuers),
       tokens: tokens?.digest ?? '',
+      certificateStartsMs: tls?.startsMs,
     };
     return { credentials: (tls ?? tokens) && summary, credentialsProblem: this.#problem };
   }

@@ -25,6 +25,8 @@ export interface TlsMaterial extends SecureContextOptions {
   readonly identity: NodeIdentityOfCertificate;
   /** The facts that other nodes are told. */
   readonly shown: NodeCertificate;
+  /** When `cert` becomes valid, in Unix milliseconds. */
+  readonly startsMs: number;
 }
 
 /**
@@ -60,6 +62,7 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
     dialContext,
     identity,
     shown: nodeCertificate({ cert, authorities }),
+    startsMs: Math.max(0, Date.parse(certificate.validFrom)),
   };
 }
 

@@ -245,7 +245,10 @@ export interface LinkStatus extends Readonly<PeerLink> {
   readonly abilities?: NodeAbilities | undefined;
   /** The commit index in the last ping of a connected peer. */
   readonly commit?: number | undefined;
-  /** The peer's wall clock now, in Unix milliseconds. A jump of this node's wall clock does not affect it. */
+  /**
+   * The peer's wall clock now, in Unix milliseconds. A jump of this node's wall clock does not affect it. It runs on
+   * after the peer disconnects, so that a restart of one voter does not let a wrong clock decide the time.
+   */
   readonly wallClockMs?: number | undefined;
   readonly electionsPaused?: boolean | undefined;
   /** Whether the peer was restarted with a new address. */

@@ -172,7 +172,7 @@ export class PeerLink {
     const { latest } = this;
     const live = this.isLive ? latest : undefined;
     const nowMs = this.context.clock();
-    const peerClockMs = live?.pulse.wallClockAt(nowMs);
+    const peerClockMs = latest?.pulse.wallClockAt(nowMs);
     return {
       id: this.id,
       address: this.addresses.listed ?? '',
@@ -302,6 +302,7 @@ export class PeerLink {
       },
     });
     this.state = { kind: 'live', live, address };
+    if (this.latest !== undefined) live.pulse.keepClockOf(this.latest.pulse);
     this.latest = live;
     this.removedAsOf = undefined;
     this.addresses.answered(address, hello.address);

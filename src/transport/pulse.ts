@@ -36,6 +36,11 @@ export class Pulse {
     return this.wallClockLeadMs === undefined ? undefined : nowMs + this.wallClockLeadMs;
   }
 
+  /** Starts with the clock reading of an earlier stream, so that a reconnect leaves no gap. */
+  keepClockOf(earlier: Pulse): void {
+    this.wallClockLeadMs ??= earlier.wallClockLeadMs;
+  }
+
   /** Records that a frame has arrived. */
   heard(): void {
     this.heardInInterval = true;

@@ -58,3 +58,9 @@ test('an expired certificate is critical on the leader', () => {
   const severityOn = (id: number) => assess(expired(id)).findings.find(({ id }) => id === 'unserved-here')?.severity;
   expect([1, 2].map(severityOn)).toEqual(['acts-now', 'warning']);
 });
+
+test('a node whose clock is before its certificate may not stop either', () => {
+  const credentials = { ...before, certificateStartsMs: 2000 };
+  expect(stoppable(saying(steady(), 2, { credentials, wallClockMs: 1000 }))).toEqual([1, 3]);
+  expect(stoppable(saying(steady(), 2, { credentials, wallClockMs: 3000 }))).toEqual([1, 2, 3]);
+});

@@ -327,6 +327,8 @@ describe('between nodes', () => {
     );
     expect(ids(steady(), { events })).toEqual([['many-elections', 'warning']]);
     expect(ids(steady(), { events: events.slice(1) })).toEqual([]);
+    const future = events.map((event) => ({ ...event, atMs: event.atMs + 7_200_000 }));
+    expect(ids(steady(), { events: future })).toEqual([]);
   });
 });
 

@@ -200,6 +200,8 @@ describe('a link', () => {
     await two.stop();
     await one.until(() => !one.link(2).connected);
     expect(one.link(2).instance).toBeUndefined();
+    // The stopped peer still outvotes the clock that has jumped.
+    expect(one.link(2).clockOffsetMs).toBeLessThan(-59_000);
   });
 
   it('is closed if its peer turns out to have the wrong data directory', async () => {

@@ -85,6 +85,9 @@ export function restartProblem(id: number, view: ClusterView): string | undefine
     return error?.code === 'E_TLS' && situationOf(view).live.has(id) ? error.message : undefined;
   const { certificateEndsMs = Infinity, wallClockMs = 0 } = status;
   if (certificateEndsMs < wallClockMs) return 'its certificate or its authority has expired';
+  if (wallClockMs < (status.credentials?.certificateStartsMs ?? 0)) {
+    return 'its certificate is not valid yet, by its own clock';
+  }
   const peer = members.find(
     (other) => other.status && (distrusts(other.status, status) || distrusts(status, other.status)),
   );

@@ -11,7 +11,8 @@ import { situationOf, usesTls } from '../cluster/configuration.js';
 import { type Finding, type Rules, shutOut, votes } from './finding.js';
 
 const electionsPerHourMax = 3;
-const hourMs = 3_600_000;
+const minuteMs = 60_000;
+const hourMs = 60 * minuteMs;
 /** Authorities backdate certificates by a minute or more, so a smaller skew does not affect them. */
 const certificateSkewMsMin = 60_000;
 /** A link counts as broken after this much silence. Followers exchange only pings, whatever their election timeout. */
@@ -139,14 +140,18 @@ export const networkRules: Rules = {
   },
 
   *manyElections({ extra, now, data }) {
-    const recent = extra?.events?.filter(({ cause, atMs }) => cause === 'elected' && now.getTime() - atMs < hourMs);
-    if (recent === undefined || recent.length <= electionsPerHourMax) return;
+    const recent = (extra?.events ?? [])
+      .filter(({ cause }) => cause === 'elected')
+      .map(({ atMs, text }) => ({ ageMs: now.getTime() - atMs, text }))
+      // An event is dated in the future if the clocks were set back since.
+      .filter(({ ageMs }) => ageMs > -minuteMs && ageMs < hourMs);
+    if (recent.length <= electionsPerHourMax) return;
     yield {
       id: 'many-elections',
       code: 'W_ELECTIONS',
       severity: 'warning',
       what: `${recent.length} elections in the last hour: the cluster keeps losing its leader`,
-      evidence: recent.slice(-3).map(({ atMs, text }) => `${formatDuration(now.getTime() - atMs)} ago: ${text}`),
+      evidence: recent.slice(-3).map(({ ageMs, text }) => `${formatDuration(Math.max(0, ageMs))} ago: ${text}`),
       next: ['raftctl history --type health,leader'],
       nodes: data.leader === null ? [] : [data.leader.id],
     };
@@ -160,7 +165,8 @@ export const networkRules: Rules = {
       // The clock of this machine is not part of the cluster, so only `doctor` reports it.
       if (node === null && extra === undefined) continue;
       const skew = describeSkew(reading, trusted);
-      if (skew === undefined) continue;
+      // The last reading of a stopped node helps to judge the others, but may be outdated.
+      if (skew === undefined || view.nodes.some(({ id, isRunning }) => id === node && !isRunning)) continue;
       const misjudges = usesTls(view) && Math.abs(reading.aheadMs - trusted.aheadMs) > certificateSkewMsMin;
       const isLockout = misjudges && node === view.ledBy?.id && refusesClient(node, view);
       const stop = isLockout && data.quorum.tolerates > 0 ? [`or stop ${name}, so that another node leads`] : [];
