@@ -36,8 +36,8 @@ export const sameReleaseHint = 'run the same release on all nodes; see docs/upgr
 
 /**
  * Extensions of the log format, which nodes announce in `NodeAbilities`. Replicas must apply every entry identically.
- * So the leader writes no entry that a member is known not to support, and adds no node that lacks a feature.
- * For a new kind of entry or a new replicated field, add a feature here and check for it before writing.
+ * Every node of format 5 has those below. For a new kind of entry or a new replicated field, add a feature here.
+ * The leader may then write it only if the link to every member shows that feature.
  */
 export const features = [
   /** `ControlCommand` entries: membership changes and history. */

@@ -191,6 +191,6 @@ export interface NodeApi {
   listSnapshots(): readonly SnapshotInfo[];
 
   logInfo(): { log: LogStatus; terms: TermRun[] };
-  /** Ascending, `from` and `to` inclusive. 0 means the first and the last entry. */
-  logEntries(from: number, to: number, limit: number): Iterable<DescribedEntry>;
+  /** One page of the log, of at most `limit` entries and about 1 MiB. `from` and `to` are inclusive. */
+  logEntries(from: number, to: number, limit: number): readonly DescribedEntry[];
 }

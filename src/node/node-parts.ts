@@ -78,7 +78,7 @@ export class NodeParts {
     });
     this.roster = new Roster(context);
     this.peers = new KnownPeers(context);
-    this.updates = new MemberUpdates(context, this.proposing, this.candidacy);
+    this.updates = new MemberUpdates(context, this.proposing);
     this.fencing = new Fencing(context);
     this.joining = new Joining(context, this.driver, () => {
       this.candidacy.enforce();

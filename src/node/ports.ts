@@ -191,8 +191,8 @@ export interface LogStore extends Storage {
   readonly settings: NodeSettings;
   /** Calls `listener` once if a write fails or damage is found. A full disk fails snapshots and settings without it. */
   onFailure(listener: (reason: Error) => void): void;
-  /** Resolves when the settings are flushed and visible in `settings`. Calls must not overlap. */
-  saveSettings(settings: NodeSettings): Promise<void>;
+  /** Changes the given settings. Resolves when they are flushed and visible in `settings`. Calls run in order. */
+  saveSettings(change: Partial<NodeSettings>): Promise<void>;
   /** Undefined before the bootstrap. */
   readonly bootstrapSpec: BootstrapSpec | undefined;
   /** Includes turns that are not flushed yet. Index 0 on a fresh node. */

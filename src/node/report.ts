@@ -17,7 +17,7 @@ const roles = {
 
 /** Removed voters shown in a status. The member list has all of them. */
 const removedShownMax = 16;
-const pageBytes = 256 * 1024;
+const pageBytes = 1024 * 1024;
 
 /** The fields of a `NodeStatus` that come from the context. Needs neither a leader nor a quorum. */
 export function nodeStatus(context: NodeContext) {
@@ -105,27 +105,18 @@ export function logStatus(context: NodeContext): LogStatus {
   };
 }
 
-/** Describes stored entries. Reads them in pages, so that a long log needs little memory. */
-export function* describeEntries(context: NodeContext, from: number, to: number, limit: number) {
+/** Describes the stored entries from `from` on. It returns at most 1 MiB, but at least one entry if there is one. */
+export function describeEntries(context: NodeContext, from: number, to: number, limit: number) {
   const { store } = context.options;
-  let left = limit === 0 ? Number.MAX_SAFE_INTEGER : limit;
-  let next = from;
-  while (left > 0) {
-    // The log may grow or be compacted between pages.
-    next = Math.max(next, store.firstIndex());
-    const end = Math.min(to === 0 ? store.lastIndex() : to, store.lastIndex());
-    if (next > end) return;
-    for (const entry of store.entries(next, end + 1, pageBytes, { kind: 'empty', canAsync: false })) {
-      yield {
-        entry,
-        committed: entry.index <= context.core.raft.raftLog.committed,
-        summary: summarize(entry, context.state),
-        size: Entry.encode(entry).finish().length,
-      };
-      next = entry.index + 1;
-      if (--left === 0) return;
-    }
-  }
+  const first = Math.max(from, store.firstIndex());
+  const last = Math.min(to, store.lastIndex(), first + limit - 1);
+  if (first > last) return [];
+  return store.entries(first, last + 1, pageBytes, { kind: 'empty', canAsync: false }).map((entry) => ({
+    entry,
+    committed: entry.index <= context.core.raft.raftLog.committed,
+    summary: summarize(entry, context.state),
+    size: Entry.encode(entry).finish().length,
+  }));
 }
 
 /** An entry in a few words. */

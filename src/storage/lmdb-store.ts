@@ -197,8 +197,9 @@ export class LmdbStore implements LogStore {
     });
   }
 
-  saveSettings(settings: NodeSettings): Promise<void> {
+  saveSettings(change: Partial<NodeSettings>): Promise<void> {
     return this.#writeFile(async () => {
+      const settings = { ...this.settings, ...change };
       await writeSettings(this.parts.dataDir, settings);
       this.settings = settings;
     });

@@ -140,8 +140,8 @@ export class FakeNode implements NodeApi {
     const log = { first: 1, last, lastTerm: 1, commit: last, applied: last, persisted: last, bytes: 0 };
     return { log, terms: [{ term: 1, first: 1, last }] };
   }
-  *logEntries(from: number, to: number, limit: number): Iterable<DescribedEntry> {
-    const wanted = this.log.filter(({ entry }) => entry.index >= from && (to === 0 || entry.index <= to));
-    yield* limit === 0 ? wanted : wanted.slice(0, limit);
+  logEntries(from: number, to: number, limit: number): readonly DescribedEntry[] {
+    const wanted = this.log.filter(({ entry }) => entry.index >= from && entry.index <= to).slice(0, limit);
+    return wanted.slice(0, Math.ceil(2 ** 20 / (wanted[0]?.size || 1)));
   }
 }

@@ -67,11 +67,10 @@ describe('entries', () => {
     fillLog(2000, entryBytes);
     let read = 0;
     const entries = node.logEntries.bind(node);
-    node.logEntries = function* (from, to, limit) {
-      for (const described of entries(from, to, limit)) {
-        read++;
-        yield described;
-      }
+    node.logEntries = (from, to, limit) => {
+      const page = entries(from, to, limit);
+      read += page.length;
+      return page;
     };
     const stream = client.listEntries({ from: 0, to: 0, limit: 0 });
     const cancelled = new Promise<void>((resolve) => stream.on('error', () => resolve()));

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { RaftctlError } from '../../src/base/errors.js';
-import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { KvCommand, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { Command, CommandBatch, CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
@@ -368,16 +367,11 @@ describe('a cluster', () => {
     expect(versionsOf(cluster.at(1))).toEqual([1, 2, 3, 4]);
   });
 
-  it('does not batch while a member lacks the feature', async () => {
+  it('batches while a member is down that the leader has not met since its start', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
-    const leader = await cluster.leader();
-    const follower = [1, 2, 3].find((id) => id !== leader.id) ?? 0;
-    const end = cluster.network.ends.get(follower);
-    if (end?.identity === undefined) throw new Error('no follower');
-    const abilities = { dataFormat: DATA_FORMAT, features: ['control-entries'], certificateNames: [] };
-    end.identity = { ...end.identity, abilities };
-    const outcomes = await proposeAll(leader, inARow('a', 1, 3));
-    const indexes = outcomes.map((outcome) => ('index' in outcome ? outcome.index : 0));
-    expect(new Set(indexes).size).toBe(3);
+    for (const id of [1, 2, 3]) await cluster.crash(id);
+    for (const id of [1, 2]) await cluster.start(id);
+    const outcomes = await proposeAll(await cluster.leader(), inARow('a', 1, 3));
+    expect(new Set(outcomes.map((outcome) => 'index' in outcome && outcome.index)).size).toBe(1);
   });
 });

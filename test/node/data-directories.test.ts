@@ -93,7 +93,7 @@ describe('the data directory of a member', () => {
     );
     expect(status.instance).toBe(instanceOf(id));
     expect(status.links.map((link) => link.instance)).toEqual(status.links.map((link) => instanceOf(link.id)));
-    const written = Array.from(node.logEntries(0, 0, 0), ({ summary }) => summary);
+    const written = node.logEntries(0, Infinity, 100).map(({ summary }) => summary);
     expect(written).not.toContain('control recordInstance');
   });
 

@@ -28,3 +28,8 @@ test('a leader whose certificate expires hands over, and leads again only after 
   await cluster.until(() => next.status().links.every((link) => !link.declinesLeadership) || undefined);
   expect(await next.transferLeader(2, undefined)).toMatchObject({ to: 2 });
 });
+
+test('peers get the names of a renewed certificate', () => {
+  certificate.names = ['DNS:moved.example'];
+  expect(cluster.network.ends.get(2)?.identity?.abilities?.certificateNames).toEqual(['DNS:moved.example']);
+});

@@ -305,13 +305,21 @@ describe('the log of a node', () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     for (let i = 0; i < 10; i++) await put(leader, `key-${i}`, String(i));
-    const listed = [...leader.node.logEntries(0, 0, 0)];
+    const listed = leader.node.logEntries(0, Infinity, 100);
     expect(listed.map(({ summary }) => summary).join('\n')).toContain('key-9');
     expect(listed.every(({ entry, size }) => size === Entry.encode(entry).finish().length)).toBe(true);
     const { first } = leader.node.logInfo().log;
     const { snapshot, logFirst } = await leader.node.triggerSnapshot(0);
     expect(logFirst).toBeGreaterThan(first);
     expect(leader.node.listSnapshots()[0]).toMatchObject({ index: snapshot.index });
+  });
+
+  it('is read in pages of limited size', async () => {
+    cluster = await MemoryCluster.bootstrapped([1]);
+    const leader = await cluster.leader();
+    for (let i = 0; i < 4; i++) await put(leader, `key-${i}`, 'x'.repeat(400_000));
+    expect(leader.node.logEntries(0, Infinity, 1)).toHaveLength(1);
+    expect(leader.node.logEntries(0, Infinity, 100).filter(({ size }) => size > 400_000)).toHaveLength(2);
   });
 
   it('is compacted by itself when it has grown enough', async () => {

@@ -20,6 +20,12 @@ describe('the settings of a node', () => {
     expect((await restart(store)).settings).toEqual({ drained: false, electionsPaused: true });
   });
 
+  test('keep both of two changes that overlap', async () => {
+    const store = await openTestStore(temporaryFolder());
+    await Promise.all([store.saveSettings({ drained: true }), store.saveSettings({ electionsPaused: true })]);
+    expect((await restart(store)).settings).toEqual({ drained: true, electionsPaused: true });
+  });
+
   test('are written before the store has closed, or not at all', async () => {
     const store = await openTestStore(temporaryFolder());
     const drained = { drained: true, electionsPaused: false };
@@ -37,7 +43,10 @@ describe('the settings of a node', () => {
     const store = await openTestStore(copy);
     expect(store.settings).toEqual({ drained: true, electionsPaused: true });
     await store.saveSettings({ drained: false, electionsPaused: true });
-    expect(JSON.parse(await readFile(join(copy, 'settings.json'), 'utf8'))).toMatchObject(store.settings);
+    expect(JSON.parse(await readFile(join(copy, 'settings.json'), 'utf8'))).toMatchObject({
+      drained: false,
+      electionsPaused: true,
+    });
   });
 
   test('may have unknown fields of a newer version', async () => {

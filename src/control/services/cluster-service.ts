@@ -1,4 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { isClusterId } from '../../base/certificate-identity.js';
 import { deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
 import { unverifiedName } from '../../base/permissions.js';
@@ -50,7 +51,7 @@ export function clusterService(
 
 function checkBootstrap(request: BootstrapRequest, certifiedId: string | undefined): BootstrapSpec {
   const spec = requirePresent('spec', request.spec);
-  if (!/^[0-9a-f]{32}$/.test(spec.clusterId)) throw badField('spec.cluster_id', 'must be 32 lower-case hex digits');
+  if (!isClusterId(spec.clusterId)) throw badField('spec.cluster_id', 'must be 32 lower-case hex digits');
   if (certifiedId !== undefined && spec.clusterId !== certifiedId) {
     throw new RaftctlError(
       'E_WRONG_CLUSTER',

@@ -5,7 +5,7 @@ import type { LeaderServiceService } from '../../gen/raftctl/v1/leader.js';
 import type { ListEntriesRequest, ListEntriesResponse, LogServiceService } from '../../gen/raftctl/v1/log.js';
 import type { GetDiagnosticsResponse, NodeServiceService } from '../../gen/raftctl/v1/node.js';
 import type { SnapshotServiceService } from '../../gen/raftctl/v1/snapshot.js';
-import { type DescribedEntry, type NodeApi, type TransferResult, turnOf } from '../../node/api.js';
+import { type NodeApi, type TransferResult, turnOf } from '../../node/api.js';
 import type { AuditedRequest, AuditTrail } from '../callers/audit-trail.js';
 import { badField, checkName } from '../request-checks.js';
 import type { Call } from '../server/call.js';
@@ -108,7 +108,6 @@ export function snapshotService(node: NodeApi, trail: AuditTrail): Handlers<Snap
 
 /** Limits of one page, which stays in memory until the caller has read it. */
 const pageEntriesMax = 256;
-const pageBytesMax = 1024 * 1024;
 
 /** The log of this node. */
 export function logService(node: NodeApi): Handlers<LogServiceService> {
@@ -130,7 +129,7 @@ async function sendEntries(node: NodeApi, request: ListEntriesRequest, call: Cal
   while (left > 0 && from <= last) {
     const turn = turnOf(call);
     if (turn !== undefined) await turn;
-    const page = readPage(node, from, last, Math.min(left, pageEntriesMax));
+    const page = node.logEntries(from, last, Math.min(left, pageEntriesMax));
     call.permits.found(page.reduce((bytes, { size }) => bytes + size, 0));
     for (const entry of page) await call.send(entry);
     const end = page.at(-1);
@@ -138,17 +137,6 @@ async function sendEntries(node: NodeApi, request: ListEntriesRequest, call: Cal
     from = end.entry.index + 1;
     left -= page.length;
   }
-}
-
-function readPage(node: NodeApi, from: number, to: number, entriesMax: number): DescribedEntry[] {
-  const page: DescribedEntry[] = [];
-  let bytes = 0;
-  for (const described of node.logEntries(from, to, entriesMax)) {
-    page.push(described);
-    bytes += described.size;
-    if (bytes >= pageBytesMax || page.length === entriesMax) break;
-  }
-  return page;
 }
 
 /** Limit of methods in one `CanI` request. */

@@ -76,12 +76,11 @@ export class Proposing {
 
   /** Packs proposals into as few entries as possible. */
   toEntries(proposals: readonly QueuedProposal[]): ProposedEntry[] {
-    const mayShare = proposals.length > 1 && this.context.quorum.allUnderstand('command-batches');
     const { proposalBytesMax } = this.context.options.config;
     const timeMs = this.context.options.stateMachine.isStamped ? this.context.clusterTimeMs() : undefined;
     const entries: ProposedEntry[] = [];
     for (let start = 0; start < proposals.length; ) {
-      const count = mayShare ? batchLength(proposals, start, proposalBytesMax) : 1;
+      const count = batchLength(proposals, start, proposalBytesMax);
       const together = proposals.slice(start, start + count);
       entries.push({ context: this.pending.add(together), data: encodeCommands(together, timeMs) });
       start += count;

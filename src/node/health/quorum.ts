@@ -1,6 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
 import { cutHint } from '../../base/lost-quorum.js';
-import type { Feature } from '../../base/peer-facts.js';
 import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import { type Member, SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { ascending } from '../../membership/target.js';
@@ -24,7 +23,6 @@ export class QuorumWatch {
   #isDistant: boolean | undefined;
   #mayAnyLead: boolean | undefined;
   #fullDisks: readonly number[] | undefined;
-  #supported: Partial<Record<Feature, boolean>> = {};
 
   constructor(private readonly context: QuorumContext) {}
 
@@ -34,7 +32,6 @@ export class QuorumWatch {
     this.#isDistant = undefined;
     this.#mayAnyLead = undefined;
     this.#fullDisks = undefined;
-    this.#supported = {};
   }
 
   /** Whether this node reaches a majority of the incoming and of the outgoing voters. */
@@ -70,14 +67,6 @@ export class QuorumWatch {
       this.#fullDisks = this.#shortfall(this.#links.filter(({ id }) => !full.includes(id))) ? full : [];
     }
     return this.#fullDisks;
-  }
-
-  /** Whether all members support a feature. Only then may the leader use it in the log. */
-  allUnderstand(feature: Feature): boolean {
-    const { members, options } = this.context;
-    const supports = (id: number) => this.#links.find((link) => link.id === id)?.abilities?.features.includes(feature);
-    this.#supported[feature] ??= members.every(({ id }) => id === options.id || supports(id));
-    return this.#supported[feature];
   }
 
   /** This node and its connected peers. Not cached. */

@@ -77,8 +77,6 @@ export class HistoryRecording {
     );
     this.reach = new PeerReach({ election: config.electionTicks, minute: this.minuteTicks }, new Set(lost));
     this.spaceCauses = this.lastCauses(EventType.ALARM);
-    // An older replica would drop the votes, and store a different record than the others.
-    if (!context.quorum.allUnderstand('election-votes')) won.votes = [];
     this.record({ ...won, type: EventType.LEADER, node: id });
   }
 

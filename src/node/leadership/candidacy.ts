@@ -30,8 +30,6 @@ export class Candidacy {
   private blockingTicks = 0;
   /** Set while the node campaigns or leads unwillingly, because no other node was elected. */
   private isLastResort = false;
-  /** Serializes writes of the settings. */
-  private saving: Promise<void> = Promise.resolve();
 
   constructor(private readonly context: NodeContext) {}
 
@@ -102,14 +100,10 @@ export class Candidacy {
   }
 
   /** Resolves when the new settings are flushed and in force. @throws RaftctlError E_DISK, with nothing changed */
-  save(change: Partial<NodeSettings>): Promise<void> {
-    const saved = this.saving.then(async () => {
-      await this.context.options.store.saveSettings({ ...this.settings, ...change });
-      if (change.electionsPaused) this.isLastResort = false;
-      this.enforce();
-    });
-    this.saving = saved.catch(() => {});
-    return saved;
+  private async save(change: Partial<NodeSettings>): Promise<void> {
+    await this.context.options.store.saveSettings(change);
+    if (change.electionsPaused) this.isLastResort = false;
+    this.enforce();
   }
 
   onTick(): void {

@@ -32,7 +32,9 @@ export function selfIdentity(context: NodeContext, updates: MemberUpdates, peers
     get wallClockMs() {
       return wallClock();
     },
-    abilities: selfAbilities(context.options),
+    get abilities() {
+      return selfAbilities(context.options);
+    },
     isVoter: (other) => context.isVoter(other),
     get configIndex() {
       return context.applied.configIndex;

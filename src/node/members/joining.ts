@@ -1,4 +1,3 @@
-import { isClusterId } from '../../base/certificate-identity.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { otherInstance, replaceCommand } from '../../base/peer-facts.js';
 import { type Message, MessageType } from '../../gen/raft/v1/raft.js';
@@ -77,11 +76,11 @@ export function prepareBootstrap(spec: BootstrapSpec, nodeId: number, options: N
 
 /**
  * Returns `todo` on a fresh node, and `done` if it was already bootstrapped with this specification.
+ * @param spec valid; the control plane checks its fields
  * @throws RaftctlError E_USAGE, E_WRONG_NODE, E_ALREADY_BOOTSTRAPPED; E_REFUSED if a member has lost its disk
  */
 function checkBootstrap(spec: BootstrapSpec, nodeId: number, options: NodeOptions): 'todo' | 'done' {
   const { id: selfId, store } = options;
-  checkSpec(spec);
   if (nodeId !== selfId) {
     throw new RaftctlError('E_WRONG_NODE', `node ${selfId} answers here, not node ${nodeId}`, {
       hint: `check the addresses: --peer ${nodeId}=HOST:PORT`,
@@ -101,22 +100,6 @@ function checkBootstrap(spec: BootstrapSpec, nodeId: number, options: NodeOption
     facts: existing === undefined ? [] : [`its first voters were ${existing.voters.join(', ')}`],
     hint: `a new cluster needs new data directories. See this one: raftctl status --endpoints ${self.address}`,
   });
-}
-
-function checkSpec(spec: BootstrapSpec): void {
-  if (!isClusterId(spec.clusterId)) throw usageError('a cluster id has 32 hex digits');
-  if (spec.voters.length === 0) throw usageError('a cluster needs at least one voter');
-  const ids = [...spec.voters, ...spec.learners];
-  const repeated = ids.find((id, position) => ids.indexOf(id) !== position);
-  if (repeated !== undefined) throw usageError(`node ${repeated} is named twice`);
-  if (ids.some((id) => !Number.isSafeInteger(id) || id < 1)) throw usageError('node ids are 1 to 2^53-1');
-  const members = new Set(spec.members.map((member) => member.id));
-  if (spec.members.length !== ids.length || ids.some((id) => !members.has(id))) {
-    throw usageError('each voter and learner needs exactly one address, and no other node may have one');
-  }
-  const addresses = spec.members.map((member) => member.address);
-  const shared = addresses.find((address, position) => addresses.indexOf(address) !== position);
-  if (shared !== undefined) throw usageError(`two nodes have the address ${shared}`);
 }
 
 /** @throws RaftctlError E_REFUSED if a member's data directory differs from the known one */

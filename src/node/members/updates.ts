@@ -4,7 +4,6 @@ import { Member, type UpdateMemberRequest, type UpdateMemberResponse } from '../
 import type { CallOptions } from '../api.js';
 import type { Proposing } from '../calls/proposing.js';
 import type { NodeContext } from '../context.js';
-import type { Candidacy } from '../leadership/candidacy.js';
 import type { Control } from '../state/keyspace.js';
 import { updatedMember } from '../state/member-records.js';
 
@@ -21,7 +20,6 @@ export class MemberUpdates {
   constructor(
     private readonly context: NodeContext,
     private readonly proposing: Proposing,
-    private readonly candidacy: Candidacy,
   ) {}
 
   /**
@@ -76,7 +74,7 @@ export class MemberUpdates {
 
   /** The command that records a member's new address. Only its own report, on an accepted link, is trusted. */
   private unrecordedMove(): Control | undefined {
-    const { options, members, quorum } = this.context;
+    const { options, members } = this.context;
     const moved = options.transport.links().filter((link) => link.connected && link.hasMoved);
     const reported = new Map(moved.map((link) => [link.id, link.saysAddress]));
     if (this.hasMoved) reported.set(options.id, options.address);
@@ -85,7 +83,6 @@ export class MemberUpdates {
       // A loopback address never replaces a routable one: other machines could not dial it.
       if (address === undefined || address === listed || (isLocal(address) && !isLocal(listed))) continue;
       const takesAddress = members.some((other) => other.id !== id && other.address === address);
-      if (takesAddress && !quorum.allUnderstand('taken-addresses')) continue;
       const member = Member.create({ id, address });
       const value = {
         member,
@@ -101,8 +98,8 @@ export class MemberUpdates {
 
   private saveAddress(): void {
     this.staleAddress = undefined;
-    const { address, logger } = this.context.options;
-    this.candidacy.save({ address }).catch((thrown: unknown) => {
+    const { address, logger, store } = this.context.options;
+    store.saveSettings({ address }).catch((thrown: unknown) => {
       logger.warn('could not save the address of this node', { reason: messageOf(thrown) });
     });
   }
