@@ -131,7 +131,7 @@ export interface EndpointCluster {
   readonly address: string;
   readonly clusterId: string;
   readonly clusterName?: string;
-  /** Whether it is not the cluster that this client took first. */
+  /** False for the client's own cluster, which is usually the first that answered. */
   readonly isOther: boolean;
 }
 

@@ -71,7 +71,7 @@ export interface ClusterView {
   readonly absence: RaftctlError | undefined;
   readonly strangers: readonly Stranger[];
   /** Set if an endpoint leads to a second cluster, so that either cluster may be meant. */
-  readonly twoClusters?: RaftctlError | undefined;
+  readonly twoClustersError?: RaftctlError | undefined;
   /** Facts that only an etcd cluster has. Its `incarnation` and `configIndex` are 0. */
   readonly etcd?: {
     /** `NOSPACE` or `CORRUPT`, with the member that caused it. */
@@ -226,7 +226,7 @@ function sightOf(probes: readonly Probe[], { settings, directory }: ClientContex
     nodes: [...ids].sort((a, b) => a - b).map((id) => nodeView(id, members.get(id), probes, answers)),
     absence: leader === undefined ? explainAbsence(probes, everyVoterAsked) : undefined,
     strangers: strangers.map(toStranger),
-    twoClusters: directory.twoClusters(),
+    twoClustersError: directory.twoClustersError(),
   };
 }
 

@@ -94,7 +94,7 @@ export class EtcdConnection {
   async #urlOf(to: Receiver): Promise<string> {
     const known = this.#last && receiverIn(this.#last, to);
     const member = known?.url === undefined ? receiverIn(await this.survey(), to) : known;
-    if (this.#last?.twoClusters) throw this.#last.twoClusters;
+    if (this.#last?.twoClustersError) throw this.#last.twoClustersError;
     if (member?.url !== undefined) return member.url;
     if (member !== undefined) throw unreachable(member);
     if (typeof to === 'number') throw new RaftctlError('E_NOT_FOUND', `there is no member ${to}`);

@@ -16,7 +16,7 @@ export class EtcdSteps {
 
   async roster(): Promise<Roster> {
     const survey = await this.connection.survey();
-    if (survey.twoClusters) throw survey.twoClusters;
+    if (survey.twoClustersError) throw survey.twoClustersError;
     const { clusterId, members, leader } = survey;
     if (leader === undefined) {
       throw new RaftctlError('E_NO_LEADER', 'there is no leader', { retryable: true, hint: 'raftctl doctor' });

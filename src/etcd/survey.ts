@@ -30,7 +30,7 @@ export interface Survey {
   /** Endpoints that belong to another cluster, or to a copy with the same id. */
   readonly strangers: readonly Stranger[];
   /** Set if there are strangers. */
-  readonly twoClusters?: RaftctlError | undefined;
+  readonly twoClustersError?: RaftctlError | undefined;
   /** Whether the advertised URLs lead to another cluster with the same ids. Only the endpoints are used then. */
   readonly hasTwin: boolean;
 }
@@ -95,7 +95,14 @@ export async function survey(ask: Ask, options: EtcdOptions, last?: Survey): Pro
     .filter(({ url }) => options.endpoints.includes(url))
     .map((one) => ({ address: one.url, id: one.id, clusterId: one.clusterId, isOther: !answers.includes(one) }));
   const strangers = endpoints.filter(({ isOther }) => isOther).map((one) => ({ ...one, incarnation: 0 }));
-  return { clusterId, members, leader: leaderAmong(members), strangers, twoClusters: twoClusters(endpoints), hasTwin };
+  return {
+    clusterId,
+    members,
+    leader: leaderAmong(members),
+    strangers,
+    twoClustersError: twoClusters(endpoints),
+    hasTwin,
+  };
 }
 
 /**

@@ -86,7 +86,7 @@ export function toView(
   { endpoints, tls }: Pick<EtcdOptions, 'endpoints' | 'tls'>,
   stalled: readonly number[] = [],
 ): ClusterView {
-  const { clusterId, members, strangers, twoClusters } = survey;
+  const { clusterId, members, strangers, twoClustersError } = survey;
   const ids = (learners: boolean) => members.filter(({ isLearner }) => isLearner === learners).map(({ id }) => id);
   const links = metrics.flatMap((page) => page?.links ?? []);
   // Followers name a dead leader for a while, so their word counts only if their links are unknown.
@@ -129,7 +129,7 @@ export function toView(
       leader,
     ),
     strangers,
-    twoClusters,
+    twoClustersError,
     etcd: {
       alarms: alarmsOf(members),
       endpoints,

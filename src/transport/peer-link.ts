@@ -192,7 +192,7 @@ export class PeerLink {
       distances: live?.lastPing?.distances?.peers,
       wallClockMs: peerClockMs,
       clockOffsetMs:
-        peerClockMs === undefined ? undefined : Math.round(peerClockMs - this.context.identity.wallClockMs),
+        live && peerClockMs !== undefined ? Math.round(peerClockMs - this.context.identity.wallClockMs) : undefined,
       declinesLeadership: live?.lastPing && (live.lastPing.declinesLeadership ?? false),
       electionsPaused: live?.lastPing?.electionsPaused,
       commit: live?.lastPing?.committed?.index,

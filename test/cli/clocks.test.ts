@@ -61,15 +61,13 @@ test('a client is not asked for another certificate if only one node hangs up', 
   );
 });
 
-test('the last reading of a stopped voter shows that the leader is wrong, but is not reported itself', () => {
-  const blamed = (leaderMs: number, stoppedMs: number) => {
-    const links = [link(3, { connected: false, clockOffsetMs: stoppedMs - leaderMs })];
-    const view = saying(oneDown(), 1, { links });
+test('the clock of this machine decides if the two nodes that run disagree', () => {
+  const blamed = (wrong: number) => {
+    const view = oneDown();
     const nodes = view.nodes
       .filter(({ id }) => id !== 4)
-      .map((node) => (node.id === 1 ? { ...node, clockAheadMs: leaderMs } : node));
+      .map((node) => (node.id === wrong ? { ...node, clockAheadMs: 600_000 } : node));
     return assess({ ...view, nodes }).findings.flatMap(({ code, nodes }) => (code === 'W_CLOCK' ? nodes : []));
   };
-  expect(blamed(600_000, 0)).toEqual([1]);
-  expect(blamed(0, 600_000)).toEqual([]);
+  expect([blamed(1), blamed(2)]).toEqual([[1], [2]]);
 });

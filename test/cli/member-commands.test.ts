@@ -121,7 +121,14 @@ describe('a node that joins', () => {
   test('keeps the id that it has announced, even if this client cannot reach it', async () => {
     const { stderr } = await runCommand(MemberAdd, 'member:add', ['127.0.0.1:6', ...at]);
     expect(asked()?.peers).toMatchObject([{ id: 6, address: '127.0.0.1:6' }]);
-    expect(stderr).not.toContain('raftctl node start');
+    expect(stderr).toContain('node 6 has asked to join from 127.0.0.1:6, but does not answer this client');
+  });
+
+  test('needs an id if two nodes have announced its address', async () => {
+    const announced = [8, 9].map((id) => ({ id, name: '', address: '127.0.0.1:6', addedIndex: 0 }));
+    nodes[0].on('listMembers', () => ({ configIndex: 1, members: [], announced, removed: [], clusterId: '' }));
+    const run = await runCommand(MemberAdd, 'member:add', ['127.0.0.1:6', ...at]);
+    expect(run).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('nodes 8, 9 have asked to join') });
   });
 
   test('is told to keep its data directory if it has had one', async () => {

@@ -137,7 +137,7 @@ test.each([
   const directory = new Directory({ endpoints: ['n1:1', 'n2:1'] } as Partial<Settings> as Settings);
   directory.learn('n1:1', founded({ 1: 'a', 2: 'b' }));
   directory.learn('n2:1', { ...founded(instances), incarnation });
-  expect(directory.twoClusters() !== undefined).toBe(isOther);
+  expect(directory.twoClustersError() !== undefined).toBe(isOther);
 });
 
 test('the error about two clusters lists both, also if the stale endpoint answers first', () => {
@@ -146,7 +146,7 @@ test('the error about two clusters lists both, also if the stale endpoint answer
   for (const address of ['n2:1', 'n1:1']) {
     directory.learn(address, NodeStatus.fromPartial({ clusterId: 'a', clusterName: 'production' }));
   }
-  expect(directory.twoClusters()?.facts).toEqual([
+  expect(directory.twoClustersError()?.facts).toEqual([
     'stale:1 belongs to cluster b (staging)',
     'n1:1 belongs to cluster a (production)',
     'n2:1 belongs to cluster a (production)',
@@ -160,9 +160,8 @@ test('a member gets its listed address back when a load balancer moves on to ano
   expect([1, 2].map((id) => directory.addressOf(id))).toEqual(['balancer:1', 'n2:1']);
 });
 
-test('without discovery, the endpoint of a silent member is known, but not trusted to lead to it', () => {
+test('without discovery, the member list does not excuse an endpoint from the check before a write', () => {
   const directory = new Directory({ endpoints: ['n1:1', 'n2:1'], discover: false } as Partial<Settings> as Settings);
   directory.learn('n1:1', status(1, 5, 'n2:1'));
-  expect([directory.unknownEndpoints(), directory.unprovenEndpoints()]).toEqual([[], ['n2:1']]);
-  expect(directory.addressOf(2)).toBeUndefined();
+  expect([directory.unknownEndpoints(), directory.addressOf(2)]).toEqual([['n2:1'], undefined]);
 });

@@ -56,9 +56,26 @@ describe('an endpoint at which a member is listed', () => {
     afterThisTest(() => patient.mockRestore());
     const client = connect(...nodes);
     await client.leader();
-    expect(await client.view()).toMatchObject({ strangers: [{ id: 3 }], twoClusters: { code: 'E_WRONG_CLUSTER' } });
+    expect(await client.view()).toMatchObject({
+      strangers: [{ id: 3 }],
+      twoClustersError: { code: 'E_WRONG_CLUSTER' },
+    });
     expect((await errorOf(client.kv.put('key', '1'))).message).toContain('two clusters');
     expect(nodes.flatMap((node) => node.requests('put'))).toEqual([]);
+  });
+
+  test('no longer stops writes when the member is back', async () => {
+    const nodes = serve(await startTrio());
+    const member = nodes[2].status;
+    leadAlone(nodes[2], { clusterId: 'd'.repeat(32) });
+    answerAfter(nodes[0], nodes[2]);
+    for (const { status } of nodes) status.links = [PeerLink.fromPartial({ id: 3, connected: true })];
+    const client = connect(...nodes);
+    await client.leader();
+    await client.view();
+    expect((await errorOf(client.kv.put('key', '1'))).message).toContain('two clusters');
+    nodes[2].status = member;
+    expect(await client.kv.put('key', '1')).toMatchObject(written);
   });
 
   test('does not stop a write if it hangs', async () => {

@@ -200,8 +200,8 @@ describe('a link', () => {
     await two.stop();
     await one.until(() => !one.link(2).connected);
     expect(one.link(2).instance).toBeUndefined();
-    // The stopped peer still outvotes the clock that has jumped.
-    expect(one.link(2).clockOffsetMs).toBeLessThan(-59_000);
+    // The clock of the stopped peer runs on, and can still outvote the one that has jumped.
+    expect(Math.abs((one.link(2).wallClockMs ?? 0) - Date.now())).toBeLessThan(30_000);
   });
 
   it('is closed if its peer turns out to have the wrong data directory', async () => {

@@ -174,6 +174,6 @@ export function nameOf(id: number, { nodes }: ClusterView): string {
 
 /** Returns the view, for a command whose exit code is a verdict. @throws RaftctlError E_WRONG_CLUSTER */
 export function ofOneCluster(view: ClusterView): ClusterView {
-  if (view.twoClusters !== undefined) throw view.twoClusters;
+  if (view.twoClustersError !== undefined) throw view.twoClustersError;
   return view;
 }

@@ -1,11 +1,11 @@
-import { describeSkew, trustedClock, ZERO_CLOCK } from '../../base/clock-skew.js';
+import { describeSkew, ZERO_CLOCK } from '../../base/clock-skew.js';
 import { PING_INTERVAL_MS, STEADY_LINK_MS } from '../../base/limits.js';
 import { notSecured } from '../../base/peer-facts.js';
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { withSteadyLinks } from '../../membership/what-if.js';
-import { readClocks } from '../cluster/clocks.js';
+import { readClocks, trustedAmong } from '../cluster/clocks.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { situationOf, usesTls } from '../cluster/configuration.js';
 import { type Finding, type Rules, shutOut, votes } from './finding.js';
@@ -159,14 +159,13 @@ export const networkRules: Rules = {
 
   *clockSkew({ view, data, extra }) {
     const { reference, readings } = readClocks(view, extra?.earlier);
-    const trusted = trustedClock(readings.filter(({ node }) => node !== null));
+    const trusted = trustedAmong(readings);
     const others = reference === view.ledBy?.id && trusted === ZERO_CLOCK ? 'the leader’s' : 'the others';
     for (const { node, name, ...reading } of readings) {
       // The clock of this machine is not part of the cluster, so only `doctor` reports it.
       if (node === null && extra === undefined) continue;
       const skew = describeSkew(reading, trusted);
-      // The last reading of a stopped node helps to judge the others, but may be outdated.
-      if (skew === undefined || view.nodes.some(({ id, isRunning }) => id === node && !isRunning)) continue;
+      if (skew === undefined) continue;
       const misjudges = usesTls(view) && Math.abs(reading.aheadMs - trusted.aheadMs) > certificateSkewMsMin;
       const isLockout = misjudges && node === view.ledBy?.id && refusesClient(node, view);
       const stop = isLockout && data.quorum.tolerates > 0 ? [`or stop ${name}, so that another node leads`] : [];

@@ -45,7 +45,7 @@ export async function waitFor(
   try {
     for await (const view of client.watch(stop.signal)) {
       if (view instanceof RaftctlError && !view.retryable && view.code !== 'E_NOT_BOOTSTRAPPED') throw view;
-      last = view instanceof RaftctlError ? view : (view.twoClusters ?? assess(view));
+      last = view instanceof RaftctlError ? view : (view.twoClustersError ?? assess(view));
       const logged = conditions.map(conditionLine);
       conditions = last instanceof RaftctlError ? allUnmet(last.message) : await checkAll(last);
       for (const line of conditions.map(conditionLine)) if (!logged.includes(line)) log?.(line);

@@ -1,4 +1,4 @@
-import { RaftctlError } from '../../base/errors.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
 import { replaceCommand } from '../../base/peer-facts.js';
 import {
   type ChangeMembersRequest,
@@ -32,10 +32,8 @@ export async function resolveJoiner(client: Client, given: Joiner, current: List
     if (!old || given.id !== undefined || !isTokenWithheld(thrown)) throw thrown;
     throw thrown.with({ hint: `give the id of the new node: ${replaceCommand(old.id, `ID=${address}`)}` });
   });
-  const resident = [...current.members, ...current.announced].find(
-    (member) => member.id !== given.replaces && member.address === address,
-  );
-  const id = given.id ?? status?.id ?? resident?.id ?? freshId(current);
+  const resident = current.members.find((member) => member.id !== given.replaces && member.address === address);
+  const id = given.id ?? status?.id ?? resident?.id ?? announcedId(address, current) ?? freshId(current);
   const known = current.members.find((member) => member.id === id);
   if (status?.id === id && status.clusterId === '' && known?.address === address && !isJoining(status, known)) {
     throw new RaftctlError('E_CONFLICT', `node ${id} at ${address} is a member, but its data is gone`, {
@@ -70,17 +68,27 @@ export async function checkNewNodes(client: Client, request: ChangeMembersReques
   const seeds = (staying.length > 0 ? staying : others).slice(0, seedsMax).map(({ address }) => address);
   const join = seeds.length === 0 ? '' : ` --join ${seeds.join(',')}`;
   const tls = clusterId === undefined ? '' : ' --tls-ca FILE --tls-cert FILE --tls-key FILE';
-  // An announced node runs, although this client cannot reach it.
-  const stopped = silent.filter(
-    (node) => !announced.some(({ id, address }) => id === node.id && address === node.address),
-  );
-  return stopped.flatMap(({ id, address }) =>
-    known.some((member) => member.id === id && member.instance !== undefined)
-      ? `no node answers at ${address}; start node ${id} there with its old data directory`
-      : [
-          `no node answers at ${address} yet; the id is ${id}. Start it with:`,
-          `  raftctl node start --id ${id} --data-dir DIR --listen ${address}${join}${tls}`,
-        ],
+  return silent.flatMap(({ id, address }) => {
+    if (known.some((member) => member.id === id && member.instance !== undefined)) {
+      return `no node answers at ${address}; start node ${id} there with its old data directory`;
+    }
+    const isAnnounced = announced.some((node) => node.id === id && node.address === address);
+    return [
+      isAnnounced
+        ? `node ${id} has asked to join from ${address}, but does not answer this client. If it has stopped:`
+        : `no node answers at ${address} yet; the id is ${id}. Start it with:`,
+      `  raftctl node start --id ${id} --data-dir DIR --listen ${address}${join}${tls}`,
+    ];
+  });
+}
+
+/** @throws RaftctlError E_USAGE if several nodes have announced the address, as after a restart with another id */
+function announcedId(address: string, { announced }: ListMembersResponse): number | undefined {
+  const ids = announced.filter((node) => node.address === address).map(({ id }) => id);
+  if (ids.length <= 1) return ids[0];
+  throw usageError(
+    `nodes ${ids.join(', ')} have asked to join from ${address}`,
+    `name the one that runs: ID=${address}`,
   );
 }
 

@@ -43,7 +43,7 @@ const shortTimeoutMs = 1500;
 /** The minimum time that must remain to retry a write. */
 const roundMinMs = 100;
 /** How long a call to an empty node waits for a member with its id. Enough for a first status from another continent. */
-const twinWaitMs = 1000;
+const memberWaitMs = 1000;
 const backOffMinMs = 50;
 const backOffMaxMs = 800;
 
@@ -155,6 +155,7 @@ class Call<Result> implements UnansweredChange {
 
   async tryNode(id: number): Promise<Result> {
     const locate = () => this.context.directory.addressOf(id) ?? this.#findNode(id);
+    // The check of the endpoints needs the member list, which this fetches.
     await locate();
     // The caller chose this node, so waiting for an election does not help.
     this.#mayPass = false;
@@ -294,7 +295,7 @@ class Call<Result> implements UnansweredChange {
   async #findNode(id: number): Promise<string> {
     const { directory } = this.context;
     // If an empty node has the id, another endpoint may still know a member with it.
-    const doubtEndsMs = this.context.briefDeadline(twinWaitMs);
+    const doubtEndsMs = this.context.briefDeadline(memberWaitMs);
     const hasAnswered = (probe: Probe) => isAnswer(probe) && probe.address === directory.addressOf(id);
     const isEnough = (seen: readonly Probe[]) =>
       locates(id, seen, directory) || (performance.now() > doubtEndsMs && seen.some(hasAnswered));

@@ -85,22 +85,22 @@ export class Directory {
     return [...new Set([...this.#endpoints, ...members])];
   }
 
-  isGiven(address: string): boolean {
+  hasEndpoint(address: string): boolean {
     return this.#endpoints.includes(address);
   }
 
-  /** Endpoints at which no node of the cluster is known. */
+  /** Endpoints at which no node of the cluster is known, or at which another cluster has answered last. */
   unknownEndpoints(): string[] {
-    const known = new Set(this.#memberAddresses().values());
-    return this.#endpoints.filter((endpoint) => !known.has(endpoint));
+    const known = new Set(this.#addressOf.values());
+    return this.#endpoints.filter((endpoint) => !known.has(endpoint) || this.#clusterAt.get(endpoint)?.isOther);
   }
 
   /** The endpoints of members that seem down. Another cluster may have taken such an address. */
   unprovenEndpoints(): string[] {
-    return [...this.#memberAddresses()]
+    return [...this.#addressOf]
       .filter(([id, address]) => !this.#heard.includes(id) && !this.#confirmed.has(address))
       .map(([, address]) => address)
-      .filter((address) => this.#endpoints.includes(address));
+      .filter((address) => this.hasEndpoint(address));
   }
 
   /** If this node has met a later incarnation, returns the endpoints at which it may run. */
@@ -117,20 +117,21 @@ export class Directory {
 
   /**
    * The address at which the node answered, or else its address in the member list. An empty node counts as a member
-   * only if it has that member's data directory, as a joining learner does.
+   * only if it has that member's data directory, as a joining learner does. A member that runs elsewhere has no address
+   * while an empty node answers at its own.
    */
   addressOf(id: number): string | undefined {
     const known = this.#addressOf.get(id);
     const empty = this.#emptyNodes.get(id);
     if (empty === undefined) return known;
     if (this.#listed.members.get(id)?.instance === empty.instance) return empty.address;
-    if (!this.#isTwin(id, empty.instance)) return known ?? empty.address;
+    if (!this.#runsElsewhere(id, empty.instance)) return known ?? empty.address;
     return known === empty.address ? undefined : known;
   }
 
   /** Whether to ask this address for its status before a call. Through a tunnel, it may lead to another cluster. */
   isDoubtful(address: string): boolean {
-    return this.#hasTunnel && !this.#confirmed.has(address) && !this.#endpoints.includes(address);
+    return this.#hasTunnel && !this.#confirmed.has(address) && !this.hasEndpoint(address);
   }
 
   /**
@@ -141,8 +142,8 @@ export class Directory {
   learnHint(hint: KnownLeader, namedAt: string): KnownLeader | undefined {
     if (this.#addressOf.get(hint.id) === namedAt) this.#addressOf.delete(hint.id);
     const known = this.#addressOf.get(hint.id);
-    if (known !== undefined && this.#endpoints.includes(known)) return { ...hint, address: known };
-    if (!this.settings.discover) return this.#endpoints.includes(hint.address) ? hint : undefined;
+    if (known !== undefined && this.hasEndpoint(known)) return { ...hint, address: known };
+    if (!this.settings.discover) return this.hasEndpoint(hint.address) ? hint : undefined;
     if (known === undefined) this.#add(hint.id, hint.address);
     return hint;
   }
@@ -157,7 +158,7 @@ export class Directory {
     this.#certifiedId ??= clusterId;
     if (clusterId !== (this.#clusterId ?? this.#certifiedId)) return `it belongs to another cluster, ${clusterId}`;
     // Another node may have replaced the known one, and the client may have no other address to learn that from.
-    if (this.#endpoints.includes(address) || this.#joiners.get(address) === nodeId) return undefined;
+    if (this.hasEndpoint(address) || this.#joiners.get(address) === nodeId) return undefined;
     const expected = [...this.#addressOf].filter(([, known]) => known === address).map(([id]) => id);
     if (expected.length === 0 || expected.includes(nodeId)) return undefined;
     return `it is node ${nodeId}, and node ${expected.join(' or ')} is expected there`;
@@ -176,11 +177,11 @@ export class Directory {
         facts: [`wanted ${clusterId}`, `found  ${status.clusterId}`],
       });
     }
-    if (status.clusterId !== '' && this.#endpoints.includes(address)) this.#clusterId ??= status.clusterId;
+    if (status.clusterId !== '' && this.hasEndpoint(address)) this.#clusterId ??= status.clusterId;
     this.forgetAnswer(address);
     this.#confirmed.delete(address);
     const isOther = this.#isOtherCluster(status);
-    if (status.clusterId !== '' && this.#endpoints.includes(address)) {
+    if (status.clusterId !== '' && this.hasEndpoint(address)) {
       this.#clusterAt.set(address, { address, clusterId: status.clusterId, clusterName: status.clusterName, isOther });
     }
     if (isOther) return false;
@@ -188,11 +189,11 @@ export class Directory {
       const empty = { address, instance: status.instance ?? '' };
       if (this.#emptyNodes.size < addressesMax) this.#emptyNodes.set(status.id, empty);
       // Through a tunnel, a member's address may lead to an empty node on this machine.
-      if (this.#isTwin(status.id, empty.instance)) return false;
+      if (this.#runsElsewhere(status.id, empty.instance)) return false;
     }
     if (this.#founders.length === 0) this.#founders = foundersOf(status);
     if (status.clusterId !== '' && status.incarnation < this.#incarnation) return false;
-    if (this.#endpoints.includes(address)) {
+    if (this.hasEndpoint(address)) {
       if (status.leader !== 0) this.#ledEndpoints.add(address);
       this.#hasTunnel ||= status.address !== address || isLocalAddress(address);
     } else if (status.incarnation > this.#incarnation && this.#ledEndpoints.size > 0) {
@@ -221,24 +222,18 @@ export class Directory {
   }
 
   /** E_WRONG_CLUSTER if an endpoint leads to a second cluster. An empty node or another incarnation is not one. */
-  twoClusters(): RaftctlError | undefined {
+  twoClustersError(): RaftctlError | undefined {
     return twoClusters(this.#endpoints.flatMap((endpoint) => this.#clusterAt.get(endpoint) ?? []));
   }
 
-  /** Forgets the last status of an address, because it has given another one or none. */
+  /** Forgets the cluster and the leader in the last answer of an endpoint. */
   forgetAnswer(address: string): void {
     this.#ledEndpoints.delete(address);
     this.#clusterAt.delete(address);
   }
 
-  /** The address of each member. Without discovery, the listed ones are not dialled, but still identify endpoints. */
-  #memberAddresses(): ReadonlyMap<number, string> {
-    const listed = [...this.#listed.members.values()].map(({ id, address }) => [id, address] as const);
-    return new Map([...listed, ...this.#addressOf]);
-  }
-
-  /** Whether an empty node has the id of a member that runs elsewhere, with another data directory. */
-  #isTwin(id: number, instance: string): boolean {
+  /** Whether peers hear the member with this id, and it has another data directory than `instance`. */
+  #runsElsewhere(id: number, instance: string): boolean {
     const expected = this.#listed.members.get(id)?.instance;
     return this.#heard.includes(id) && !!expected && expected !== instance;
   }
@@ -281,7 +276,7 @@ export class Directory {
   /** A removed machine may be silent, and would then delay every survey. Endpoints are asked in any case. */
   #forgetRemoved(): void {
     for (const [id, address] of this.#addressOf) {
-      if (!this.#listed.members.has(id) && !this.#endpoints.includes(address)) this.#addressOf.delete(id);
+      if (!this.#listed.members.has(id) && !this.hasEndpoint(address)) this.#addressOf.delete(id);
     }
   }
 }

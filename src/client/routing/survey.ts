@@ -57,7 +57,7 @@ export async function survey(
   // A node that has answered through a tunnel need not answer at its advertised address too.
   const isSettled = (address: string) =>
     probes.has(address) ||
-    (!context.directory.isGiven(address) &&
+    (!context.directory.hasEndpoint(address) &&
       answersOf([...probes.values()]).some((one) => hasCluster(one) && one.status.address === address));
   await new Promise<void>((done, fail) => {
     const ask = async (address: string) => {
@@ -175,7 +175,7 @@ export async function requireOneCluster({ root }: ClientContext, deadlineMs: num
   const silent = root.directory.unknownEndpoints();
   if (root.isOneCluster || silent.length === 0) return;
   throw new RaftctlError('E_CONN_TIMEOUT', `no answer from ${silent.join(', ')} in time`, {
-    facts: ['an endpoint that is not in the member list may belong to another cluster'],
+    facts: ['an endpoint at which no member is known may belong to another cluster'],
     hint: 'leave that endpoint out, or raise --timeout',
     retryable: true,
   });
@@ -187,7 +187,7 @@ async function checkEndpoints(context: ClientContext): Promise<void> {
     ...directory.unknownEndpoints().map((address) => probe(context, address, context.dialDeadline())),
     ...directory.unprovenEndpoints().map((address) => probe(context, address, context.briefDeadline(unprovenWaitMs))),
   ]);
-  const error = directory.twoClusters();
+  const error = directory.twoClustersError();
   if (error !== undefined) throw error;
   context.root.isOneCluster = true;
 }
