@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { ofOneCluster } from '../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { fileFlag, idSetFlag, numberFlag, partitionFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
-import { readPlannedPhases } from '../src/cli/health/assumption.js';
+import { readPlannedChange } from '../src/cli/health/assumption.js';
 import { toWhatIfData, whatIfError, whatIfText } from '../src/cli/health/what-if.js';
 
 export default class WhatIf extends ClusterCommand<typeof WhatIf> {
@@ -30,7 +30,7 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
   async execute() {
     const { down = [], zone: zones = [], 'leader-lost': leaderLost, 'add-dead': addDead } = this.flags;
     const { partition = [], matrix, 'require-tolerance': requireTolerance } = this.flags;
-    const during = this.flags.during === undefined ? undefined : await readPlannedPhases(this.flags.during);
+    const during = this.flags.during === undefined ? undefined : await readPlannedChange(this.flags.during);
     const assumption = { down, zones, leaderLost, addDead, partition, during };
     const view = ofOneCluster(await this.view());
     const data = toWhatIfData(view, assumption, { matrix, requireTolerance });

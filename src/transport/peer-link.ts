@@ -259,6 +259,7 @@ export class PeerLink {
     }
     if (this.state.kind !== 'dialling' || this.state.stream !== stream) return;
     this.removedAsOf = removedAsOf ?? this.removedAsOf;
+    if (removedAsOf !== undefined) this.silences.excuse();
     const { held } = this.state;
     this.state = { kind: 'idle' };
     if (code !== status.ABORTED) this.addresses.failed();

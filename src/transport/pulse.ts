@@ -96,6 +96,11 @@ export class Silences {
     this.returnedAtMs = nowMs;
   }
 
+  /** Does not count the present silence, because the peer has refused this node as a non-member. */
+  excuse(): void {
+    this.heardAtMs = undefined;
+  }
+
   /** Starts the count again if the peer has restarted. */
   onRun(runId: number | undefined): void {
     if (runId === undefined || runId !== this.runId) this.count = 0;

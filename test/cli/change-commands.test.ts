@@ -60,6 +60,8 @@ describe('member change', () => {
     const run = await change('--leader-after', '3');
     expect(run).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('raftctl leader transfer 3') });
     expect((await change('--leader-after', '1')).stderr).not.toContain('leader transfer');
+    nodes[0].status.preferredZone = 'paris';
+    expect((await change('--leader-after', '1')).stderr).toContain('leads only until zone paris takes over');
   });
 
   test('follows a new leader, and prints the plan once', async () => {

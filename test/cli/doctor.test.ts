@@ -238,7 +238,10 @@ describe('single nodes', () => {
     const view = saying(cut, 2, { links: [1, 3, 4].map((id) => link(id)) });
     expect(examined(view).findings[0]?.next).toContain('until the link is repaired: raftctl leader transfer 2');
     const undialable = saying(view, 4, { links: [link(2, { dialError: 'no answer' })] });
-    expect(examined(undialable).findings[0]?.next.join()).not.toContain('leader transfer');
+    for (const other of [undialable, saying(view, 2, { electionsPaused: true })])
+      expect(examined(other).findings[0]?.next.join()).not.toContain('leader transfer');
+    const preferring = saying(view, 1, { preferredZone: 'a' });
+    expect(examined(preferring).findings[0]?.next).toContain('after the repair: raftctl leader prefer a');
   });
 
   test('a node of another cluster or incarnation at a member’s address', () => {

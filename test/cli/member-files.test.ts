@@ -199,8 +199,8 @@ describe('the members in a file', () => {
         '',
         'to apply the differences:',
         "  raftctl member update 2 --zone 'a zone'",
-        '  raftctl member change --voters 1,2,3 --learners 5 --peer 5=127.0.0.1:4',
-        '  raftctl member update 5 --name n4 --zone z5',
+        '  raftctl member change --voters 1,2,3 --learners 5 --peer 5=127.0.0.1:4@z5',
+        '  raftctl member update 5 --name n4',
         '',
       ].join('\n'),
     );

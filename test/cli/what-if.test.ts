@@ -71,7 +71,7 @@ describe('what-if', () => {
   });
 
   test('the worst phase of a plan counts, and new voters count as caught up', () => {
-    const during = [
+    const phases = [
       { name: 'now', sets: [[1, 2, 3]] },
       {
         name: 'joint',
@@ -82,6 +82,7 @@ describe('what-if', () => {
       },
       { name: 'after', sets: [[1, 9]] },
     ];
+    const during = { phases, zones: new Map([[9, 'b']]) };
     const data = suppose({ during });
     expect(data.phases.map(({ name, tolerates }) => [name, tolerates])).toEqual([
       ['now', 1],
@@ -90,6 +91,9 @@ describe('what-if', () => {
     ]);
     expect(suppose({ during, down: [1] }).verdict).toBe('writes-stop');
     expect(suppose({ during, down: [2] }).verdict).toBe('no-margin');
+    // The new voter can fail too, alone or with node 3 in its zone.
+    expect(suppose({ during, down: [9] }).verdict).toBe('writes-stop');
+    expect(suppose({ during, zones: ['b'] }).verdict).toBe('writes-stop');
   });
 
   test('the matrix groups all losses of one and two voters by result', () => {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RaftctlError } from '../../src/base/errors.js';
 import { findContext } from '../../src/cli/files/contexts.js';
-import { readPlannedPhases } from '../../src/cli/health/assumption.js';
+import { readPlannedChange } from '../../src/cli/health/assumption.js';
 import { readJsonLines } from '../../src/cli/kv/payload.js';
 import { toChangeData } from '../../src/cli/member/change-data.js';
 import { readSpec, specText } from '../../src/cli/member/member-file.js';
@@ -68,7 +68,7 @@ async function kindsOf(): Promise<Readonly<Record<string, Kind>>> {
       (bytes) => asJson(inOrder(parsePlanFile('plan', text(bytes)))),
       asJson(inOrder(planFile)),
     ),
-    phases: of(asJson(plan), (_, path) => readPlannedPhases(path)),
+    phases: of(asJson(plan), (_, path) => readPlannedChange(path)),
     facts: of(asJson(facts), (bytes) => asJson(openDocument('RecoveryFacts', text(bytes), 'facts')), asJson(facts)),
     recovery: of(asJson(sealed), (bytes) => asJson(openDocument('RecoveryPlan', text(bytes), 'plan')), asJson(sealed)),
     members: of(spec, (_, path) => readSpec(path)),

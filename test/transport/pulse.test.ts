@@ -68,6 +68,15 @@ describe('the silences of a peer', () => {
     expect(flapsAfter([1500, 1000, 60_000, 1000, 1500, 1500])).toEqual([0, 0, 0, 0, 3, 4]);
   });
 
+  it('do not include the time in which this node was removed', () => {
+    const silences = new Silences(1000);
+    for (const nowMs of [0, 2000, 4000, 6000]) {
+      silences.excuse();
+      silences.heard(nowMs);
+    }
+    expect(silences.flapsAt(6000)).toBeUndefined();
+  });
+
   it('are forgotten after 30 s without one', () => {
     expect(flapsAfter([2000, 2000, 2000, ...steady(30), 2000]).slice(-3)).toEqual([3, 0, 0]);
   });

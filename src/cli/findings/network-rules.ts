@@ -8,6 +8,7 @@ import { withSteadyLinks } from '../../membership/what-if.js';
 import { readClocks, trustedAmong } from '../cluster/clocks.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { situationOf, usesTls } from '../cluster/configuration.js';
+import { shellWord } from '../terminal/shell.js';
 import { type Finding, type Rules, shutOut, votes } from './finding.js';
 
 const electionsPerHourMax = 3;
@@ -243,8 +244,14 @@ function handOverHint(members: readonly NodeData[], view: ClusterView): string[]
   const dialable = willing.filter(({ id }) => isReachedByAll(id, view));
   if (dialable[0] === undefined) return [];
   // A named successor would stay outside the preferred zone after the repair.
-  const command = dialable.length === willing.length ? 'step-down' : `transfer ${dialable[0].id}`;
-  return [`until then: raftctl leader ${command}`];
+  if (dialable.length === willing.length) return ['until then: raftctl leader step-down'];
+  return [`until then: raftctl leader transfer ${dialable[0].id}`, ...returnHint(view)];
+}
+
+/** How to end a temporary transfer, which overrides the preferred zone. */
+export function returnHint({ leader }: ClusterView): string[] {
+  const zone = leader?.preferredZone;
+  return zone ? [`after the repair: raftctl leader prefer ${shellWord(zone)}`] : [];
 }
 
 /** A node that hears a peer: the leader or, if that is hidden too, any other. */

@@ -7,7 +7,7 @@ import { usesTls } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import { formatTime, orUnknown } from '../terminal/units.js';
 import { type Finding, nodeLine, type Rules, votes } from './finding.js';
-import { flappingLinks, flapsText, isReachedByAll, linkProblem } from './network-rules.js';
+import { flappingLinks, flapsText, isReachedByAll, linkProblem, returnHint } from './network-rules.js';
 
 /** The free space that the disk of a node should have. */
 export const diskFreeBytesMin = 1024 ** 3;
@@ -224,8 +224,9 @@ function betterLeaderHint(id: number, view: ClusterView): string[] {
     statuses.every((peer) => peer === node || node.links.some((link) => link.id === peer.id && link.connected));
   if (view.etcd || view.leader === undefined || linkProblem(view.leader, { id }) === undefined) return [];
   const others = statuses.filter((node) => node.id !== view.ledBy?.id && votes(node.id, view));
-  const better = others.find((node) => hearsAll(node) && isReachedByAll(node.id, view));
-  return better === undefined ? [] : [`until the link is repaired: raftctl leader transfer ${better.id}`];
+  const willing = others.filter(({ drained, electionsPaused }) => !drained && !electionsPaused);
+  const better = willing.find((node) => hearsAll(node) && isReachedByAll(node.id, view));
+  return better ? [`until the link is repaired: raftctl leader transfer ${better.id}`, ...returnHint(view)] : [];
 }
 
 /** The broken links from and to one node. */

@@ -21,8 +21,14 @@ export interface Assumption {
   readonly partition?: readonly (readonly number[])[];
   /** The number of voters that are added but never start. */
   readonly addDead?: number;
-  /** The phases of a membership change that runs at the same time. */
-  readonly during?: readonly Phase[] | undefined;
+  /** A membership change that runs at the same time. */
+  readonly during?: PlannedChange | undefined;
+}
+
+interface PlannedChange {
+  readonly phases: readonly Phase[];
+  /** The zones of the members, also of the new ones, by id. */
+  readonly zones: ReadonlyMap<number, string>;
 }
 
 interface Phase {
@@ -36,19 +42,23 @@ interface Phase {
  */
 export function applyAssumption(view: ClusterView, assumption: Assumption): (Situation & Phase)[][] {
   const { down = [], zones = [], leaderLost, partition = [], addDead = 0, during } = assumption;
-  requireNodes(view, [...down, ...partition.flat()]);
+  const planned = during?.phases.flatMap(({ sets }) => sets.flat()) ?? [];
+  requireNodes(
+    view,
+    [...down, ...partition.flat()].filter((id) => !planned.includes(id)),
+  );
   if (leaderLost && !view.ledBy) throw view.absence ?? new RaftctlError('E_NO_LEADER', 'there is no leader to lose');
   const now = writeSituationOf(view);
   const lost = [
     ...down,
-    ...zones.flatMap((zone) => nodesIn(view, zone)),
+    ...zones.flatMap((zone) => nodesIn(view, zone, during)),
     ...(leaderLost && view.ledBy ? [view.ledBy.id] : []),
   ];
   const ids = view.nodes.map(({ id }) => id);
   const dead = Array.from({ length: addDead }, (_, at) =>
     view.etcd ? standInForName(`new${at + 1}`) : Math.max(...ids) + 1 + at,
   );
-  const phases = during ?? [{ name: 'now', sets: now.sets }];
+  const phases = during?.phases ?? [{ name: 'now', sets: now.sets }];
   if (addDead > 0 && (phases.length > 1 || now.sets.length > 1)) {
     const hint = 'raftctl wait config=stable';
     throw new RaftctlError('E_JOINT', 'no voter can be added during a membership change', { hint });
@@ -100,10 +110,12 @@ export function uncheckedVoters(view: ClusterView): string[] {
   return hidden.flatMap(({ id, name }) => (id === ledBy.id ? [] : name));
 }
 
-function nodesIn(view: ClusterView, zone: string): number[] {
-  const ids = view.nodes.filter(({ member }) => member?.zone === zone).map(({ id }) => id);
+function nodesIn(view: ClusterView, zone: string, during: PlannedChange | undefined): number[] {
+  const now = view.nodes.map(({ id, member }) => [id, member?.zone ?? ''] as const);
+  const zoneOf = new Map([...now, ...(during?.zones ?? [])]);
+  const ids = [...zoneOf.keys()].filter((id) => zone !== '' && zoneOf.get(id) === zone);
   if (ids.length > 0) return ids;
-  const zones = [...new Set(view.nodes.flatMap(({ member }) => member?.zone || []))].sort();
+  const zones = [...new Set(zoneOf.values())].filter((known) => known !== '').sort();
   const known = zones.length === 0 ? 'no member has a zone' : `there are ${zones.join(', ')}`;
   throw new RaftctlError('E_NOT_FOUND', `no member is in zone "${zone}"; ${known}`, { hint: 'raftctl member list' });
 }
@@ -113,7 +125,7 @@ export function* describeAssumption(view: ClusterView, assumption: Assumption): 
   const { down, zones = [], leaderLost, partition, addDead, during } = assumption;
   const names = (ids: readonly number[]) => ids.map((id) => nameOf(id, view)).join(', ');
   if (down?.length) yield `${names(down)} down`;
-  for (const zone of zones) yield `zone ${zone} down (${names(nodesIn(view, zone))})`;
+  for (const zone of zones) yield `zone ${zone} down (${names(nodesIn(view, zone, during))})`;
   if (leaderLost && view.ledBy) yield `the leader ${nameOf(view.ledBy.id, view)} lost`;
   if (partition?.length) yield `partition ${partition.map((group) => `{${group}}`).join(' | ')}`;
   if (addDead) yield `${counted(addDead, 'dead voter')} added`;
@@ -125,21 +137,31 @@ export function* describeAssumption(view: ClusterView, assumption: Assumption): 
 }
 
 /**
- * Reads the phases of a change from a plan file, or from the JSON output of a dry run.
+ * Reads a change from a plan file, or from the JSON output of a dry run.
  * @throws RaftctlError E_USAGE if the file cannot be read or contains no plan
  */
-export async function readPlannedPhases(file: string): Promise<readonly Phase[]> {
+export async function readPlannedChange(file: string): Promise<PlannedChange> {
   const document = await readJsonFile(file);
-  const phases = findSafetyTable(document)?.map(toPhase) ?? phasesOfSteps(document);
-  if (phases?.length && phases.every((phase) => phase !== undefined)) return phases;
+  const plan = findPlan(document);
+  const phases = plan?.safety.map(toPhase) ?? phasesOfSteps(document);
+  if (phases.length > 0 && phases.every((phase) => phase !== undefined))
+    return { phases, zones: zonesOf(plan?.members) };
   const hint = 'raftctl member change --voters 1,3,4 --dry-run --json >plan.json';
   throw usageError(`${file} holds no plan of a membership change`, hint);
 }
 
-function findSafetyTable(document: unknown, depth = 3): unknown[] | undefined {
+function findPlan(document: unknown, depth = 3): { safety: unknown[]; members: unknown } | undefined {
   if (!isMapping(document) || depth === 0) return undefined;
-  const { safety, plan, data } = document;
-  return Array.isArray(safety) ? safety : (findSafetyTable(plan, depth - 1) ?? findSafetyTable(data, depth - 1));
+  const { safety, members, plan, data } = document;
+  return Array.isArray(safety) ? { safety, members } : (findPlan(plan, depth - 1) ?? findPlan(data, depth - 1));
+}
+
+function zonesOf(members: unknown): Map<number, string> {
+  const zones = new Map<number, string>();
+  for (const { id, zone } of Array.isArray(members) ? members.filter(isMapping) : []) {
+    if (typeof id === 'number' && typeof zone === 'string') zones.set(id, escapeControl(zone));
+  }
+  return zones;
 }
 
 /** A plan of single steps has one phase before them, and one after each. */

@@ -154,9 +154,11 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
 
   /** Only warns, so that a repeated command does not undo a later transfer. */
   async #warnOfOtherLeader(wanted: number): Promise<void> {
-    const { leader } = await (await this.connect()).leader();
-    if (leader.id === wanted) return;
-    const message = `node ${leader.id} still leads; to change that: raftctl leader transfer ${wanted}`;
+    const { id, members, preferredZone, pinned } = (await (await this.connect()).leader()).status;
+    const stays = !preferredZone || pinned || members.some((one) => one.id === id && one.zone === preferredZone);
+    if (id === wanted && stays) return;
+    const state = id === wanted ? `leads only until zone ${preferredZone} takes over` : 'still leads';
+    const message = `node ${id} ${state}; to change that: raftctl leader transfer ${wanted}`;
     this.caution({ code: 'W_LEADER_STAYS', message });
   }
 

@@ -83,7 +83,7 @@ export function outlineOf({ from, to, steps, members }: ChangePlan | ChangeRecor
     from: settledSets(from),
     to: settledSets(to),
     steps: steps.map(({ phase, text }) => ({ phase: phaseNames[phase], text })),
-    members: members.map(({ id, name, address }) => ({ id, name, address })),
+    members: members.map(({ id, name, address, zone }) => ({ id, name, address, zone: zone || null })),
   };
 }
 

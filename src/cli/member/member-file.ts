@@ -221,18 +221,25 @@ function commandsFor(differences: readonly MemberDifference[], wanted: ReadonlyM
   const moved = differences.some(({ now, wanted: next }) => now?.set !== next?.set);
   if (!moved) return updates;
   const ids = (set: string) => [...wanted.keys()].filter((id) => wanted.get(id)?.set === set).sort(byId);
-  const peers = differences.flatMap(({ id, kind, wanted: next }) =>
-    kind === 'add' && next?.address ? [`--peer ${shellWord(`${id}=${next.address}`)}`] : [],
-  );
+  const peers = differences.flatMap(({ id, kind, wanted: next }) => {
+    if (kind !== 'add' || !next?.address) return [];
+    // The plan needs the zone to check the placement, and to choose the next leader.
+    const place = next.zone ? `${next.address}@${next.zone}` : next.address;
+    return `--peer ${shellWord(`${id}=${place}`)}`;
+  });
   const sets = `--voters ${shellWord(ids('voter').join(','))} --learners ${shellWord(ids('learner').join(',') || 'none')}`;
   return [...updates, ['raftctl member change', sets, ...peers].join(' '), ...newcomers(differences)];
 }
 
-/** The suggested `member change` sets only the address of a new member. */
+/** The suggested `member change` sets only the address and zone of a new member. */
 function newcomers(differences: readonly MemberDifference[]): string[] {
   return differences.flatMap(({ id, kind, wanted }) => {
     if (kind !== 'add' || wanted === null || typeof id === 'string') return [];
-    return updateCommand(id, { ...wanted, name: null, zone: null, priority: null }, wanted);
+    return updateCommand(
+      id,
+      { ...wanted, name: null, zone: wanted.address ? wanted.zone : null, priority: null },
+      wanted,
+    );
   });
 }
 
