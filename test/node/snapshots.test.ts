@@ -4,6 +4,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { silentLogger } from '../../src/base/logger.js';
 import { Message, MessageType } from '../../src/gen/raft/v1/raft.js';
+import { ProgressState } from '../../src/gen/raftctl/v1/cluster.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import type { NodeContext } from '../../src/node/context.js';
 import { defaultNodeConfig, type NodeConfig, noMetrics } from '../../src/node/options.js';
@@ -374,6 +375,9 @@ it('resumes writes if the quorum depends on a snapshot whose confirmation was lo
     cluster.network.heal();
     throw new Error('the connection broke');
   });
+  // Appends that the leader still holds for a batch would make the snapshot unnecessary.
+  const stateOfBehind = () => ahead.node.status().progress.find((peer) => peer.id === behind)?.state;
+  await cluster.until(() => stateOfBehind() !== ProgressState.REPLICATE || undefined);
   await cluster.crash(ahead.id === id ? other : id);
   cluster.network.heal();
   const { index } = await cluster.onLeader((leader) => put(leader, 'last'));
