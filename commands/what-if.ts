@@ -2,7 +2,8 @@ import { Flags } from '@oclif/core';
 import { ofOneCluster } from '../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { fileFlag, idSetFlag, numberFlag, partitionFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
-import { readPlannedChange } from '../src/cli/health/assumption.js';
+import { readJsonFile } from '../src/cli/files/read-file.js';
+import { toPlannedChange } from '../src/cli/health/planned-change.js';
 import { toWhatIfData, whatIfError, whatIfText } from '../src/cli/health/what-if.js';
 
 export default class WhatIf extends ClusterCommand<typeof WhatIf> {
@@ -30,9 +31,11 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
   async execute() {
     const { down = [], zone: zones = [], 'leader-lost': leaderLost, 'add-dead': addDead } = this.flags;
     const { partition = [], matrix, 'require-tolerance': requireTolerance } = this.flags;
-    const during = this.flags.during === undefined ? undefined : await readPlannedChange(this.flags.during);
-    const assumption = { down, zones, leaderLost, addDead, partition, during };
+    const file = this.flags.during;
+    const plan = file === undefined ? undefined : await readJsonFile(file);
     const view = ofOneCluster(await this.view());
+    const during = file === undefined ? undefined : toPlannedChange(file, plan, view);
+    const assumption = { down, zones, leaderLost, addDead, partition, during };
     const data = toWhatIfData(view, assumption, { matrix, requireTolerance });
     const error = whatIfError(data, requireTolerance);
     this.answer(error);

@@ -88,6 +88,19 @@ export function ascending(ids: Iterable<number>): number[] {
   return [...ids].sort((left, right) => left - right);
 }
 
+function sharedAddressHint(facts: PlanningFacts, pair: [number, number], address: string): string | undefined {
+  const { members, confState, live } = facts;
+  // A member that was restarted at the address of a stopped one has taken it over.
+  const residents = members.filter((member) => pair.includes(member.id) && member.address === address);
+  const stopped = residents.filter(({ id }) => !live.has(id)).map(({ id }) => id);
+  if (residents.length === 2 && stopped.length === 1) {
+    return `start node ${stopped} at another address, or remove it: raftctl member remove ${stopped}`;
+  }
+  const [old, next] = confState.voters.includes(pair[1]) ? [pair[1], pair[0]] : pair;
+  if (!members.some(({ id }) => id === old) || confState.voters.includes(next)) return undefined;
+  return `to replace node ${old}: raftctl member replace ${old} --with ${next}=${address}`;
+}
+
 function checkIds(set: string, ids: readonly number[] = []): void {
   for (const [at, id] of ids.entries()) {
     if (!Number.isSafeInteger(id) || id < 1) throw usageError(`${id} is not a node id: ids start at 1`);
@@ -105,11 +118,8 @@ function resolveMembers(facts: PlanningFacts, request: ChangeMembersRequest, ids
     const resolved = resolveMember(facts, request, id, known);
     const owner = owners.get(resolved.address);
     if (owner !== undefined) {
-      const [old, next] = facts.confState.voters.includes(id) ? [id, owner] : [owner, id];
-      const hint = `to replace node ${old}: raftctl member replace ${old} --with ${next}=${resolved.address}`;
-      const canReplace = facts.members.some((member) => member.id === old) && !facts.confState.voters.includes(next);
       const message = `nodes ${owner} and ${id} have the same address, ${resolved.address}`;
-      throw usageError(message, canReplace ? hint : undefined);
+      throw usageError(message, sharedAddressHint(facts, [owner, id], resolved.address));
     }
     owners.set(resolved.address, id);
     checkIdentity(facts, ids, resolved, known);

@@ -61,13 +61,13 @@ test('a client is not asked for another certificate if only one node hangs up', 
   );
 });
 
-test('the clock of this machine decides if the two nodes that run disagree', () => {
-  const blamed = (wrong: number) => {
-    const view = oneDown();
-    const nodes = view.nodes
-      .filter(({ id }) => id !== 4)
-      .map((node) => (node.id === wrong ? { ...node, clockAheadMs: 600_000 } : node));
-    return assess({ ...view, nodes }).findings.flatMap(({ code, nodes }) => (code === 'W_CLOCK' ? nodes : []));
-  };
-  expect([blamed(1), blamed(2)]).toEqual([[1], [2]]);
+test('both clocks are suspects if only two nodes run, and they disagree', () => {
+  const view = oneDown();
+  const nodes = view.nodes
+    .filter(({ id }) => id !== 4)
+    .map((node) => (node.id === 1 ? { ...node, clockAheadMs: 600_000 } : node));
+  expect(assess({ ...view, nodes }).findings.find(({ code }) => code === 'W_CLOCK')).toMatchObject({
+    what: 'the clock of n2 is 10m00s behind the leader’s',
+    next: ['let NTP set the clock of n2 and of n1'],
+  });
 });

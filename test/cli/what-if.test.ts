@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { standInFor } from '../../src/base/wide-ids.js';
 import type { Assumption } from '../../src/cli/health/assumption.js';
+import { toPlannedChange } from '../../src/cli/health/planned-change.js';
 import { toOkToStopData, toWhatIfData, whatIfError, whatIfText } from '../../src/cli/health/what-if.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import { joint, leaderless, oneDown, steady } from './views.js';
@@ -82,7 +84,7 @@ describe('what-if', () => {
       },
       { name: 'after', sets: [[1, 9]] },
     ];
-    const during = { phases, zones: new Map([[9, 'b']]) };
+    const during = { phases, members: [{ id: 9, zone: 'b' }] };
     const data = suppose({ during });
     expect(data.phases.map(({ name, tolerates }) => [name, tolerates])).toEqual([
       ['now', 1],
@@ -145,5 +147,40 @@ describe('node ok-to-stop', () => {
     expect(toWhatIfData({ ...view, nodes }, { leaderLost: true }).verdict !== 'writes-stop').toBe(ok);
     // Drained nodes may be stopped next.
     expect(toOkToStopData({ ...view, nodes }, [1])).toMatchObject({ ok: false });
+  });
+});
+
+describe('a saved plan', () => {
+  const phase = (name: string, ...sets: number[][]) => ({ phase: name, sets: sets.map((voters) => ({ voters })) });
+  const read = (safety: object[], { clusterId = steady().clusterId, members = [] as object[] } = {}) =>
+    toPlannedChange('plan.json', { clusterId, plan: { safety, members } }, steady());
+  const present = [phase('now', [1, 2, 3])];
+
+  test('is refused if it is stale, or for another cluster', () => {
+    expect(() => read([phase('now', [1, 2, 4]), phase('after', [1, 2])])).toThrow('is stale');
+    expect(() => read(present, { clusterId: 'ffff' })).toThrow('is for another cluster');
+    const dryRun = { cluster: { id: 'ffff' }, data: { safety: present } };
+    expect(() => toPlannedChange('plan.json', dryRun, steady())).toThrow('is for another cluster');
+  });
+
+  test('loses the phases that have passed', () => {
+    const { phases } = read([phase('now', [1, 2, 9]), phase('joint', [1, 2, 9], [1, 2, 3]), phase('after', [3, 2, 1])]);
+    expect(phases.map(({ name }) => name)).toEqual(['after']);
+  });
+
+  test('does not hide the zone that a member has now', () => {
+    const during = read(present, { members: [{ id: 2, zone: 'old' }] });
+    expect(suppose({ during, zones: ['a'] }).verdict).toBe('writes-stop');
+  });
+
+  test('for etcd knows a member that was added since by its peer URL', () => {
+    const [first, second] = [
+      { id: 'a'.repeat(16), name: 'e1', now: 'voter' },
+      { id: null, name: 'e2', peerUrl: '10.0.0.2:7400', now: null },
+    ];
+    const plan = { members: [first, second], steps: [{ action: 'promote', member: second }] };
+    const voter = standInFor(`0x${first.id}`);
+    const view = { ...steady(), confState: { ...steady().confState, voters: [voter] } };
+    expect(toPlannedChange('plan.json', plan, view).phases.at(-1)?.sets).toEqual([[voter, 2]]);
   });
 });

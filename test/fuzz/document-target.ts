@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RaftctlError } from '../../src/base/errors.js';
 import { findContext } from '../../src/cli/files/contexts.js';
-import { readPlannedChange } from '../../src/cli/health/assumption.js';
+import { readJsonFile } from '../../src/cli/files/read-file.js';
+import { toPlannedChange } from '../../src/cli/health/planned-change.js';
 import { readJsonLines } from '../../src/cli/kv/payload.js';
 import { toChangeData } from '../../src/cli/member/change-data.js';
 import { readSpec, specText } from '../../src/cli/member/member-file.js';
@@ -15,6 +16,7 @@ import { ChangeMembersRequest, ChangePhase } from '../../src/gen/raftctl/v1/memb
 import { openDocument, planRecovery, sealDocument } from '../../src/recovery/index.js';
 import { verifySnapshotFile } from '../../src/storage/offline/snapshot-file.js';
 import { plan as changePlan, event } from '../cli/change-fixture.js';
+import { steady } from '../cli/views.js';
 import { collected, request as recoveryRequest } from '../recovery/collected.js';
 import { snapshotFile } from '../storage/snapshot-bytes.js';
 import { Chance } from './chance.js';
@@ -68,7 +70,7 @@ async function kindsOf(): Promise<Readonly<Record<string, Kind>>> {
       (bytes) => asJson(inOrder(parsePlanFile('plan', text(bytes)))),
       asJson(inOrder(planFile)),
     ),
-    phases: of(asJson(plan), (_, path) => readPlannedChange(path)),
+    phases: of(asJson(plan), async (_, path) => toPlannedChange(path, await readJsonFile(path), steady())),
     facts: of(asJson(facts), (bytes) => asJson(openDocument('RecoveryFacts', text(bytes), 'facts')), asJson(facts)),
     recovery: of(asJson(sealed), (bytes) => asJson(openDocument('RecoveryPlan', text(bytes), 'plan')), asJson(sealed)),
     members: of(spec, (_, path) => readSpec(path)),

@@ -72,6 +72,14 @@ describe('the target of a change', () => {
     expect(() => planChange(cluster, wanted)).toThrow('nodes 2 and 5 have the same address, 10.0.0.2:7400');
   });
 
+  it('names the stopped one of two members that share an address', () => {
+    const members = cluster.members.map((one) => (one.id === 4 ? { ...one, address: '10.0.0.2:7400' } : one));
+    const facts = { ...cluster, members, live: new Set([1, 2, 3]) };
+    expect(() => planChange(facts, request({ voters: [1, 2] }))).toThrow(
+      expect.objectContaining({ hint: expect.stringContaining('raftctl member remove 4') }),
+    );
+  });
+
   it('corrects the address of a learner, but does not move a voter', () => {
     const moving = (id: number) => ({ ...request({}), peers: [{ id, name: '', address: 'new:1', addedIndex: 0 }] });
     expect(planChange(cluster, moving(4)).target.members).toMatchObject([{ id: 4, address: 'new:1' }]);

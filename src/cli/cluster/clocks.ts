@@ -1,4 +1,4 @@
-import { type ClockReading, describeSkew, trustedClock } from '../../base/clock-skew.js';
+import { describeSkew, trustedClock } from '../../base/clock-skew.js';
 import type { ClusterView } from '../../client/index.js';
 import { voterSets } from '../../membership/tolerance.js';
 import { membersIn } from './configuration.js';
@@ -55,17 +55,12 @@ export function readClocks(view: ClusterView, earlier?: ClusterView) {
   return { reference, readings };
 }
 
-/** The clock that most nodes agree with. Each node counts twice, so that this machine only breaks a tie. */
-export function trustedAmong(readings: readonly (ClockReading & Pick<ClockData, 'node'>)[]): ClockReading {
-  return trustedClock([...readings, ...readings.filter(({ node }) => node !== null)]);
-}
-
 /** Converts the time of this machine to that of the cluster, so that a wrong clock here does not distort ages. */
 export function clusterTime(view: ClusterView, now: Date): Date {
   const { readings } = readClocks(view);
   // As on the leader, only voters decide the time.
   const voters = voterSets(view.confState).flat();
-  const trusted = trustedAmong(readings.filter(({ node }) => node === null || voters.includes(node)));
+  const trusted = trustedClock(readings.filter(({ node }) => node !== null && voters.includes(node)));
   const here = readings.find(({ node }) => node === null);
   if (here === undefined || describeSkew(here, trusted) === undefined) return now;
   return new Date(now.getTime() - here.aheadMs + trusted.aheadMs);

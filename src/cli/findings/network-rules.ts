@@ -1,11 +1,11 @@
-import { describeSkew, ZERO_CLOCK } from '../../base/clock-skew.js';
+import { type ClockReading, describeSkew, trustedClock, ZERO_CLOCK } from '../../base/clock-skew.js';
 import { PING_INTERVAL_MS, STEADY_LINK_MS } from '../../base/limits.js';
 import { notSecured } from '../../base/peer-facts.js';
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { withSteadyLinks } from '../../membership/what-if.js';
-import { readClocks, trustedAmong } from '../cluster/clocks.js';
+import { readClocks } from '../cluster/clocks.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { situationOf, usesTls } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
@@ -160,7 +160,10 @@ export const networkRules: Rules = {
 
   *clockSkew({ view, data, extra }) {
     const { reference, readings } = readClocks(view, extra?.earlier);
-    const trusted = trustedAmong(readings);
+    const members = readings.filter(({ node }) => node !== null);
+    const trusted = trustedClock(members);
+    const agreeWith = (clock: ClockReading) => members.filter((other) => describeSkew(other, clock) === undefined);
+    const trustedNames = agreeWith(trusted).map(({ name }) => name);
     const others = reference === view.ledBy?.id && trusted === ZERO_CLOCK ? 'the leader’s' : 'the others';
     for (const { node, name, ...reading } of readings) {
       // The clock of this machine is not part of the cluster, so only `doctor` reports it.
@@ -170,13 +173,15 @@ export const networkRules: Rules = {
       const misjudges = usesTls(view) && Math.abs(reading.aheadMs - trusted.aheadMs) > certificateSkewMsMin;
       const isLockout = misjudges && node === view.ledBy?.id && refusesClient(node, view);
       const stop = isLockout && data.quorum.tolerates > 0 ? [`or stop ${name}, so that another node leads`] : [];
+      // In a tie, either side may be wrong. This machine cannot decide, because it may be that of a node.
+      const suspects = agreeWith(reading).length >= trustedNames.length ? [name, ...trustedNames] : [name];
       yield {
         id: 'clock',
         code: 'W_CLOCK',
         severity: isLockout ? 'acts-now' : 'warning',
         what: `the clock of ${name} is ${skew} ${others}`,
         evidence: misjudges ? ['it may refuse valid certificates'] : [],
-        next: [`let NTP set the clock of ${name}`, ...stop],
+        next: [`let NTP set the clock of ${suspects.join(' and of ')}`, ...stop],
         nodes: node === null ? [] : [node],
       };
     }

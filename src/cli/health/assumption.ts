@@ -1,15 +1,13 @@
-import { RaftctlError, usageError } from '../../base/errors.js';
+import { RaftctlError } from '../../base/errors.js';
 import { mayBeOutdated } from '../../base/lost-quorum.js';
-import { isWideId, standInFor, standInForName } from '../../base/wide-ids.js';
+import { standInForName } from '../../base/wide-ids.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { type VoterSets, voterSets } from '../../membership/tolerance.js';
 import { type Situation, without } from '../../membership/what-if.js';
 import { nameOf } from '../cluster/cluster-data.js';
 import { writeSituationOf } from '../cluster/configuration.js';
-import { readJsonFile } from '../files/read-file.js';
-import { isMapping } from '../files/yaml-file.js';
-import { escapeControl } from '../terminal/style.js';
+import type { Phase, PlannedChange } from './planned-change.js';
 
 /** The failures that `what-if` assumes. Everything else stays as it is now. */
 export interface Assumption {
@@ -25,17 +23,6 @@ export interface Assumption {
   readonly during?: PlannedChange | undefined;
 }
 
-interface PlannedChange {
-  readonly phases: readonly Phase[];
-  /** The zones of the members, also of the new ones, by id. */
-  readonly zones: ReadonlyMap<number, string>;
-}
-
-interface Phase {
-  readonly name: string;
-  readonly sets: VoterSets;
-}
-
 /**
  * Applies an assumption to a view. The result has a list for each phase, with one situation per side of the partition.
  * @throws RaftctlError E_NOT_FOUND for an unknown node or zone, E_JOINT if no voter can be added now
@@ -43,10 +30,8 @@ interface Phase {
 export function applyAssumption(view: ClusterView, assumption: Assumption): (Situation & Phase)[][] {
   const { down = [], zones = [], leaderLost, partition = [], addDead = 0, during } = assumption;
   const planned = during?.phases.flatMap(({ sets }) => sets.flat()) ?? [];
-  requireNodes(
-    view,
-    [...down, ...partition.flat()].filter((id) => !planned.includes(id)),
-  );
+  const unplanned = [...down, ...partition.flat()].filter((id) => !planned.includes(id));
+  requireNodes(view, unplanned);
   if (leaderLost && !view.ledBy) throw view.absence ?? new RaftctlError('E_NO_LEADER', 'there is no leader to lose');
   const now = writeSituationOf(view);
   const lost = [
@@ -64,8 +49,10 @@ export function applyAssumption(view: ClusterView, assumption: Assumption): (Sit
     throw new RaftctlError('E_JOINT', 'no voter can be added during a membership change', { hint });
   }
 
+  // etcd never promotes a learner that lags. Other plans may have accepted that risk.
+  const known = view.etcd ? now.sets.flat() : ids;
   return [...phases, ...phasesOfAdding(dead, now.sets)].map(({ name, sets }) => {
-    const whole = without(withNewVoters({ ...now, sets }, [...ids, ...dead]), lost);
+    const whole = without(withNewVoters({ ...now, sets }, [...known, ...dead]), lost);
     if (partition.length === 0) return [{ ...whole, name }];
     const rest = [...new Set([...sets.flat(), ...whole.live])].filter((id) => !partition.flat().includes(id));
     return (rest.length === 0 ? partition : [...partition, rest.sort((a, b) => a - b)]).map((group) => {
@@ -110,12 +97,12 @@ export function uncheckedVoters(view: ClusterView): string[] {
   return hidden.flatMap(({ id, name }) => (id === ledBy.id ? [] : name));
 }
 
+/** A node that a plan moves to another zone counts in both. */
 function nodesIn(view: ClusterView, zone: string, during: PlannedChange | undefined): number[] {
-  const now = view.nodes.map(({ id, member }) => [id, member?.zone ?? ''] as const);
-  const zoneOf = new Map([...now, ...(during?.zones ?? [])]);
-  const ids = [...zoneOf.keys()].filter((id) => zone !== '' && zoneOf.get(id) === zone);
-  if (ids.length > 0) return ids;
-  const zones = [...new Set(zoneOf.values())].filter((known) => known !== '').sort();
+  const placed = [...view.nodes.flatMap(({ member }) => member ?? []), ...(during?.members ?? [])];
+  const ids = new Set(placed.filter((member) => member.zone === zone).map(({ id }) => id));
+  if (ids.size > 0) return [...ids];
+  const zones = [...new Set(placed.flatMap((member) => member.zone || []))].sort();
   const known = zones.length === 0 ? 'no member has a zone' : `there are ${zones.join(', ')}`;
   throw new RaftctlError('E_NOT_FOUND', `no member is in zone "${zone}"; ${known}`, { hint: 'raftctl member list' });
 }
@@ -133,66 +120,5 @@ export function* describeAssumption(view: ClusterView, assumption: Assumption): 
   for (const type of alarms) yield `the alarm ${type} cleared (until then, writes fail)`;
   const unchecked = uncheckedVoters(view);
   if (unchecked.length > 0) yield `${unchecked.join(', ')} caught up (not checked: the leader does not answer)`;
-  if (during) yield 'during the planned change, with its new voters caught up';
-}
-
-/**
- * Reads a change from a plan file, or from the JSON output of a dry run.
- * @throws RaftctlError E_USAGE if the file cannot be read or contains no plan
- */
-export async function readPlannedChange(file: string): Promise<PlannedChange> {
-  const document = await readJsonFile(file);
-  const plan = findPlan(document);
-  const phases = plan?.safety.map(toPhase) ?? phasesOfSteps(document);
-  if (phases.length > 0 && phases.every((phase) => phase !== undefined))
-    return { phases, zones: zonesOf(plan?.members) };
-  const hint = 'raftctl member change --voters 1,3,4 --dry-run --json >plan.json';
-  throw usageError(`${file} holds no plan of a membership change`, hint);
-}
-
-function findPlan(document: unknown, depth = 3): { safety: unknown[]; members: unknown } | undefined {
-  if (!isMapping(document) || depth === 0) return undefined;
-  const { safety, members, plan, data } = document;
-  return Array.isArray(safety) ? { safety, members } : (findPlan(plan, depth - 1) ?? findPlan(data, depth - 1));
-}
-
-function zonesOf(members: unknown): Map<number, string> {
-  const zones = new Map<number, string>();
-  for (const { id, zone } of Array.isArray(members) ? members.filter(isMapping) : []) {
-    if (typeof id === 'number' && typeof zone === 'string') zones.set(id, escapeControl(zone));
-  }
-  return zones;
-}
-
-/** A plan of single steps has one phase before them, and one after each. */
-function phasesOfSteps(document: unknown): (Phase | undefined)[] {
-  const plan = isMapping(document) ? (document['data'] ?? document) : undefined;
-  const { members, steps } = isMapping(plan) ? plan : {};
-  if (!Array.isArray(members) || !Array.isArray(steps) || !members.every(isMapping) || !steps.every(isMapping))
-    return [];
-  const idOf = ({ id, name }: Readonly<Record<string, unknown>>) =>
-    typeof id === 'string' && isWideId(id)
-      ? standInFor(`0x${id}`)
-      : standInForName(typeof name === 'string' ? escapeControl(name) : '?');
-  const voters = new Set(members.filter(({ now }) => now === 'voter').map(idOf));
-  const phase = (name: string) => (voters.size === 0 ? undefined : { name, sets: [[...voters]] });
-  const phases = [phase('now')];
-  for (const { action, member } of steps) {
-    if (!isMapping(member) || typeof action !== 'string' || typeof member['name'] !== 'string') return [];
-    if (action === 'promote') voters.add(idOf(member));
-    if (action === 'remove') voters.delete(idOf(member));
-    phases.push(phase(`${action} ${member['name']}`));
-  }
-  return phases;
-}
-
-function toPhase(row: unknown): Phase | undefined {
-  if (!isMapping(row) || !Array.isArray(row['sets'])) return undefined;
-  const name = row['phase'] ?? row['name'];
-  const sets = row['sets'].map((set: unknown) => isMapping(set) && set['voters']);
-  return typeof name === 'string' && sets.length > 0 && sets.every(isIdList) ? { name, sets } : undefined;
-}
-
-function isIdList(value: unknown): value is number[] {
-  return Array.isArray(value) && value.length > 0 && value.every((id) => Number.isSafeInteger(id) && id > 0);
+  if (during) yield 'during the planned change, with its new members caught up';
 }

@@ -78,7 +78,10 @@ export class OperatorSteps {
     return { change: this.records.find(record.id) };
   }
 
-  /** Idempotent with an id. @throws RaftctlError E_NOT_FOUND, E_NOT_JOINT, E_CHANGE_RUNNING if it leaves by itself */
+  /**
+   * Idempotent with an id.
+   * @throws RaftctlError E_NOT_FOUND, E_NOT_JOINT; E_CHANGE_RUNNING if it leaves by itself; E_REFUSED if no node could lead
+   */
   async leaveJoint(id: string, call: CallOptions = {}): Promise<Configuration> {
     const { context } = this;
     await context.untilLeaderReady(waitLimits(call));
@@ -91,6 +94,7 @@ export class OperatorSteps {
       throw new RaftctlError('E_NOT_JOINT', message, { hint: 'raftctl status' });
     }
     if (staysJoint(record)) {
+      this.requireSuccessor();
       const text = 'leaving the joint configuration';
       const value = { id: record.id, phase: ChangePhase.LEAVING_JOINT, text, atMs: context.clusterTimeMs() };
       await this.proposing.proposeControl({ $case: 'advanceChange', value }, call);
@@ -137,6 +141,18 @@ export class OperatorSteps {
     }
     wake();
     return this.untilLeft(call);
+  }
+
+  /** Elections may have been paused since the plan was checked. A leader that leaves would then have no successor. */
+  private requireSuccessor(): void {
+    const { applied, options } = this.context;
+    const { voters } = applied.confState;
+    const live = options.transport.links().filter(({ id, connected }) => connected && voters.includes(id));
+    if (voters.includes(options.id) || live[0] === undefined || live.some((link) => !link.electionsPaused)) return;
+    throw new RaftctlError('E_REFUSED', 'the leader would leave, and no new voter could take over', {
+      facts: ['elections are paused on all new voters that answer'],
+      hint: `raftctl node election resume ${live[0].id}`,
+    });
   }
 
   private untilLeft(call: CallOptions): Promise<Configuration> {

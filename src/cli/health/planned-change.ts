@@ -1,0 +1,97 @@
+import { RaftctlError, usageError } from '../../base/errors.js';
+import { isWideId, standInFor, standInForName } from '../../base/wide-ids.js';
+import type { ClusterView } from '../../client/index.js';
+import { type VoterSets, voterSets } from '../../membership/tolerance.js';
+import { isMapping } from '../files/yaml-file.js';
+import { escapeControl } from '../terminal/style.js';
+
+/** The rest of a saved membership change, for `what-if --during`. */
+export interface PlannedChange {
+  /** The first one has the present voters. */
+  readonly phases: readonly Phase[];
+  /** The members to which the plan gives a zone. */
+  readonly members: readonly { readonly id: number; readonly zone: string }[];
+}
+
+/** A part of a change during which the same voters decide. */
+export interface Phase {
+  readonly name: string;
+  readonly sets: VoterSets;
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/**
+ * Reads a plan file, or the JSON output of a dry run. Phases that the cluster has already passed are left out.
+ * @throws RaftctlError E_USAGE if it is not a plan; E_WRONG_CLUSTER; E_CONFLICT if no phase has the present voters
+ */
+export function toPlannedChange(file: string, document: unknown, view: ClusterView): PlannedChange {
+  const { cluster, data = document } = fieldsOf(document);
+  const { clusterId = fieldsOf(cluster)['id'], plan = data } = fieldsOf(data);
+  const { safety, members } = fieldsOf(plan);
+  const phases = Array.isArray(safety) ? safety.map(toPhase) : phasesOfSteps(fieldsOf(plan), view);
+  const hint = 'make a new one: raftctl member plan --help';
+  if (phases.length === 0 || !phases.every((phase) => phase !== undefined)) {
+    throw usageError(`${file} holds no plan of a membership change`, hint);
+  }
+  if (clusterId !== undefined && clusterId !== view.clusterId) {
+    throw new RaftctlError('E_WRONG_CLUSTER', `the plan in ${file} is for another cluster`, { hint });
+  }
+  const present = describeSets(voterSets(view.confState));
+  const at = phases.findIndex(({ sets }) => describeSets(sets) === present);
+  if (at === -1) {
+    throw new RaftctlError('E_CONFLICT', `the plan in ${file} is stale: the voters have changed since`, { hint });
+  }
+  return { phases: phases.slice(at), members: listOf(members).flatMap(toZoned) };
+}
+
+function describeSets(sets: VoterSets): string {
+  return sets
+    .map((set) => set.toSorted((a, b) => a - b).join())
+    .sort()
+    .join(' ');
+}
+
+function toZoned({ id, zone }: Fields) {
+  return typeof id === 'number' && typeof zone === 'string' ? { id, zone: escapeControl(zone) } : [];
+}
+
+function toPhase(row: unknown): Phase | undefined {
+  const { phase: name, sets: rows } = fieldsOf(row);
+  const sets = listOf(rows).map(({ voters }) => voters);
+  return typeof name === 'string' && sets.length > 0 && sets.every(isIdList) ? { name, sets } : undefined;
+}
+
+/** A plan of single steps has one phase before them, and one after each. */
+function phasesOfSteps({ members, steps }: Fields, view: ClusterView): (Phase | undefined)[] {
+  if (!Array.isArray(steps)) return [];
+  const wideIdOf = ({ id }: Fields) => (typeof id === 'string' && isWideId(id) ? standInFor(`0x${id}`) : undefined);
+  const added = view.nodes.filter(({ id }) => !listOf(members).some((member) => wideIdOf(member) === id));
+  // etcd chooses the id of a new member. Once it is added, its peer URL identifies it.
+  const idOf = (member: Fields) =>
+    wideIdOf(member) ??
+    added.find((node) => node.member?.address === member['peerUrl'])?.id ??
+    standInForName(typeof member['name'] === 'string' ? escapeControl(member['name']) : '?');
+  const voters = new Set(listOf(members).flatMap((member) => (member['now'] === 'voter' ? idOf(member) : [])));
+  const phase = (name: string) => (voters.size === 0 ? undefined : { name, sets: [[...voters]] });
+  const phases = [phase('now')];
+  for (const { action, member } of listOf(steps)) {
+    if (!isMapping(member) || typeof action !== 'string' || typeof member['name'] !== 'string') return [];
+    if (action === 'promote') voters.add(idOf(member));
+    if (action === 'remove') voters.delete(idOf(member));
+    phases.push(phase(`${action} ${member['name']}`));
+  }
+  return phases;
+}
+
+function fieldsOf(value: unknown): Fields {
+  return isMapping(value) ? value : {};
+}
+
+function listOf(value: unknown): Fields[] {
+  return Array.isArray(value) ? value.map(fieldsOf) : [];
+}
+
+function isIdList(value: unknown): value is number[] {
+  return Array.isArray(value) && value.length > 0 && value.every((id) => Number.isSafeInteger(id) && id > 0);
+}
