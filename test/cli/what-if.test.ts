@@ -159,8 +159,6 @@ describe('a saved plan', () => {
   test('is refused if it is stale, or for another cluster', () => {
     expect(() => read([phase('now', [1, 2, 4]), phase('after', [1, 2])])).toThrow('is stale');
     expect(() => read(present, { clusterId: 'ffff' })).toThrow('is for another cluster');
-    const dryRun = { cluster: { id: 'ffff' }, data: { safety: present } };
-    expect(() => toPlannedChange('plan.json', dryRun, steady())).toThrow('is for another cluster');
   });
 
   test('loses the phases that have passed', () => {

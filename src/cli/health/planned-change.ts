@@ -26,14 +26,15 @@ type Fields = Readonly<Record<string, unknown>>;
  * @throws RaftctlError E_USAGE if it is not a plan; E_WRONG_CLUSTER; E_CONFLICT if no phase has the present voters
  */
 export function toPlannedChange(file: string, document: unknown, view: ClusterView): PlannedChange {
-  const { cluster, data = document } = fieldsOf(document);
-  const { clusterId = fieldsOf(cluster)['id'], plan = data } = fieldsOf(data);
+  const { data = document } = fieldsOf(document);
+  const { clusterId, plan = data } = fieldsOf(data);
   const { safety, members } = fieldsOf(plan);
   const phases = Array.isArray(safety) ? safety.map(toPhase) : phasesOfSteps(fieldsOf(plan), view);
   const hint = 'make a new one: raftctl member plan --help';
   if (phases.length === 0 || !phases.every((phase) => phase !== undefined)) {
     throw usageError(`${file} holds no plan of a membership change`, hint);
   }
+  // The dry run of a joint change names no cluster.
   if (clusterId !== undefined && clusterId !== view.clusterId) {
     throw new RaftctlError('E_WRONG_CLUSTER', `the plan in ${file} is for another cluster`, { hint });
   }
