@@ -141,8 +141,8 @@ export function twoClusters(endpoints: readonly EndpointCluster[]): RaftctlError
   const others = endpoints.filter(({ isOther }) => isOther);
   if (others.length === 0) return undefined;
   const facts = [...own, ...others].map(({ address, clusterId, clusterName, isOther }) => {
-    const cluster = clusterName ? `cluster ${clusterId} (${clusterName})` : `cluster ${clusterId}`;
-    return `${address} belongs to ${isOther && clusterId === own[0]?.clusterId ? 'another cluster with the same id' : cluster}`;
+    if (isOther && clusterId === own[0]?.clusterId) return `${address} belongs to another cluster with the same id`;
+    return `${address} belongs to cluster ${clusterId}${clusterName ? ` (${clusterName})` : ''}`;
   });
   const hint = 'give only the endpoints of the cluster that you mean';
   return new RaftctlError('E_WRONG_CLUSTER', 'the endpoints belong to two clusters', { facts, hint });

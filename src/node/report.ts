@@ -105,7 +105,7 @@ export function logStatus(context: NodeContext): LogStatus {
   };
 }
 
-/** Describes the stored entries from `from` on. It returns at most 1 MiB, but at least one entry if there is one. */
+/** Describes one page of the stored entries. A page has at most 1 MiB, unless its first entry is larger. */
 export function describeEntries(context: NodeContext, from: number, to: number, limit: number) {
   const { store } = context.options;
   const first = Math.max(from, store.firstIndex());

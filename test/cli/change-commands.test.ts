@@ -5,15 +5,21 @@ import MemberChangeList from '../../commands/member/change/list.js';
 import MemberChangeRevert from '../../commands/member/change/revert.js';
 import MemberChange from '../../commands/member/change.js';
 import { RaftctlError } from '../../src/base/errors.js';
-import {
-  type ChangeMembersRequest,
-  ChangePhase,
-  ChangeResult,
-  GetChangeResponse,
-} from '../../src/gen/raftctl/v1/member.js';
+import { type ChangeMembersRequest, ChangePhase, ChangeResult } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, notLeader, startTrio, withoutLeader } from '../client/fake-node.js';
 import { bareEnvironment } from './bare-environment.js';
-import { changeId, doneRecord, event, plan, record, storyOf, stuckChange, telling } from './change-fixture.js';
+import {
+  answer,
+  changeId,
+  doneRecord,
+  event,
+  lost,
+  plan,
+  record,
+  storyOf,
+  stuckChange,
+  telling,
+} from './change-fixture.js';
 import { documentOf, runCommand } from './run-command.js';
 
 let nodes: [FakeNode, FakeNode, FakeNode];
@@ -29,8 +35,6 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-const lost = new RaftctlError('E_OUTCOME_UNKNOWN', 'the leadership was lost', { changed: 'unknown', retryable: true });
-const answer = (change = record()) => GetChangeResponse.fromPartial({ change, canAbort: true, fromLeader: true });
 const change = (...flags: string[]) =>
   runCommand(MemberChange, 'member:change', ['--voters', '1,3,4', '--learners', '5', ...flags, ...at]);
 

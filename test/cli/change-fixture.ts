@@ -1,3 +1,4 @@
+import { RaftctlError } from '../../src/base/errors.js';
 import type { ChangeMembersResponse } from '../../src/client/index.js';
 import {
   ChangePhase,
@@ -120,3 +121,11 @@ export function stuckChange(): GetChangeResponse {
 export async function* telling(...told: readonly object[]): AsyncGenerator<object> {
   yield* told;
 }
+
+export const lost = new RaftctlError('E_OUTCOME_UNKNOWN', 'the leadership was lost', {
+  changed: 'unknown',
+  retryable: true,
+});
+
+export const answer = (change = record()) =>
+  GetChangeResponse.fromPartial({ change, canAbort: true, fromLeader: true });

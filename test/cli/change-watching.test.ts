@@ -1,11 +1,10 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import MemberChangeStatus from '../../commands/member/change/status.js';
 import MemberChangeWatch from '../../commands/member/change/watch.js';
-import { RaftctlError } from '../../src/base/errors.js';
-import { ChangePhase, ChangeResult, GetChangeResponse } from '../../src/gen/raftctl/v1/member.js';
+import { ChangePhase, ChangeResult } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, notLeader, startTrio, withoutLeader } from '../client/fake-node.js';
 import { bareEnvironment } from './bare-environment.js';
-import { doneRecord, event, record, stuckChange, telling } from './change-fixture.js';
+import { answer, doneRecord, event, lost, record, stuckChange, telling } from './change-fixture.js';
 import { documentOf, runCommand } from './run-command.js';
 
 let nodes: [FakeNode, FakeNode, FakeNode];
@@ -20,9 +19,6 @@ afterEach(() => {
   for (const node of nodes) node.stop();
   vi.unstubAllEnvs();
 });
-
-const lost = new RaftctlError('E_OUTCOME_UNKNOWN', 'the leadership was lost', { changed: 'unknown', retryable: true });
-const answer = (change = record()) => GetChangeResponse.fromPartial({ change, canAbort: true, fromLeader: true });
 
 describe('member change status', () => {
   const status = (...flags: string[]) => runCommand(MemberChangeStatus, 'member:change:status', [...flags, ...at]);

@@ -274,7 +274,7 @@ export function unseenOldNodes(view: ClusterView): string[] {
   return [...dialling].filter((address) => address !== '' && !seen.includes(address));
 }
 
-/** Whether peers hear a member that has had data, although it does not answer this client. Peers refuse a wiped node. */
+/** Whether peers hear a member that does not answer this client. Then it still has its data: they refuse a wiped node. */
 function runsElsewhere(id: number, view: ClusterView): boolean {
   const node = view.nodes.find((one) => one.id === id);
   if (node?.status !== undefined || !node?.member?.instance) return false;

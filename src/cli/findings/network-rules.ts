@@ -173,7 +173,7 @@ export const networkRules: Rules = {
       const misjudges = usesTls(view) && Math.abs(reading.aheadMs - trusted.aheadMs) > certificateSkewMsMin;
       const isLockout = misjudges && node === view.ledBy?.id && refusesClient(node, view);
       const stop = isLockout && data.quorum.tolerates > 0 ? [`or stop ${name}, so that another node leads`] : [];
-      // In a tie, either side may be wrong. This machine cannot decide, because it may be that of a node.
+      // In a tie, either side may be wrong. The clock of this machine cannot decide it: a node may run here too.
       const suspects = agreeWith(reading).length >= trustedNames.length ? [name, ...trustedNames] : [name];
       yield {
         id: 'clock',

@@ -49,7 +49,7 @@ export function applyAssumption(view: ClusterView, assumption: Assumption): (Sit
     throw new RaftctlError('E_JOINT', 'no voter can be added during a membership change', { hint });
   }
 
-  // etcd never promotes a learner that lags. Other plans may have accepted that risk.
+  // etcd promotes only learners that have caught up. In a raftctl cluster, a learner counts as it is now.
   const known = view.etcd ? now.sets.flat() : ids;
   return [...phases, ...phasesOfAdding(dead, now.sets)].map(({ name, sets }) => {
     const whole = without(withNewVoters({ ...now, sets }, [...known, ...dead]), lost);

@@ -34,7 +34,7 @@ export function toPlannedChange(file: string, document: unknown, view: ClusterVi
   if (phases.length === 0 || !phases.every((phase) => phase !== undefined)) {
     throw usageError(`${file} holds no plan of a membership change`, hint);
   }
-  // The dry run of a joint change names no cluster.
+  // Only plan files and the dry runs for etcd name their cluster.
   if (clusterId !== undefined && clusterId !== view.clusterId) {
     throw new RaftctlError('E_WRONG_CLUSTER', `the plan in ${file} is for another cluster`, { hint });
   }

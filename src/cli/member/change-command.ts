@@ -154,7 +154,8 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
 
   /** Only warns, so that a repeated command does not undo a later transfer. */
   async #warnOfOtherLeader(wanted: number): Promise<void> {
-    const { id, members, preferredZone, pinned } = (await (await this.connect()).leader()).status;
+    const { status } = await (await this.connect()).leader();
+    const { id, members, preferredZone, pinned } = status;
     const stays = !preferredZone || pinned || members.some((one) => one.id === id && one.zone === preferredZone);
     if (id === wanted && stays) return;
     const state = id === wanted ? `leads only until zone ${preferredZone} takes over` : 'still leads';

@@ -235,11 +235,8 @@ function commandsFor(differences: readonly MemberDifference[], wanted: ReadonlyM
 function newcomers(differences: readonly MemberDifference[]): string[] {
   return differences.flatMap(({ id, kind, wanted }) => {
     if (kind !== 'add' || wanted === null || typeof id === 'string') return [];
-    return updateCommand(
-      id,
-      { ...wanted, name: null, zone: wanted.address ? wanted.zone : null, priority: null },
-      wanted,
-    );
+    const added = { ...wanted, name: null, zone: wanted.address ? wanted.zone : null, priority: null };
+    return updateCommand(id, added, wanted);
   });
 }
 

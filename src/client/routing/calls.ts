@@ -323,7 +323,7 @@ class Call<Result> implements UnansweredChange {
   }
 }
 
-/** Without discovery, the client dials only its endpoints. */
+/** The error for a member that no known address leads to, as with `--no-discover`. */
 function memberNotAsked({ id, address }: { id: number; address: string }): RaftctlError {
   return new RaftctlError('E_CONN_REFUSED', `node ${id} is a member, but answers at none of the endpoints`, {
     facts: [`its address is ${address}`],

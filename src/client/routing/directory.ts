@@ -117,8 +117,8 @@ export class Directory {
 
   /**
    * The address at which the node answered, or else its address in the member list. An empty node counts as a member
-   * only if it has that member's data directory, as a joining learner does. A member that runs elsewhere has no address
-   * while an empty node answers at its own.
+   * only if it has that member's data directory, as a joining learner does. The result is undefined if the member
+   * runs elsewhere, and its address leads this client to an empty node.
    */
   addressOf(id: number): string | undefined {
     const known = this.#addressOf.get(id);
@@ -216,7 +216,7 @@ export class Directory {
     // The address may be that of a load balancer, which led to another node before.
     for (const [id, known] of this.#addressOf) if (known === address) this.#addressOf.delete(id);
     this.#learnMembers(status);
-    this.#learnAdvertised(status);
+    if (this.settings.discover) this.#learnAdvertised(status);
     this.#addressOf.set(status.id, address);
     return true;
   }
@@ -251,8 +251,8 @@ export class Directory {
     const isNewer = index > this.#listed.index;
     for (const { id, address } of listed) {
       if (this.#joiners.get(address) === id) this.#joiners.delete(address);
-      const hasMoved = isNewer && (this.#listed.members.get(id)?.address ?? address) !== address;
       if (!this.settings.discover) continue;
+      const hasMoved = isNewer && (this.#listed.members.get(id)?.address ?? address) !== address;
       if (!this.#addressOf.has(id)) this.#add(id, address);
       else if (hasMoved) this.#addressOf.set(id, address);
     }
@@ -264,7 +264,7 @@ export class Directory {
   #learnAdvertised({ links }: NodeStatus): void {
     for (const { id, dialError, saysAddress = '' } of links) {
       const known = this.#addressOf.get(id);
-      const isGuess = this.settings.discover && known !== undefined && !this.#confirmed.has(known);
+      const isGuess = known !== undefined && !this.#confirmed.has(known);
       if (isGuess && dialError !== undefined && isEndpoint(saysAddress)) this.#addressOf.set(id, saysAddress);
     }
   }

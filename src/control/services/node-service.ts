@@ -106,7 +106,7 @@ export function snapshotService(node: NodeApi, trail: AuditTrail): Handlers<Snap
   };
 }
 
-/** Limits of one page, which stays in memory until the caller has read it. */
+/** Limit of one page, which stays in memory until the caller has read it. */
 const pageEntriesMax = 256;
 
 /** The log of this node. */

@@ -147,8 +147,9 @@ export class OperatorSteps {
   private requireSuccessor(): void {
     const { applied, options } = this.context;
     const { voters } = applied.confState;
+    if (voters.includes(options.id)) return;
     const live = options.transport.links().filter(({ id, connected }) => connected && voters.includes(id));
-    if (voters.includes(options.id) || live[0] === undefined || live.some((link) => !link.electionsPaused)) return;
+    if (live[0] === undefined || live.some((link) => !link.electionsPaused)) return;
     throw new RaftctlError('E_REFUSED', 'the leader would leave, and no new voter could take over', {
       facts: ['elections are paused on all new voters that answer'],
       hint: `raftctl node election resume ${live[0].id}`,

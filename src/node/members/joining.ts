@@ -76,7 +76,7 @@ export function prepareBootstrap(spec: BootstrapSpec, nodeId: number, options: N
 
 /**
  * Returns `todo` on a fresh node, and `done` if it was already bootstrapped with this specification.
- * @param spec valid; the control plane checks its fields
+ * @param spec its fields are already checked by the control plane
  * @throws RaftctlError E_USAGE, E_WRONG_NODE, E_ALREADY_BOOTSTRAPPED; E_REFUSED if a member has lost its disk
  */
 function checkBootstrap(spec: BootstrapSpec, nodeId: number, options: NodeOptions): 'todo' | 'done' {
