@@ -15,8 +15,9 @@ export type NextStep = Readonly<
 /**
  * `majority`: there are no new voters, but too few of the remaining ones are reachable.
  * `links`: the voters of the target do not reach each other.
+ * `candidate`: the leader would leave, and elections are paused on the other voters.
  */
-type WaitReason = 'catching-up' | 'majority' | 'links' | 'acknowledgements' | 'leave' | 'promotion';
+type WaitReason = 'catching-up' | 'majority' | 'links' | 'candidate' | 'acknowledgements' | 'leave' | 'promotion';
 
 /** A leadership transfer to one of the candidates. The new leader continues the change. */
 type HandOver = { kind: 'hand-over'; phase: ChangePhase; text: string; candidates: readonly number[] };
@@ -36,6 +37,8 @@ export interface ChangeSituation {
   isCaughtUp(): boolean;
   /** Whether these voters answer the leader, but do not reach each other. */
   isSplit(voters: readonly number[]): boolean;
+  /** Whether the leader is not among these voters, and elections are paused on all of them that answer. */
+  lacksCandidate(voters: readonly number[]): boolean;
 }
 
 /** Attempts to transfer to the requested successor, then again to any voter. After that the leader skips it. */
@@ -102,14 +105,23 @@ function goForward(situation: ChangeSituation): NextStep {
   }
   if (isHeld) return waitForPromotion(record, changes.catchUp);
   const voters = record.to?.voters ?? [];
-  if (situation.isSplit(voters)) return waitForLinks(voters, ChangePhase.CATCHING_UP);
+  const wait = waitForElectable(situation, voters, ChangePhase.CATCHING_UP);
+  if (wait !== undefined) return wait;
   if (changes.joint) return propose(ChangePhase.ENTERING_JOINT, changes.final, 'entering the joint configuration');
   return handOver(situation, voters) ?? propose(ChangePhase.CHANGING, changes.final, 'one simple change');
 }
 
-/** These voters could not elect a leader. Without a leader, no later change could repair that. */
-function waitForLinks(voters: readonly number[], phase: ChangePhase): NextStep {
-  return { kind: 'wait', for: 'links', phase, text: `waiting until the voters ${braces(voters)} reach each other` };
+/** A wait, if these voters could not elect a leader. Without a leader, no later change could repair that. */
+function waitForElectable(situation: ChangeSituation, voters: readonly number[], phase: ChangePhase) {
+  if (!situation.isSplit(voters)) return waitForCandidate(situation, voters, phase);
+  const text = `waiting until the voters ${braces(voters)} reach each other`;
+  return { kind: 'wait', for: 'links', phase, text } satisfies NextStep;
+}
+
+function waitForCandidate(situation: ChangeSituation, voters: readonly number[], phase: ChangePhase) {
+  if (!situation.lacksCandidate(voters)) return undefined;
+  const text = `waiting until one of ${braces(voters)} may lead: elections are paused on all that answer`;
+  return { kind: 'wait', for: 'candidate', phase, text } satisfies NextStep;
 }
 
 function propose(phase: ChangePhase, change: ConfChangeV2, text: string): NextStep {
@@ -130,7 +142,8 @@ function leave(situation: ChangeSituation): NextStep {
     return { kind: 'wait', for: 'leave', phase: record.phase, text: 'joint until it is left' };
   }
   if (!situation.isAcknowledged()) return waitForBoth(situation);
-  if (situation.isSplit(confState.voters)) return waitForLinks(confState.voters, record.phase);
+  const wait = waitForElectable(situation, confState.voters, record.phase);
+  if (wait !== undefined) return wait;
   const transfer = handOver(situation, confState.voters);
   // The phase tells the next leader that the operator has asked to leave.
   if (transfer !== undefined) return isAskedFor ? { ...transfer, phase: ChangePhase.LEAVING_JOINT } : transfer;
@@ -138,8 +151,10 @@ function leave(situation: ChangeSituation): NextStep {
 }
 
 function rollBack(situation: ChangeSituation): NextStep {
-  const { confState } = situation;
+  const { record, confState } = situation;
   if (!situation.isAcknowledged()) return waitForBoth(situation);
+  const wait = waitForCandidate(situation, confState.votersOutgoing, record.phase);
+  if (wait !== undefined) return wait;
   const staying = confState.votersOutgoing.filter((id) => confState.voters.includes(id));
   const isLed = confState.votersOutgoing.includes(situation.leader);
   const transfer = isLed ? undefined : handOver(situation, staying, false);

@@ -325,9 +325,11 @@ describe('the exit code of --dry-run', () => {
     expect((await dryRun('--require-tolerance', '0')).exitCode).toBe(5);
   });
 
-  test('ignores the current tolerance, unless nothing changes', async () => {
-    planned({ safety: [safety(0), safety(1)] });
+  test('ignores the current tolerance, unless nothing changes or new nodes must join first', async () => {
+    planned({ safety: [safety(0), safety(1)], steps: [] });
     expect((await dryRun('--require-tolerance', '1')).exitCode).toBe(0);
+    planned({ safety: [safety(0), safety(1)], steps: [{ phase: ChangePhase.ADDING_LEARNERS, text: 'add learner 4' }] });
+    expect((await dryRun('--require-tolerance', '1')).exitCode).toBe(5);
     planned({ safety: [safety(0)] });
     expect((await dryRun('--require-tolerance', '1')).exitCode).toBe(5);
   });

@@ -222,6 +222,12 @@ describe('the members in a file', () => {
     });
   });
 
+  test('give up a name before another member takes it', async () => {
+    edit((whole) => whole.replace(/name: n[12]/g, (line) => (line === 'name: n1' ? 'name: n2' : 'name: n1')));
+    const renames = [...(await diff()).stdout.matchAll(/update (\d) --name (.*)/g)].map(([, id, to]) => `${id}=${to}`);
+    expect(renames).toEqual(['1=renaming-1', '2=renaming-2', '1=n2', '2=n1']);
+  });
+
   test('are refused if they describe another cluster', async () => {
     edit((whole) => whole.replace('c'.repeat(32), 'd'.repeat(32)));
     expect((await diff()).exitCode).toBe(3);

@@ -15,10 +15,10 @@ beforeEach(async () => {
 afterEach(() => cluster.close());
 
 test.each([
-  ['at its address', 3, 'paris'],
-  ['at another address', 4, null],
-])('replacing a dead node %s continues after a failure and after a timeout', async (_, place, zone) => {
-  await cluster.succeed(['member', 'update', '3', '--zone', 'paris'], alive);
+  ['at its address', 3, { zone: 'paris', priority: 7 }],
+  ['at another address', 4, { zone: null, priority: null }],
+])('replacing a dead node %s continues after a failure and after a timeout', async (_, place, inherited) => {
+  await cluster.succeed(['member', 'update', '3', '--zone', 'paris', '--priority', '7'], alive);
   const address = cluster.address(place);
   const replace = (...flags: string[]) =>
     cluster.run<{ id: string }>(['member', 'replace', '3', '--with', address, '--yes', ...flags], alive);
@@ -36,7 +36,7 @@ test.each([
   await cluster.startNode(4, [], address);
   expect((await replace()).exitCode).toBe(0);
   expect((await replace()).exitCode).toBe(0);
-  const { config, nodes } = await cluster.succeed<ClusterStatus>(['status'], alive);
+  const { config } = await cluster.succeed<ClusterStatus>(['status'], alive);
   expect(config).toMatchObject({ voters: [1, 2, 4], learners: [] });
-  expect(nodes.find(({ id }) => id === 4)).toMatchObject({ zone });
+  expect(await cluster.succeed(['member', 'show', '4'], alive)).toMatchObject(inherited);
 });

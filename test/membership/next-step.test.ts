@@ -53,6 +53,7 @@ class Journey {
       isAcknowledged: () => this.isAcknowledged ?? this.isReady,
       isCaughtUp: () => this.isReady,
       isSplit: () => false,
+      lacksCandidate: () => false,
     };
   }
 

@@ -215,11 +215,12 @@ export function planRefusal({ checks }: ChangeData): RaftctlError | undefined {
 }
 
 /** E_UNHEALTHY unless the cluster tolerates `required` failures during and after the change. */
-export function toleranceError({ safety }: ChangeData, required: number | undefined): RaftctlError | undefined {
+export function toleranceError({ safety, steps }: ChangeData, required: number | undefined): RaftctlError | undefined {
   if (required === undefined) return undefined;
   if (safety.length === 0) return new RaftctlError('E_UNHEALTHY', 'the tolerance of a started change is not known');
-  // The first phase is the cluster as it is now. It counts only if nothing changes.
-  const weak = safety.slice(safety.length > 1 ? 1 : 0).find(({ tolerates }) => (tolerates ?? -1) < required);
+  // The first phase is the cluster as it is now. It counts if nothing changes, or if new nodes must join first.
+  const countsNow = safety.length === 1 || steps.some(({ phase }) => phase === 'adding-learners');
+  const weak = safety.slice(countsNow ? 0 : 1).find(({ tolerates }) => (tolerates ?? -1) < required);
   if (weak === undefined) return undefined;
   const found = weak.tolerates === null ? 'writes would stop' : `failure tolerance is ${weak.tolerates}`;
   return new RaftctlError('E_UNHEALTHY', `${found} in phase "${weak.phase}", and ${required} is required`);

@@ -21,7 +21,7 @@ export interface Joiner {
 
 /**
  * Completes a new member. A missing id comes from the node itself, or else from the member or announced node at
- * its address. Otherwise the node gets an unused id. A replacement at the same address inherits the zone.
+ * its address. Otherwise the node gets an unused id. A replacement at the same address inherits the zone and the priority.
  * @throws RaftctlError E_CONFLICT if the node is a member that has lost its data
  */
 export async function resolveJoiner(client: Client, given: Joiner, current: ListMembersResponse): Promise<Member> {
@@ -47,7 +47,8 @@ export async function resolveJoiner(client: Client, given: Joiner, current: List
   // A member keeps its name, so that a repeated command makes the same request after the node has started.
   const name = given.name ?? (known === undefined ? status?.name : undefined) ?? '';
   const zone = given.zone ?? (old && (known?.zone || old.zone));
-  return { id, name, address, addedIndex: 0, ...(zone === undefined ? {} : { zone }) };
+  const priority = old && (known?.priority ?? old.priority);
+  return { id, name, address, addedIndex: 0, zone, priority };
 }
 
 /** The most addresses in a suggested `--join`. */

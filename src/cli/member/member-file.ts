@@ -217,7 +217,10 @@ function wordsOf(member: DescribedMember | null): string {
 
 /** Updates existing members, then changes the sets, then updates the new members. */
 function commandsFor(differences: readonly MemberDifference[], wanted: ReadonlyMap<SpecId, DescribedMember>): string[] {
-  const updates = differences.flatMap(({ id, now, wanted: next }) => (now && next ? updateCommand(id, now, next) : []));
+  const updates = [
+    ...differences.flatMap((holder) => freeName(holder, differences)),
+    ...differences.flatMap(({ id, now, wanted: next }) => (now && next ? updateCommand(id, now, next) : [])),
+  ];
   const moved = differences.some(({ now, wanted: next }) => now?.set !== next?.set);
   if (!moved) return updates;
   const ids = (set: string) => [...wanted.keys()].filter((id) => wanted.get(id)?.set === set).sort(byId);
@@ -229,6 +232,12 @@ function commandsFor(differences: readonly MemberDifference[], wanted: ReadonlyM
   });
   const sets = `--voters ${shellWord(ids('voter').join(','))} --learners ${shellWord(ids('learner').join(',') || 'none')}`;
   return [...updates, ['raftctl member change', sets, ...peers].join(' '), ...newcomers(differences)];
+}
+
+/** Names are unique, so a member gives up its name before another one takes it. */
+function freeName({ id, now }: MemberDifference, differences: readonly MemberDifference[]): string[] {
+  const isTaken = differences.some((other) => other.id !== id && other.now && other.wanted?.name === now?.name);
+  return now && isTaken ? updateCommand(id, now, { ...now, name: `renaming-${id}` }) : [];
 }
 
 /** The suggested `member change` sets only the address and zone of a new member. */

@@ -25,7 +25,13 @@ import {
 import { nodeName } from '../../membership/words.js';
 import { EMPTY } from '../../raft/messages.js';
 import type { NodeContext } from '../context.js';
-import { bestSuccessor, successionOf, successors, transferLeadership } from '../leadership/transfer.js';
+import {
+  bestSuccessor,
+  pausedSuccessor,
+  successionOf,
+  successors,
+  transferLeadership,
+} from '../leadership/transfer.js';
 import { dropReason } from '../loop/core.js';
 import { encodeCommands } from '../loop/proposals.js';
 import { unrecordedInstance } from '../members/updates.js';
@@ -34,7 +40,7 @@ import type { Control } from '../state/keyspace.js';
 import type { AppliedChanges } from './applied-changes.js';
 import { CatchUpWatch } from './catch-up.js';
 import type { ChangeEvents } from './events.js';
-import { isAcknowledged, quorumAcks } from './situation.js';
+import { goalOf, isAcknowledged, quorumAcks } from './situation.js';
 
 /** A link needs four pings, a second apart, and one more to report its round trip. */
 const MEASURING_MS_MAX = 7000;
@@ -118,6 +124,7 @@ class ChangeRun {
       isAcknowledged: () => isAcknowledged(quorumAcks(this.context)),
       isCaughtUp: () => this.watch(record).poll().behind.length === 0,
       isSplit: (voters) => isSplit(successionOf(this.context), voters),
+      lacksCandidate: (voters) => pausedSuccessor(this.context, voters) !== undefined,
     });
     const isForLinks = step.kind === 'wait' && step.for === 'links';
     this.splitSinceMs = isForLinks ? (this.splitSinceMs ?? options.clock()) : undefined;
@@ -243,7 +250,7 @@ class ChangeRun {
       const text = isForNodes ? `waiting for ${nodes.join(', ')}` : step.text;
       this.events.publishProgress(record, { text, catchUp: all });
     } else {
-      const quorums = step.for === 'links' ? [] : quorumAcks(this.context);
+      const quorums = step.for === 'links' || step.for === 'candidate' ? [] : quorumAcks(this.context);
       this.events.publishProgress(record, { text: step.text, quorums });
     }
   }
@@ -316,8 +323,4 @@ function mayBeTooFar(context: NodeContext, voters: readonly number[]): boolean {
     .filter(({ baseRttMs, rttMs = 0 }) => (baseRttMs ?? rttMs) > criticalMs / 2);
   if (far.length === 0) return false;
   return far.some(({ baseRttMs }) => baseRttMs === undefined) || lacksRoundTrips(successionOf(context), voters);
-}
-
-function goalOf({ abortRequested, from, to }: ChangeRecord) {
-  return abortRequested ? from : to;
 }

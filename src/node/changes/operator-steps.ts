@@ -15,6 +15,7 @@ import { EMPTY } from '../../raft/messages.js';
 import type { CallOptions, Configuration } from '../api.js';
 import type { Proposing } from '../calls/proposing.js';
 import type { NodeContext } from '../context.js';
+import { pausedSuccessor } from '../leadership/transfer.js';
 import { dropReason } from '../loop/core.js';
 import { isRunning } from '../state/change-records.js';
 import type { AppliedChanges } from './applied-changes.js';
@@ -145,14 +146,11 @@ export class OperatorSteps {
 
   /** Elections may have been paused since the plan was checked. A leader that leaves would then have no successor. */
   private requireSuccessor(): void {
-    const { applied, options } = this.context;
-    const { voters } = applied.confState;
-    if (voters.includes(options.id)) return;
-    const live = options.transport.links().filter(({ id, connected }) => connected && voters.includes(id));
-    if (live[0] === undefined || live.some((link) => !link.electionsPaused)) return;
+    const paused = pausedSuccessor(this.context, this.context.applied.confState.voters);
+    if (paused === undefined) return;
     throw new RaftctlError('E_REFUSED', 'the leader would leave, and no new voter could take over', {
       facts: ['elections are paused on all new voters that answer'],
-      hint: `raftctl node election resume ${live[0].id}`,
+      hint: `raftctl node election resume ${paused}`,
     });
   }
 

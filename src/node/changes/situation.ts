@@ -11,7 +11,7 @@ import {
 import { isBeyondAbort, isSplit } from '../../membership/index.js';
 import { braces } from '../../membership/words.js';
 import type { NodeContext } from '../context.js';
-import { successionOf } from '../leadership/transfer.js';
+import { pausedSuccessor, successionOf } from '../leadership/transfer.js';
 import { isRunning } from '../state/change-records.js';
 import type { CatchUpWatch } from './catch-up.js';
 
@@ -27,7 +27,7 @@ export function situationOf(context: NodeContext, record: ChangeRecord, stillMs:
   const nodes = isCatchingUp ? watch?.poll() : undefined;
   const absent = unconnected(context, nodes?.behind);
   const hasLeader = context.core.raft.leaderId !== 0;
-  const isMissing = quorums.some(isBroken) || absent.length > 0 || hasSplitTarget(context, record);
+  const isMissing = quorums.some(isBroken) || absent.length > 0 || electionAdvice(context, record).length > 0;
   const stuck = (isMissing && stillMs > context.electionTimeoutMs) || (context.isJoint && !hasLeader);
   const obstacle = abortObstacle(context, record, quorums);
   return {
@@ -73,8 +73,20 @@ function unconnected(context: NodeContext, nodes: readonly CatchUp[] = []): numb
   return nodes.map(({ id }) => id).filter((id) => !context.linkTo(id)?.connected);
 }
 
-function hasSplitTarget(context: NodeContext, { to, abortRequested }: ChangeRecord): boolean {
-  return context.isLeader && !abortRequested && isSplit(successionOf(context), to?.voters ?? []);
+/** The configuration in which a change will end. */
+export function goalOf({ abortRequested, from, to }: ChangeRecord) {
+  return abortRequested ? from : to;
+}
+
+/** What to repair before the final voters could elect a leader. Only the leader knows. */
+function electionAdvice(context: NodeContext, record: ChangeRecord): string[] {
+  if (!context.isLeader) return [];
+  const voters = goalOf(record)?.voters ?? [];
+  if (!record.abortRequested && isSplit(successionOf(context), voters)) {
+    return ['let the new voters reach each other: raftctl check net'];
+  }
+  const paused = pausedSuccessor(context, voters);
+  return paused === undefined ? [] : [`let a paused voter lead: raftctl node election resume ${paused}`];
 }
 
 function isBroken({ voters, needed, missing }: QuorumAcks): boolean {
@@ -108,7 +120,7 @@ function adviceFor(context: NodeContext, record: ChangeRecord, quorums: QuorumAc
     const link = context.linkTo(id);
     advice.push(link && refusalOf(link) ? `${node} ${link.error}` : `start ${node}, which the change needs as a voter`);
   }
-  if (hasSplitTarget(context, record)) advice.push('let the new voters reach each other: raftctl check net');
+  advice.push(...electionAdvice(context, record));
   if (quorums.some(isBroken)) {
     if (context.isJoint) advice.push('only if they are lost for good, and not cut off: raftctl recover --help');
     return advice;

@@ -101,18 +101,6 @@ describe('a membership change', () => {
     await expect(leader.node.leaveJoint('')).rejects.toMatchObject({ code: 'E_NOT_JOINT' });
   });
 
-  it('does not leave the joint configuration while no new voter could lead', async () => {
-    await withSpares([1, 2, 3], 4);
-    const leader = await lead(cluster, 1);
-    const id = await begin(leader, { voters: sets(2, 3, 4), peers: peers(4), explicitLeave: true }, ChangePhase.JOINT);
-    for (const voter of [2, 4]) await cluster.at(voter).node.setElections(true);
-    await cluster.crash(3);
-    await expect(leader.node.leaveJoint(id)).rejects.toMatchObject({ hint: 'raftctl node election resume 2' });
-    await cluster.at(2).node.setElections(false);
-    await leader.node.leaveJoint(id).catch(() => {});
-    expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE });
-  });
-
   it('blocks manual transfers, but lets a stopping leader hand over', async () => {
     await withSpares([1, 2, 3]);
     const leader = await cluster.leader();
