@@ -59,6 +59,8 @@ export class SnapshotUpload {
         if (delayMs > 0) await sleep(delayMs);
         await this.write(chunk, snapshotChunkHead(chunk.length));
         timer.refresh();
+        // On a slow link, a ping waits longer than a chunk.
+        pulse.heard();
         sentBytes += chunk.length;
         onSent(sentBytes);
       }

@@ -1,10 +1,11 @@
 import { crc32 } from 'node:zlib';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Message, MessageType, Snapshot } from '../../src/gen/raft/v1/raft.js';
 import { SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
 import type { SnapshotSink, SnapshotSource } from '../../src/node/ports.js';
+import { DialledCall } from '../../src/transport/dialled-call.js';
 import { append, cluster, message, type NodeSetup, Nodes, type TestNode } from './network.js';
 import { Wire } from './wire.js';
 
@@ -178,6 +179,16 @@ describe('a snapshot', () => {
   it('may outlast the idle timeout while it makes progress', async () => {
     const sink = new RecordingSink();
     const [one] = await pair(sink, { config: { snapshotIdleMs: 800 } });
+    const slow = file(50, () => new Promise((resolve) => setTimeout(resolve, 25)));
+    await one.transport.sendSnapshot(snapshotMessage(1, 2), slow, () => {});
+    expect(sink.calls).toEqual(['finish']);
+  });
+
+  it('continues while the link takes chunks, even if the pings are stuck after them', async () => {
+    const sink = new RecordingSink();
+    const [one] = await pair(sink, { config: { pingIntervalMs: 20 } });
+    const ping = vi.spyOn(DialledCall.prototype, 'ping').mockReturnValue();
+    onTestFinished(() => ping.mockRestore());
     const slow = file(50, () => new Promise((resolve) => setTimeout(resolve, 25)));
     await one.transport.sendSnapshot(snapshotMessage(1, 2), slow, () => {});
     expect(sink.calls).toEqual(['finish']);
