@@ -21,7 +21,15 @@
  * `placement` chooses the next leader, estimates the latency of writes, and judges the election timeout.
  */
 export type { CheckId } from './checks.js';
-export { type ChangeSituation, isBeyondAbort, isTarget, type NextStep, nextStep, wayOf } from './next-step.js';
+export {
+  type ChangeSituation,
+  type ElectionObstacle,
+  isBeyondAbort,
+  isTarget,
+  type NextStep,
+  nextStep,
+  wayOf,
+} from './next-step.js';
 export { idsIn, isSplit, lacksRoundTrips, reachesMajority, unreached } from './placement/distances.js';
 export { judgeMove, roundTripLimits } from './placement/election-timeout.js';
 export { countCutOff, dialFailures, isDialUntested, rankSuccessors, type Succession } from './placement/successors.js';

@@ -14,10 +14,17 @@ export type NextStep = Readonly<
 
 /**
  * `majority`: there are no new voters, but too few of the remaining ones are reachable.
- * `links`: the voters of the target do not reach each other.
- * `candidate`: the leader would leave, and elections are paused on the other voters.
  */
-type WaitReason = 'catching-up' | 'majority' | 'links' | 'candidate' | 'acknowledgements' | 'leave' | 'promotion';
+type WaitReason = 'catching-up' | 'majority' | 'acknowledgements' | 'leave' | 'promotion' | ElectionObstacle['kind'];
+
+/** Why voters that answer could not elect a leader. */
+export interface ElectionObstacle {
+  /** `links`: they do not reach each other. `paused`: the leader would leave, and their elections are paused. */
+  readonly kind: 'links' | 'paused';
+  readonly text: string;
+  /** What the operator can do, with a command. */
+  readonly remedy: string;
+}
 
 /** A leadership transfer to one of the candidates. The new leader continues the change. */
 type HandOver = { kind: 'hand-over'; phase: ChangePhase; text: string; candidates: readonly number[] };
@@ -35,10 +42,7 @@ export interface ChangeSituation {
   isAcknowledged(): boolean;
   /** Whether the new voters have caught up or, once the target is reached, the spares. */
   isCaughtUp(): boolean;
-  /** Whether these voters answer the leader, but do not reach each other. */
-  isSplit(voters: readonly number[]): boolean;
-  /** Whether the leader is not among these voters, and elections are paused on all of them that answer. */
-  lacksCandidate(voters: readonly number[]): boolean;
+  electionObstacle(voters: readonly number[]): ElectionObstacle | undefined;
 }
 
 /** Attempts to transfer to the requested successor, then again to any voter. After that the leader skips it. */
@@ -113,15 +117,9 @@ function goForward(situation: ChangeSituation): NextStep {
 
 /** A wait, if these voters could not elect a leader. Without a leader, no later change could repair that. */
 function waitForElectable(situation: ChangeSituation, voters: readonly number[], phase: ChangePhase) {
-  if (!situation.isSplit(voters)) return waitForCandidate(situation, voters, phase);
-  const text = `waiting until the voters ${braces(voters)} reach each other`;
-  return { kind: 'wait', for: 'links', phase, text } satisfies NextStep;
-}
-
-function waitForCandidate(situation: ChangeSituation, voters: readonly number[], phase: ChangePhase) {
-  if (!situation.lacksCandidate(voters)) return undefined;
-  const text = `waiting until one of ${braces(voters)} may lead: elections are paused on all that answer`;
-  return { kind: 'wait', for: 'candidate', phase, text } satisfies NextStep;
+  const obstacle = situation.electionObstacle(voters);
+  if (obstacle === undefined) return undefined;
+  return { kind: 'wait', for: obstacle.kind, phase, text: `waiting, because ${obstacle.text}` } satisfies NextStep;
 }
 
 function propose(phase: ChangePhase, change: ConfChangeV2, text: string): NextStep {
@@ -153,7 +151,7 @@ function leave(situation: ChangeSituation): NextStep {
 function rollBack(situation: ChangeSituation): NextStep {
   const { record, confState } = situation;
   if (!situation.isAcknowledged()) return waitForBoth(situation);
-  const wait = waitForCandidate(situation, confState.votersOutgoing, record.phase);
+  const wait = waitForElectable(situation, confState.votersOutgoing, record.phase);
   if (wait !== undefined) return wait;
   const staying = confState.votersOutgoing.filter((id) => confState.voters.includes(id));
   const isLed = confState.votersOutgoing.includes(situation.leader);

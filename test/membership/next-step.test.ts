@@ -52,8 +52,7 @@ class Journey {
       failedHandOvers: this.failedHandOvers,
       isAcknowledged: () => this.isAcknowledged ?? this.isReady,
       isCaughtUp: () => this.isReady,
-      isSplit: () => false,
-      lacksCandidate: () => false,
+      electionObstacle: () => undefined,
     };
   }
 
@@ -174,6 +173,16 @@ describe('the next step of a change', () => {
       'removing learner 5',
       'taken back: the voters are {1,2,3}, the learners {}',
     ]);
+  });
+
+  it('neither leaves nor rolls back to voters that could not elect a leader', () => {
+    const journey = new Journey({ voters: [1, 2, 3] }, { voters: [3, 4, 5], peers: [4, 5], explicitLeave: true });
+    journey.run();
+    const electionObstacle = (voters: readonly number[]) => ({ kind: 'links', text: `${voters}`, remedy: '' }) as const;
+    journey.record = { ...journey.record, phase: ChangePhase.LEAVING_JOINT };
+    expect(nextStep({ ...journey.situation, electionObstacle }).text).toBe('waiting, because 3,4,5');
+    journey.record = { ...journey.record, abortRequested: true, phase: ChangePhase.ABORTING };
+    expect(nextStep({ ...journey.situation, electionObstacle }).text).toBe('waiting, because 1,2,3');
   });
 
   it('ends the change if the voters have changed and it is too late to abort', () => {

@@ -49,11 +49,10 @@ function stuckError(record: ChangeRecord, data: ChangeStatusData): RaftctlError 
   const behind = data.catchUp.filter(({ required, ready }) => required && !ready).map(({ id }) => id);
   // A dead voter does not hold up a change as long as its set has a majority.
   const hasQuorum = data.quorums.every((set) => set.voters.length - set.missing.length >= set.needed);
-  const nodes =
-    (hasQuorum && behind.length > 0 ? behind : missing).map((id) => nodeName(record, id)).join(', ') ||
-    'unreachable nodes';
+  const nodes = (hasQuorum ? behind : missing).map((id) => nodeName(record, id)).join(', ');
+  const cause = nodes === '' ? '' : `: it waits for ${nodes}`;
   const facts = [...data.advice, ...abortObstacleFacts(data)];
-  return new RaftctlError('E_CHANGE_STUCK', `change ${data.id} is stuck: it waits for ${nodes}`, { facts });
+  return new RaftctlError('E_CHANGE_STUCK', `change ${data.id} is stuck${cause}`, { facts });
 }
 
 function abortObstacleFacts({ abortRequested, abortObstacle }: ChangeStatusData): string[] {

@@ -12,7 +12,6 @@ import {
 import {
   isBeyondAbort,
   isDialUntested,
-  isSplit,
   isTarget,
   judgeMove,
   lacksRoundTrips,
@@ -25,13 +24,7 @@ import {
 import { nodeName } from '../../membership/words.js';
 import { EMPTY } from '../../raft/messages.js';
 import type { NodeContext } from '../context.js';
-import {
-  bestSuccessor,
-  pausedSuccessor,
-  successionOf,
-  successors,
-  transferLeadership,
-} from '../leadership/transfer.js';
+import { bestSuccessor, successionOf, successors, transferLeadership } from '../leadership/transfer.js';
 import { dropReason } from '../loop/core.js';
 import { encodeCommands } from '../loop/proposals.js';
 import { unrecordedInstance } from '../members/updates.js';
@@ -40,7 +33,7 @@ import type { Control } from '../state/keyspace.js';
 import type { AppliedChanges } from './applied-changes.js';
 import { CatchUpWatch } from './catch-up.js';
 import type { ChangeEvents } from './events.js';
-import { goalOf, isAcknowledged, quorumAcks } from './situation.js';
+import { electionObstacle, goalOf, isAcknowledged, quorumAcks } from './situation.js';
 
 /** A link needs four pings, a second apart, and one more to report its round trip. */
 const MEASURING_MS_MAX = 7000;
@@ -91,8 +84,8 @@ class ChangeRun {
   private awaited = 0;
   private isHandingOver = false;
   private waitingSinceMs: number | undefined;
-  /** Since when the voters of the target have not reached each other. */
-  private splitSinceMs: number | undefined;
+  /** Since when the final voters could not have elected a leader. */
+  private obstacleSinceMs: number | undefined;
   private measuringSinceMs: number | undefined;
   private caughtUpAtMs: number | undefined;
   private reportedAtMs = Number.NEGATIVE_INFINITY;
@@ -123,11 +116,9 @@ class ChangeRun {
       failedHandOvers: this.handOvers.failed,
       isAcknowledged: () => isAcknowledged(quorumAcks(this.context)),
       isCaughtUp: () => this.watch(record).poll().behind.length === 0,
-      isSplit: (voters) => isSplit(successionOf(this.context), voters),
-      lacksCandidate: (voters) => pausedSuccessor(this.context, voters) !== undefined,
+      electionObstacle: (voters) => electionObstacle(this.context, voters),
     });
-    const isForLinks = step.kind === 'wait' && step.for === 'links';
-    this.splitSinceMs = isForLinks ? (this.splitSinceMs ?? options.clock()) : undefined;
+    this.obstacleSinceMs = isObstacle(step) ? (this.obstacleSinceMs ?? options.clock()) : undefined;
     if (!this.passesTimeoutCheck(record, step)) return;
     if (step.kind === 'end') this.end(step.result, step.errorCode, step.text);
     else if (step.kind === 'wait') this.wait(record, step);
@@ -201,7 +192,8 @@ class ChangeRun {
       if (this.propose({ $case: 'requestPromotion', value: { ...this.stamp(), text, reason: '', by: '' } })) return;
     }
     const isForNodes = step.for === 'catching-up' || step.for === 'majority';
-    const failure = isForNodes ? this.watch(record).failure() : this.splitFailure(record);
+    const obstacleMs = options.clock() - (this.obstacleSinceMs ?? options.clock());
+    const failure = isForNodes ? this.watch(record).failure() : this.splitFailure(record, step, obstacleMs);
     if (failure !== undefined) {
       this.end(ChangeResult.FAILED, 'E_CHANGE_FAILED', failure);
       return;
@@ -209,15 +201,17 @@ class ChangeRun {
     this.waitingSinceMs ??= options.clock();
     // A short wait for a majority is not worth recording: a new leader hears from its peers in a moment.
     if (step.for === 'majority' && options.clock() - this.waitingSinceMs < electionTimeoutMs) return;
-    if (record.phase !== step.phase) this.enterPhase(record, step);
+    // The record shows an obstacle that lasts. New voters often need a moment to connect to each other.
+    const isNews = obstacleMs > electionTimeoutMs && record.text !== step.text;
+    if (record.phase !== step.phase || isNews) this.recordPhase(step);
     else if (step.for !== 'leave') this.reportProgress(record, step, isForNodes);
   }
 
   /** A joint configuration cannot fail: it waits for a repair or an abort. */
-  private splitFailure({ request }: ChangeRecord): string | undefined {
+  private splitFailure({ request }: ChangeRecord, step: Wait, waitedMs: number): string | undefined {
     const { isJoint, options } = this.context;
     const { stallMs = options.config.catchUpStallMs } = request ?? {};
-    if (isJoint || this.splitSinceMs === undefined || options.clock() - this.splitSinceMs <= stallMs) return undefined;
+    if (isJoint || step.for !== 'links' || waitedMs <= stallMs) return undefined;
     return 'the new voters do not reach each other; the voters stay as they are';
   }
 
@@ -250,7 +244,7 @@ class ChangeRun {
       const text = isForNodes ? `waiting for ${nodes.join(', ')}` : step.text;
       this.events.publishProgress(record, { text, catchUp: all });
     } else {
-      const quorums = step.for === 'links' || step.for === 'candidate' ? [] : quorumAcks(this.context);
+      const quorums = isObstacle(step) ? [] : quorumAcks(this.context);
       this.events.publishProgress(record, { text: step.text, quorums });
     }
   }
@@ -276,8 +270,12 @@ class ChangeRun {
   }
 
   /** Records the phase if it is new. Returns false if the core dropped that proposal. */
-  private enterPhase(record: ChangeRecord, { phase, text }: Pick<ChangeRecord, 'phase' | 'text'>): boolean {
-    return record.phase === phase || this.propose({ $case: 'advanceChange', value: { ...this.stamp(), phase, text } });
+  private enterPhase(record: ChangeRecord, step: Pick<ChangeRecord, 'phase' | 'text'>): boolean {
+    return record.phase === step.phase || this.recordPhase(step);
+  }
+
+  private recordPhase({ phase, text }: Pick<ChangeRecord, 'phase' | 'text'>): boolean {
+    return this.propose({ $case: 'advanceChange', value: { ...this.stamp(), phase, text } });
   }
 
   private end(result: ChangeResult, errorCode: string, text: string): void {
@@ -305,6 +303,10 @@ class ChangeRun {
     wake();
     return true;
   }
+}
+
+function isObstacle(step: NextStep): boolean {
+  return step.kind === 'wait' && (step.for === 'links' || step.for === 'paused');
 }
 
 /** Whether a step promotes learners, or first reports them as ready for that. */

@@ -15,13 +15,12 @@ import { EMPTY } from '../../raft/messages.js';
 import type { CallOptions, Configuration } from '../api.js';
 import type { Proposing } from '../calls/proposing.js';
 import type { NodeContext } from '../context.js';
-import { pausedSuccessor } from '../leadership/transfer.js';
 import { dropReason } from '../loop/core.js';
 import { isRunning } from '../state/change-records.js';
 import type { AppliedChanges } from './applied-changes.js';
 import type { ChangeExecutor } from './executor.js';
 import { leadershipLost, notWaiting, requireNoChange, staysJoint, tooLate, waitLimits } from './refusals.js';
-import { situationOf } from './situation.js';
+import { electionObstacle, situationOf } from './situation.js';
 
 /**
  * An operator's requests to a running change: abort, promote, or leave the joint configuration. Each call records the
@@ -37,7 +36,8 @@ export class OperatorSteps {
 
   /**
    * Without a leader, this node only notes the abort, and proposes it if it becomes the next leader.
-   * @throws RaftctlError E_NOT_FOUND, E_CONFLICT if it is too late, and as `Proposing.propose`
+   * @throws RaftctlError E_NOT_FOUND, E_CONFLICT if it is too late, E_REFUSED if no old voter could lead, and as
+   * `Proposing.propose`
    */
   async abort(request: AbortChangeRequest, call: CallOptions = {}): Promise<AbortChangeResponse> {
     const { context, records } = this;
@@ -59,6 +59,7 @@ export class OperatorSteps {
       return { change: { ...change, text }, notedOnly: true };
     }
     if (!record.abortRequested) {
+      this.requireElectable(context.applied.confState.votersOutgoing);
       await this.proposing.proposeControl({ $case: 'requestAbort', value }, call).catch((thrown) => {
         const isLate = thrown instanceof RaftctlError && thrown.code === 'E_CONFLICT';
         throw isLate ? tooLate(records.find(record.id) ?? record) : thrown;
@@ -95,7 +96,7 @@ export class OperatorSteps {
       throw new RaftctlError('E_NOT_JOINT', message, { hint: 'raftctl status' });
     }
     if (staysJoint(record)) {
-      this.requireSuccessor();
+      this.requireElectable(context.applied.confState.voters);
       const text = 'leaving the joint configuration';
       const value = { id: record.id, phase: ChangePhase.LEAVING_JOINT, text, atMs: context.clusterTimeMs() };
       await this.proposing.proposeControl({ $case: 'advanceChange', value }, call);
@@ -144,14 +145,11 @@ export class OperatorSteps {
     return this.untilLeft(call);
   }
 
-  /** Elections may have been paused since the plan was checked. A leader that leaves would then have no successor. */
-  private requireSuccessor(): void {
-    const paused = pausedSuccessor(this.context, this.context.applied.confState.voters);
-    if (paused === undefined) return;
-    throw new RaftctlError('E_REFUSED', 'the leader would leave, and no new voter could take over', {
-      facts: ['elections are paused on all new voters that answer'],
-      hint: `raftctl node election resume ${paused}`,
-    });
+  /** The request to leave or abort cannot be withdrawn, so it is refused while these voters could not take over. */
+  private requireElectable(voters: readonly number[]): void {
+    const obstacle = electionObstacle(this.context, voters);
+    if (obstacle === undefined) return;
+    throw new RaftctlError('E_REFUSED', `writes would stop: ${obstacle.text}`, { hint: obstacle.remedy });
   }
 
   private untilLeft(call: CallOptions): Promise<Configuration> {

@@ -8,10 +8,10 @@ import {
   GetChangeResponse,
   type QuorumAcks,
 } from '../../gen/raftctl/v1/member.js';
-import { isBeyondAbort, isSplit } from '../../membership/index.js';
+import { type ElectionObstacle, isBeyondAbort, isSplit } from '../../membership/index.js';
 import { braces } from '../../membership/words.js';
 import type { NodeContext } from '../context.js';
-import { pausedSuccessor, successionOf } from '../leadership/transfer.js';
+import { successionOf } from '../leadership/transfer.js';
 import { isRunning } from '../state/change-records.js';
 import type { CatchUpWatch } from './catch-up.js';
 
@@ -27,9 +27,12 @@ export function situationOf(context: NodeContext, record: ChangeRecord, stillMs:
   const nodes = isCatchingUp ? watch?.poll() : undefined;
   const absent = unconnected(context, nodes?.behind);
   const hasLeader = context.core.raft.leaderId !== 0;
-  const isMissing = quorums.some(isBroken) || absent.length > 0 || electionAdvice(context, record).length > 0;
+  const remedy = electionObstacle(context, goalOf(record)?.voters)?.remedy;
+  const isMissing = quorums.some(isBroken) || absent.length > 0 || remedy !== undefined;
   const stuck = (isMissing && stillMs > context.electionTimeoutMs) || (context.isJoint && !hasLeader);
   const obstacle = abortObstacle(context, record, quorums);
+  const advice = stuck || isMissing ? adviceFor(context, quorums, absent, remedy) : [];
+  if (advice.length > 0 && obstacle === '') advice.push(`or abort it: raftctl member change abort ${record.id}`);
   return {
     change: hasLeader || !undecided.includes(record.phase) ? record : { ...record, phase: ChangePhase.IN_DOUBT },
     quorums,
@@ -37,7 +40,7 @@ export function situationOf(context: NodeContext, record: ChangeRecord, stillMs:
     stuck,
     canAbort: obstacle === '',
     abortObstacle: obstacle,
-    advice: stuck || isMissing ? adviceFor(context, record, quorums, absent) : [],
+    advice,
     fromLeader,
     stillMs: Math.round(stillMs),
   };
@@ -78,15 +81,18 @@ export function goalOf({ abortRequested, from, to }: ChangeRecord) {
   return abortRequested ? from : to;
 }
 
-/** What to repair before the final voters could elect a leader. Only the leader knows. */
-function electionAdvice(context: NodeContext, record: ChangeRecord): string[] {
-  if (!context.isLeader) return [];
-  const voters = goalOf(record)?.voters ?? [];
-  if (!record.abortRequested && isSplit(successionOf(context), voters)) {
-    return ['let the new voters reach each other: raftctl check net'];
+/** Why these voters could not elect a leader on their own. Undefined if they could, or if this node does not lead. */
+export function electionObstacle(context: NodeContext, voters: readonly number[] = []): ElectionObstacle | undefined {
+  if (!context.isLeader) return undefined;
+  if (isSplit(successionOf(context), voters)) {
+    const text = `the voters ${braces(voters)} do not reach each other`;
+    return { kind: 'links', text, remedy: 'let the voters reach each other: raftctl check net' };
   }
-  const paused = pausedSuccessor(context, voters);
-  return paused === undefined ? [] : [`let a paused voter lead: raftctl node election resume ${paused}`];
+  const live = voters.flatMap((id) => context.linkTo(id) ?? []).filter(({ connected }) => connected);
+  const hasCandidate = voters.includes(context.options.id) || live.some(({ electionsPaused }) => !electionsPaused);
+  if (hasCandidate || live[0] === undefined) return undefined;
+  const text = `elections are paused on all of ${braces(voters)} that answer`;
+  return { kind: 'paused', text, remedy: `let a paused voter lead: raftctl node election resume ${live[0].id}` };
 }
 
 function isBroken({ voters, needed, missing }: QuorumAcks): boolean {
@@ -104,10 +110,11 @@ function abortObstacle(context: NodeContext, record: ChangeRecord, quorums: read
   });
   const action = context.isJoint ? 'leaving the joint configuration, forwards or back,' : 'that';
   if (needs.length > 0) return `${action} needs ${needs.join('; and ')}`;
-  return context.core.raft.leaderId === 0 ? 'there is no leader at the moment: the voters are holding an election' : '';
+  if (context.core.raft.leaderId === 0) return 'there is no leader at the moment: the voters are holding an election';
+  return electionObstacle(context, context.applied.confState.votersOutgoing)?.text ?? '';
 }
 
-function adviceFor(context: NodeContext, record: ChangeRecord, quorums: QuorumAcks[], absent: number[]): string[] {
+function adviceFor(context: NodeContext, quorums: QuorumAcks[], absent: number[], remedy?: string): string[] {
   const describe = (ids: number[]) => ids.map((id) => describeNode(context, id)).join(', ');
   const advice = quorums.filter(isBroken).map(({ set, voters, needed, missing }) => {
     const lacking = needed - (voters.length - missing.length);
@@ -120,12 +127,11 @@ function adviceFor(context: NodeContext, record: ChangeRecord, quorums: QuorumAc
     const link = context.linkTo(id);
     advice.push(link && refusalOf(link) ? `${node} ${link.error}` : `start ${node}, which the change needs as a voter`);
   }
-  advice.push(...electionAdvice(context, record));
+  if (remedy !== undefined) advice.push(remedy);
   if (quorums.some(isBroken)) {
     if (context.isJoint) advice.push('only if they are lost for good, and not cut off: raftctl recover --help');
     return advice;
   }
-  if (!record.abortRequested) advice.push(`or abort it: raftctl member change abort ${record.id}`);
   if (context.isLeader && !isAcknowledged(quorums)) {
     advice.unshift('all required nodes are reachable: wait for their acknowledgements');
   }

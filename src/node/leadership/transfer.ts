@@ -94,13 +94,6 @@ export function successors(context: NodeContext, among?: readonly number[], goal
   return rankSuccessors(facts, (among ?? facts.voters).filter(isAble));
 }
 
-/** If this node is not among `voters`, and all of them that answer have paused elections: one of those. */
-export function pausedSuccessor({ options }: NodeContext, voters: readonly number[]): number | undefined {
-  if (voters.includes(options.id)) return undefined;
-  const live = options.transport.links().filter(({ id, connected }) => connected && voters.includes(id));
-  return live.every(({ electionsPaused }) => electionsPaused) ? live[0]?.id : undefined;
-}
-
 /** This leader's input for the choice of a successor. */
 export function successionOf(context: NodeContext, goal: ConfState = context.applied.confState): Succession {
   const { id: self, transport, config } = context.options;

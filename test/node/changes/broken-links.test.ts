@@ -37,18 +37,41 @@ describe('a move to voters that do not reach each other', () => {
     await put(leader, 'a');
   });
 
-  it('stays joint if their link breaks later, and ends after the repair', async () => {
+  it('records the cause while it waits, and ends after the repair', async () => {
+    const leader = await withNewNodes();
+    cluster.network.cut(4, 5);
+    const id = await begin(leader, move);
+    await cluster.until(() => leader.node.getChange(id).change?.text.includes('{4,5} do not reach') || undefined);
+    expect(leader.node.getChange(id).advice).toContain('let the voters reach each other: raftctl check net');
+    cluster.network.heal();
+    expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE });
+  });
+
+  it('is not rolled back while the old voters do not reach each other', async () => {
+    const id = await begin(await withNewNodes(), { ...move, explicitLeave: true }, ChangePhase.JOINT);
+    for (const voter of [2, 3]) await cluster.at(voter).node.setElections(true);
+    await cluster.at(1).node.drain();
+    for (const voter of [2, 3]) await cluster.at(voter).node.setElections(false);
+    const leader = await cluster.leader();
+    await cluster.crash(1);
+    cluster.network.cut(2, 3);
+    await expect(leader.node.abortChange({ id, reason: '', by: '' })).rejects.toMatchObject({
+      message: 'writes would stop: the voters {1,2,3} do not reach each other',
+    });
+    expect(leader.node.getChange(id)).toMatchObject({ canAbort: false, change: { abortRequested: false } });
+    await put(leader, 'a');
+  });
+
+  it('refuses to leave the joint configuration if their link breaks later', async () => {
     const leader = await withNewNodes();
     const id = await begin(leader, { ...move, explicitLeave: true }, ChangePhase.JOINT);
     cluster.network.cut(4, 5);
-    const left = leader.node.leaveJoint(id).catch(() => {});
-    await cluster.until(() => leader.node.getChange(id).stuck || undefined);
-    expect(leader.node.getChange(id).advice).toContain('let the new voters reach each other: raftctl check net');
+    await expect(leader.node.leaveJoint(id)).rejects.toMatchObject({ code: 'E_REFUSED' });
     await put(leader, 'a');
     expect(shape(leader)).toBe('45/123//');
 
     cluster.network.heal();
-    await left;
+    await leader.node.leaveJoint(id).catch(() => {});
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE });
   });
 });

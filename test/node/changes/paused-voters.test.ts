@@ -43,7 +43,7 @@ describe('a leader that would leave only paused voters', () => {
     const id = await begin(leader, { voters: sets(2, 3, 4), peers: peers(4), explicitLeave: true }, ChangePhase.JOINT);
     for (const voter of [2, 4]) await pause(voter);
     await cluster.crash(3);
-    await expect(leader.node.leaveJoint(id)).rejects.toMatchObject({ hint: 'raftctl node election resume 2' });
+    await expect(leader.node.leaveJoint(id)).rejects.toMatchObject({ hint: expect.stringContaining('resume 2') });
 
     await resume(2);
     await leader.node.leaveJoint(id).catch(() => {});
@@ -54,11 +54,11 @@ describe('a leader that would leave only paused voters', () => {
     const id = await begin(await lead(cluster, 1), { ...move, explicitLeave: true }, ChangePhase.JOINT);
     for (const voter of [3, 2, 1]) await pause(voter);
     const leader = await cluster.leader();
-    await leader.node.abortChange({ id, reason: '', by: '' });
-    await untilWaiting(leader, id, 1);
-    expect(shape(leader)).toBe('45/123//');
+    const abort = () => leader.node.abortChange({ id, reason: '', by: '' });
+    await expect(abort()).rejects.toMatchObject({ code: 'E_REFUSED', hint: expect.stringContaining('resume 1') });
 
     await resume(1);
+    await abort();
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.ABORTED });
     expect((await cluster.leader()).id).toBe(1);
   });
