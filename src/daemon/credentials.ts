@@ -71,6 +71,7 @@ export class Credentials {
       get endsMs() {
         return shown()?.endsMs ?? 0;
       },
+      covers: (address) => shown()?.covers(address) ?? false,
       mismatch: (address, names) => shown()?.mismatch(address, names),
     };
   }
@@ -148,7 +149,7 @@ export class Credentials {
       throw new RaftctlError('E_TLS', `no authority in ${files.ca} has signed the certificate ${files.cert}`);
     }
     const address = this.#observer?.address;
-    if (address !== undefined && covers(before, address) && !covers(tls, address)) {
+    if (address !== undefined && before.shown.covers(address) && !tls.shown.covers(address)) {
       const message = `the certificate ${files.cert} does not name ${address}; if the node moves, name both addresses`;
       throw new RaftctlError('E_TLS', message);
     }
@@ -157,10 +158,6 @@ export class Credentials {
     const trusted = new Set(tls.authorities.map(({ fingerprint256 }) => fingerprint256));
     if (before.authorities.some((old) => !trusted.has(old.fingerprint256))) this.#observer?.onAuthorityRemoved?.();
   }
-}
-
-function covers({ shown }: TlsMaterial, address: string): boolean {
-  return shown.mismatch(address, shown.names) === undefined;
 }
 
 function shortIds(certificates: readonly X509Certificate[] = []): string[] {

@@ -70,11 +70,13 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
 export function nodeCertificate({ cert, authorities }: Pick<TlsMaterial, 'cert' | 'authorities'>): NodeCertificate {
   const certificate = new X509Certificate(cert);
   const { subjectAltName = '' } = certificate;
+  const legacy = certificate.toLegacyObject();
   const [, ...chain] = certificatesIn({ name: 'the certificate file', bytes: cert });
   const names = subjectAltName === '' ? [] : subjectAltName.split(', ');
   return {
     names: names.slice(0, certificateNamesMax),
     endsMs: endOf(certificate, [...chain, ...authorities]),
+    covers: (address) => checkServerIdentity(parseAddress(address)?.host ?? '', legacy) === undefined,
     mismatch: (address, shown) => {
       const subjectaltname = shown.join(', ');
       // The check reads only these fields.

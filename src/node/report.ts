@@ -66,12 +66,21 @@ export function nodeStatus(context: NodeContext) {
     receivesSnapshot: context.incomingSnapshot && true,
     clusterCommit: context.clusterCommit,
     certificateEndsMs: context.options.certificate?.endsMs,
+    addressUncovered: isAddressUncovered(context) || undefined,
     instance: store.identity.instance,
     removed: context.removed.slice(0, removedShownMax),
     supersededBy: context.supersededBy,
     lost: context.lost,
     ...context.options.credentials?.(),
   } satisfies Partial<NodeStatus>;
+}
+
+/** Such a voter still works through the connections that it dials itself. Two of them cannot connect. */
+function isAddressUncovered(context: NodeContext): boolean {
+  const { id, certificate } = context.options;
+  const self = context.memberById(id);
+  if (self === undefined || context.members.length === 1 || !context.isVoter(id)) return false;
+  return certificate?.covers(self.address) === false;
 }
 
 /** Whether the node is a member and knows a leader. */

@@ -138,6 +138,7 @@ describe('what status warns of', () => {
       'W_CREDENTIALS',
       'n2 cannot use its new certificate or tokens: key.pem is not a PEM file',
     ],
+    ['a wrong host name', withStatus(2, { addressUncovered: true }), 'W_CERTIFICATE', 'of n2 does not name'],
     ['a full disk', withStatus(4, { storage: disk(512 * 1024 ** 2) }), 'W_DISK', 'the disk of n4 has 512 MiB free.'],
     [
       'one below its reserve',
@@ -180,6 +181,17 @@ describe('what status warns of', () => {
     expect(others).toEqual([]);
     expect(warning?.code).toBe(code);
     expect(warning?.message).toContain(text);
+  });
+
+  test('that writes have stopped, while the majority needs a voter that gets a snapshot', () => {
+    const view = steady();
+    const [second, third] = [2, 3].map((id) => view.leader!.progress.find((peer) => peer.id === id));
+    const stopped = { code: 'W_LATE_MAJORITY', message: expect.stringContaining('until n3 has caught up') };
+    third!.needsSnapshot = true;
+    expect(messages(view)).not.toContainEqual(expect.objectContaining(stopped));
+    second!.recentActive = false;
+    for (const link of view.leader!.links) link.connected = link.id !== 2;
+    expect(messages(view)).toContainEqual(expect.objectContaining(stopped));
   });
 
   test('not the clock of the machine that runs the command', () => {

@@ -3,6 +3,7 @@ import { sameReleaseHint } from '../../base/peer-facts.js';
 import { counted, formatDuration, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
 import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
+import { except } from '../../membership/target.js';
 import { STOPPED, tolerance } from '../../membership/tolerance.js';
 import { judgeSituation } from '../../membership/what-if.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
@@ -48,6 +49,29 @@ export const clusterRules = {
       what: 'writes have stopped: too few voters have disk space',
       evidence: hasMajority ? [] : ['after a change of leader, linearizable reads and leases may fail too'],
       next: ['free some space on the nodes named below'],
+      checks: { quorum: 'fail' },
+    };
+  },
+
+  /** A voter that catches up answers heartbeats, so it counts as live. But it acknowledges no new entries. */
+  *lateMajority({ view, members, data: { leader, quorum } }) {
+    if (leader === null || !quorum.available) return;
+    const { sets, live } = situationOf(view);
+    const commit = view.leader?.hardState?.commit ?? 0;
+    const late = members.filter(({ id, space, progress }) => {
+      const { state, needsSnapshot, farBehind, match } = progress ?? {};
+      const isLate = state === 'snapshot' || needsSnapshot || (farBehind && (match ?? commit) < commit);
+      return isLate && live.has(id) && votes(id, view) && space !== 'full';
+    });
+    const nodes = late.map(({ id }) => id);
+    if (tolerance(sets, new Set(except([...live], nodes))) !== STOPPED) return;
+    yield {
+      id: 'late-majority',
+      code: 'W_LATE_MAJORITY',
+      severity: 'acts-now',
+      what: `writes have stopped until ${late.map(({ name }) => name).join(' or ')} has caught up`,
+      next: ['raftctl progress --watch'],
+      nodes,
       checks: { quorum: 'fail' },
     };
   },

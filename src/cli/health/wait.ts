@@ -125,8 +125,9 @@ function isStable({ data: { config, change, changeState, leader } }: Assessment)
 }
 
 function tolerates(failures: number): Check {
-  return ({ data: { quorum } }) => {
+  return ({ data: { quorum }, findings }) => {
     if (!quorum.available) return { met: false, detail: 'no majority' };
+    if (findings.some(({ checks }) => checks?.quorum === 'fail')) return { met: false, detail: 'writes have stopped' };
     return { met: quorum.tolerates >= failures, detail: `tolerates ${quorum.tolerates}` };
   };
 }
