@@ -1,7 +1,6 @@
 import { majority } from '../base/majority.js';
 import type { QuorumSet } from '../gen/raftctl/v1/member.js';
 import type { EntryId } from '../gen/raftctl/v1/transport.js';
-import { ascending, except } from './target.js';
 import { combinations, liveOf, minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets } from './tolerance.js';
 
 /** The real or assumed state of a cluster, as far as elections and writes depend on it. */
@@ -24,7 +23,7 @@ export interface Situation {
 /** The availability of the cluster in a situation. */
 export interface Outcome {
   readonly quorums: readonly QuorumSet[];
-  /** Whether writes continue, after an election if the leader is down. */
+  /** Whether writes continue, after an election if the leader is down. False if that election depends on the logs. */
   readonly writes: boolean;
   readonly keepsLeader: boolean;
   /** Voters that can win an election, ascending. */
@@ -48,7 +47,7 @@ export function judgeSituation(situation: Situation): Outcome {
   const keepsLeader = leader !== 0 && live.has(leader) && hasMajority;
   return {
     quorums: quorumSets(sets, live),
-    writes: keepsLeader || winners.length > 0,
+    writes: keepsLeader || (winners.length > 0 && electableCore(situation).length > 0),
     keepsLeader,
     winners,
     ...margin,
@@ -95,10 +94,23 @@ export function withSteadyLinks({ brokenLinks = [], flappingLinks = [], ...situa
   return { ...situation, brokenLinks: [...brokenLinks, ...flappingLinks] };
 }
 
-/** The live voters that may lead, and reach a majority. */
+/** The leader if it reaches a majority, and the willing voters that can rely on an election. */
 function possibleLeaders(situation: Situation): number[] {
   const { leader, declining } = situation;
-  return liveVoters(situation).filter((id) => (id === leader || !declining.has(id)) && hasVotes(id, situation));
+  const core = electableCore(situation);
+  return liveVoters(situation).filter((id) =>
+    id === leader ? hasVotes(id, situation) : core.includes(id) && !declining.has(id),
+  );
+}
+
+/**
+ * The largest group in which each voter reaches a majority within the group. Its newest log wins an election.
+ * Other votes are not certain: a voter that reaches no majority may have a newer log, and then votes for no candidate.
+ */
+function electableCore(situation: Situation): number[] {
+  const voters = liveVoters(situation);
+  const weak = voters.filter((id) => !hasVotes(id, situation));
+  return weak.length === 0 ? voters : electableCore(without(situation, weak));
 }
 
 /** The losses that leave a majority, but stop writes because of broken links. For over nine voters, only small ones. */
@@ -106,12 +118,9 @@ function dividingLosses(situation: Situation, tolerates: number): number[][] {
   const voters = liveVoters(situation);
   const broken = (situation.brokenLinks ?? []).filter((pair) => pair.every((id) => voters.includes(id))).flat();
   if (broken.length === 0) return [];
-  // A possible leader without a broken link would lead any majority, so it must be among the lost.
-  const needed = except(possibleLeaders(situation), broken);
-  const sizes = (voters.length > 9 ? [0, 1] : [0, 1, 2, 3, 4]).filter((size) => needed.length + size <= tolerates);
-  return sizes
-    .flatMap((size) => [...combinations(except(voters, needed), size)])
-    .map((more) => ascending([...needed, ...more]))
+  return (voters.length > 9 ? [1, 2] : [1, 2, 3, 4])
+    .filter((size) => size <= tolerates)
+    .flatMap((size) => [...combinations(voters, size)])
     .filter((lost) => possibleLeaders(without(situation, lost)).length === 0);
 }
 

@@ -277,17 +277,17 @@ export const nodeCheckRows: CheckRow[] = [
   ],
   [
     'tolerance-loss',
-    { voters: [1, 2, 3, 4] },
-    { distances: new Map([2, 3].map((id) => [id, [{ id: 1 }, { id: 4 }]])) },
+    { voters: [1, 2, 3, 4, 5] },
+    { distances: new Map([2, 3].map((id) => [id, [{ id: 1 }, { id: 4 }, { id: 5 }]])) },
     three,
-    'warn: failure tolerance drops 1 -> 0: with voters 1,2,3, losing n1 stops writes; let the voters reach each other: raftctl check net',
+    'warn: failure tolerance drops 1 -> 0: during the change, losing n1 stops writes; let the voters reach each other: raftctl check net',
   ],
   [
     'tolerance-loss',
     { voters: [1, 2, 3], learners: [4] },
     { distances: new Map([2, 4].map((id) => [id, [{ id: 1 }, { id: 3 }]])) },
     { voters: [1, 2, 4] },
-    'warn: failure tolerance drops 1 -> 0: with voters 1,2,4, losing n1 stops writes; let the voters reach each other: raftctl check net',
+    'warn: failure tolerance drops 1 -> 0: during the change, losing n1 stops writes; let the voters reach each other: raftctl check net',
   ],
   [
     'tolerance-loss',

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { EntryId } from '../../src/gen/raftctl/v1/transport.js';
-import { STOPPED } from '../../src/membership/tolerance.js';
+import { except } from '../../src/membership/target.js';
+import { combinations, STOPPED } from '../../src/membership/tolerance.js';
 import { judgeSituation, type Situation, smallLosses, without } from '../../src/membership/what-if.js';
 
 const end = { term: 7, index: 100 };
@@ -27,6 +28,28 @@ describe('the outcome of a situation', () => {
     const now = situation([[1, 2, 3]], [1, 2, 3], { leader: 1, logs });
     expect(judgeSituation(without(now, [1]))).toMatchObject({ writes: true, keepsLeader: false, winners: [2] });
     expect(judgeSituation(now).winners).toEqual([1, 2]);
+  });
+
+  test('the only voter that reaches a majority cannot be relied on, because it may lag', () => {
+    const now = situation([[1, 2, 3, 4, 5]], [1, 2, 3, 4, 5], { leader: 1, brokenLinks: [[4, 5]] });
+    expect(judgeSituation(now).tolerates).toBe(1);
+    expect(judgeSituation(without(now, [1, 2]))).toMatchObject({ writes: false, winners: [3] });
+    expect(judgeSituation(without({ ...now, leader: 3 }, [1, 2])).writes).toBe(true);
+  });
+
+  test('writes continue exactly if every order of the logs has a winner, for all broken links of four voters', () => {
+    const live = [2, 3, 4, 5];
+    const links = [...combinations(live, 2)] as [number, number][];
+    const orders = (ids: number[]): number[][] =>
+      ids.length === 0 ? [[]] : ids.flatMap((id) => orders(except(ids, [id])).map((rest) => [id, ...rest]));
+    for (let mask = 0; mask < 2 ** links.length; mask++) {
+      const now = situation([[1, ...live]], live, { brokenLinks: links.filter((_, at) => mask & (1 << at)) });
+      const hasWinner = (order: number[]) => {
+        const logs = new Map(order.map((id, index) => [id, { term: 1, index }]));
+        return judgeSituation({ ...now, logs }).winners.length > 0;
+      };
+      expect(judgeSituation(now).writes, `${now.brokenLinks}`).toBe(orders(live).every(hasWinner));
+    }
   });
 
   test('a longer log of an older term does not win over a newer term', () => {

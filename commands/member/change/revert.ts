@@ -2,6 +2,7 @@ import { Args } from '@oclif/core';
 import { RaftctlError } from '../../../src/base/errors.js';
 import { ChangeCommand } from '../../../src/cli/member/change-command.js';
 import { recordedChange } from '../../../src/cli/member/change-data.js';
+import { promotionFlags } from '../../../src/cli/member/change-flags.js';
 import { setsText } from '../../../src/cli/member/change-progress.js';
 import { fetchChange } from '../../../src/cli/member/change-status.js';
 import { begunReversal, requireSameOptions, reversal } from '../../../src/cli/member/target.js';
@@ -16,6 +17,7 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
     'raftctl member change revert --reason "took the wrong one out"',
   ];
   static override args = { id: Args.string({ description: 'id of the change' }) };
+  static override flags = promotionFlags;
 
   async execute() {
     const client = await this.connect();

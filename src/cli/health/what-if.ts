@@ -19,6 +19,7 @@ import { type Assumption, applyAssumption, describeAssumption, requireNodes, unc
 type WhatIfData = ReturnType<typeof toWhatIfData>;
 
 const unsteadyText = 'writes need a link that keeps breaking';
+const uncertainElectionText = 'An election fails if a voter with broken links has the newest log.';
 
 /** `data` of `what-if`. `tolerates` is null if writes stop. @throws RaftctlError as `applyAssumption` */
 export function toWhatIfData(view: ClusterView, assumption: Assumption, { matrix = false, requireTolerance = 0 } = {}) {
@@ -130,6 +131,7 @@ export async function whatIfText(
     await table(['', 'QUORUM', 'LIVE', 'WRITES', 'ELECTION', 'TOLERATES', 'STOPS IF LOST'], phases),
     ...(matrix.length > 0 ? ['', await table(['LOSS', 'WRITES', 'TOLERATES', 'OF'], matrix)] : []),
     ...(winners.length > 0 ? [`There is an election first; ${readable(winners.join(' or '))} may win it.`] : []),
+    ...(data.phases.some(({ election, writes }) => election && !writes) ? [uncertainElectionText] : []),
     `${paint(verdictText(data))} — exit ${exitCode}`,
   ].join('\n');
 }
@@ -167,7 +169,7 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   if (drained !== undefined)
     return no(`a majority needs node ${drained}, which is drained: raftctl node undrain ${drained}`);
   if (!after.writes)
-    return no('no remaining node can lead: see raftctl status for paused elections, low disks and broken links');
+    return no('no remaining node can lead, because of paused elections, low disks or broken links: raftctl status');
   if (isUnsteady(without(now, ids)) && ids.some((id) => votes(id, view) && now.live.has(id)))
     return no('the remaining majority needs a link that keeps breaking: see raftctl doctor');
   for (const id of view.etcd ? [] : ids) {

@@ -125,7 +125,11 @@ function adviceFor(context: NodeContext, quorums: QuorumAcks[], absent: number[]
   for (const id of absent) {
     const node = describeNode(context, id);
     const link = context.linkTo(id);
-    advice.push(link && refusalOf(link) ? `${node} ${link.error}` : `start ${node}, which the change needs as a voter`);
+    advice.push(
+      link && refusalOf(link)
+        ? `${node} ${link.error}`
+        : `start or reconnect ${node}, which the change needs as a voter`,
+    );
   }
   if (remedy !== undefined) advice.push(remedy);
   if (quorums.some(isBroken)) {
