@@ -6,7 +6,7 @@ import type { Logger } from '../base/logger.js';
 import { TokenTable } from '../control/index.js';
 import type { CredentialsStatus, NodeCertificate } from '../node/options.js';
 import type { TlsFiles } from './daemon-options.js';
-import { readTlsFiles, type TlsMaterial } from './tls-files.js';
+import { handshakeProblem, readTlsFiles, type TlsMaterial } from './tls-files.js';
 
 const credentialsPollMs = 10_000;
 
@@ -71,7 +71,6 @@ export class Credentials {
       get endsMs() {
         return shown()?.endsMs ?? 0;
       },
-      covers: (address) => shown()?.covers(address) ?? false,
       mismatch: (address, names) => shown()?.mismatch(address, names),
     };
   }
@@ -148,8 +147,10 @@ export class Credentials {
     if (before.issuers.length > 0 && tls.issuers.length === 0) {
       throw new RaftctlError('E_TLS', `no authority in ${files.ca} has signed the certificate ${files.cert}`);
     }
+    const problem = before.issuers.length > 0 ? await handshakeProblem(tls) : undefined;
+    if (problem !== undefined) throw new RaftctlError('E_TLS', `TLS refuses the certificate ${files.cert} ${problem}`);
     const address = this.#observer?.address;
-    if (address !== undefined && before.shown.covers(address) && !tls.shown.covers(address)) {
+    if (address !== undefined && covers(before, address) && !covers(tls, address)) {
       const message = `the certificate ${files.cert} does not name ${address}; if the node moves, name both addresses`;
       throw new RaftctlError('E_TLS', message);
     }
@@ -158,6 +159,10 @@ export class Credentials {
     const trusted = new Set(tls.authorities.map(({ fingerprint256 }) => fingerprint256));
     if (before.authorities.some((old) => !trusted.has(old.fingerprint256))) this.#observer?.onAuthorityRemoved?.();
   }
+}
+
+function covers({ shown }: TlsMaterial, address: string): boolean {
+  return shown.mismatch(address, shown.names) === undefined;
 }
 
 function shortIds(certificates: readonly X509Certificate[] = []): string[] {

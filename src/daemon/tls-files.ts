@@ -1,6 +1,14 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
-import { checkServerIdentity, createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
+import { Duplex, PassThrough } from 'node:stream';
+import {
+  checkServerIdentity,
+  connect,
+  createSecureContext,
+  createServer,
+  type SecureContext,
+  type SecureContextOptions,
+} from 'node:tls';
 import { parseAddress } from '../base/address.js';
 import { type CertificateIdentity, identityIn } from '../base/certificate-identity.js';
 import { messageOf, RaftctlError, refusePemAsPath } from '../base/errors.js';
@@ -66,17 +74,40 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
   };
 }
 
+/**
+ * Why two nodes with these files would refuse each other; undefined if they would not. A handshake in memory lets
+ * OpenSSL judge key usages, path lengths and extensions.
+ */
+export async function handshakeProblem({ ca, cert, key, dialContext }: TlsMaterial): Promise<string | undefined> {
+  const [up, down] = [new PassThrough(), new PassThrough()];
+  const server = createServer({ ca, cert, key, requestCert: true, rejectUnauthorized: false });
+  const asClient = new Promise<string | undefined>((resolve) => {
+    server.on('tlsClientError', ({ message }) => resolve(`as a client: ${message}`));
+    server.on('secureConnection', ({ authorized, authorizationError }) =>
+      resolve(authorized ? undefined : `as a client: ${authorizationError}`),
+    );
+  });
+  server.emit('connection', Duplex.from({ readable: up, writable: down }));
+  const socket = Duplex.from({ readable: down, writable: up });
+  const client = connect({ socket, secureContext: dialContext, checkServerIdentity: () => undefined });
+  const asServer = new Promise<string | undefined>((resolve) => {
+    client.on('error', ({ message }) => resolve(`as a server: ${message}`));
+    client.on('secureConnect', () => resolve(undefined));
+  });
+  const problem = (await asServer) ?? (await asClient);
+  client.destroy();
+  return problem;
+}
+
 /** The names and expiry of a certificate, and the host name check that TLS would make. It expires with its chain. */
 export function nodeCertificate({ cert, authorities }: Pick<TlsMaterial, 'cert' | 'authorities'>): NodeCertificate {
   const certificate = new X509Certificate(cert);
   const { subjectAltName = '' } = certificate;
-  const legacy = certificate.toLegacyObject();
   const [, ...chain] = certificatesIn({ name: 'the certificate file', bytes: cert });
   const names = subjectAltName === '' ? [] : subjectAltName.split(', ');
   return {
     names: names.slice(0, certificateNamesMax),
     endsMs: endOf(certificate, [...chain, ...authorities]),
-    covers: (address) => checkServerIdentity(parseAddress(address)?.host ?? '', legacy) === undefined,
     mismatch: (address, shown) => {
       const subjectaltname = shown.join(', ');
       // The check reads only these fields.

@@ -3,7 +3,7 @@ import { chmodSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { newToken, tokenLine } from '../../src/credentials/index.js';
+import { CertificateAuthority, newToken, tokenLine } from '../../src/credentials/index.js';
 import { Credentials } from '../../src/daemon/credentials.js';
 import type { TlsFiles } from '../../src/daemon/index.js';
 import { RecordingLogger } from '../control/control-server.js';
@@ -31,6 +31,16 @@ function put(identity: Parameters<TestAuthority['issue']>[1], validDays: number)
   const fresh = authority.issue(join(folder, 'fresh'), identity, validDays);
   copyFileSync(fresh.cert, tls.cert);
   copyFileSync(fresh.key, tls.key);
+}
+
+function putExpiredAuthority(): void {
+  const [notBefore, notAfter] = [-2, -1].map((days) => new Date(Date.now() + days * 86_400_000)) as [Date, Date];
+  const expired = CertificateAuthority.create({ name: 'expired', notBefore, notAfter });
+  const tomorrow = new Date(Date.now() + 86_400_000);
+  const { cert, key } = expired.issue({ name: 'n1', identity: node, hosts: [], notBefore, notAfter: tomorrow });
+  writeFileSync(tls.ca, expired.cert);
+  writeFileSync(tls.cert, cert);
+  writeFileSync(tls.key, key);
 }
 
 describe('credentials', () => {
@@ -66,6 +76,7 @@ describe('credentials', () => {
       () => authority.issue(join(folder, 'x'), node) && copyFileSync(join(folder, 'x/cert.pem'), tls.cert),
       'does not match the key',
     ],
+    ['of an expired authority', putExpiredAuthority, 'TLS refuses the certificate'],
     ['readable by others', () => chmodSync(tls.key, 0o604), 'is open to other users'],
     ['of another node', () => put({ ...node, nodeId: 2 }, 1), 'is that of node 2, not of node 1'],
     [

@@ -1,15 +1,14 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { whyNotReady } from '../../src/base/readiness.js';
 import { MemoryCluster } from './memory-cluster.js';
 
 let cluster: MemoryCluster;
-let certificate: { names: string[]; endsMs: number; covers: () => boolean; mismatch: () => undefined };
+let certificate: { names: string[]; endsMs: number; mismatch: () => undefined };
 
 const leader = async () => (await cluster.leader()).node;
 
 beforeEach(async () => {
   cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
-  certificate = { names: [], endsMs: Number.MAX_SAFE_INTEGER, covers: () => true, mismatch: () => undefined };
+  certificate = { names: [], endsMs: Number.MAX_SAFE_INTEGER, mismatch: () => undefined };
   cluster.certificates.set(2, certificate);
   await cluster.crash(2);
   await cluster.start(2);
@@ -28,14 +27,6 @@ test('a leader whose certificate expires hands over, and leads again only after 
   const next = await leader();
   await cluster.until(() => next.status().links.every((link) => !link.declinesLeadership) || undefined);
   expect(await next.transferLeader(2, undefined)).toMatchObject({ to: 2 });
-});
-
-test('a voter is not ready while its certificate does not name its address, so that a rollout halts', async () => {
-  const reasons = () => whyNotReady(cluster.at(2).node.status());
-  certificate.covers = () => false;
-  expect(reasons()).toContain('its certificate does not name its address: raftctl doctor');
-  certificate.covers = () => true;
-  await cluster.until(() => reasons().length === 0 || undefined);
 });
 
 test('peers get the names of a renewed certificate', () => {

@@ -17,22 +17,6 @@ export const credentialRules = {
     }
   },
 
-  *uncoveredAddress({ view }) {
-    for (const { id, name, status } of membersIn(view)) {
-      if (!status?.addressUncovered) continue;
-      yield {
-        id: 'certificate-name',
-        code: 'W_CERTIFICATE',
-        severity: 'acts-now',
-        what: `the certificate of ${name} does not name ${status.address}: its peers cannot dial it`,
-        next: ['give it a certificate for that host, or restart it with the right --advertise'],
-        nodes: [id],
-        explains: ['W_LINK'],
-        checks: { members: 'fail' },
-      };
-    }
-  },
-
   /** Nodes and clients each check certificates by their own clock, so the later time counts. */
   *expiringCertificate({ members, now, localNow }) {
     const [nowMs, byClock] =
