@@ -13,7 +13,7 @@ interface Status {
   readonly applyStalled?: boolean | undefined;
   readonly catchingUp?: boolean | undefined;
   readonly receivesSnapshot?: boolean | undefined;
-  readonly addressUncovered?: boolean | undefined;
+  readonly undialable?: boolean | undefined;
   readonly clusterCommit?: number | undefined;
   readonly supersededBy?: number | undefined;
   readonly lost?: LostEntries | undefined;
@@ -42,7 +42,7 @@ export function whyNotReady(status: Status): string[] {
     ...(drained ? ['it is drained'] : []),
     ...(status.diskStalledMs ? ['its disk completes no flush'] : []),
     ...(status.receivesSnapshot ? ['it is receiving a snapshot'] : []),
-    ...(status.addressUncovered ? ['its certificate does not name its address: raftctl doctor'] : []),
+    ...(status.undialable ? ['its peers cannot dial it: raftctl doctor'] : []),
     ...(isBehind ? [`it has applied ${applied} of ${commit}${cause}`] : []),
   ];
 }

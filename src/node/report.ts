@@ -2,6 +2,7 @@ import { DATA_FORMAT } from '../base/peer-facts.js';
 import { Entry, EntryType } from '../gen/raft/v1/raft.js';
 import { type LogStatus, type NodeStatus, Role } from '../gen/raftctl/v1/cluster.js';
 import type { TermRun } from '../gen/raftctl/v1/log.js';
+import { isUndialable } from '../membership/index.js';
 import { configuredIds, decodeConfChange, stringifyConfChange } from '../raft/conf-change.js';
 import type { NodeContext } from './context.js';
 import { absenceOf } from './health/absence.js';
@@ -66,21 +67,19 @@ export function nodeStatus(context: NodeContext) {
     receivesSnapshot: context.incomingSnapshot && true,
     clusterCommit: context.clusterCommit,
     certificateEndsMs: context.options.certificate?.endsMs,
-    addressUncovered: isAddressUncovered(context) || undefined,
+    undialable:
+      (context.isVoter(id) &&
+        isUndialable(
+          links.map(({ distances = [] }) => distances),
+          id,
+        )) ||
+      undefined,
     instance: store.identity.instance,
     removed: context.removed.slice(0, removedShownMax),
     supersededBy: context.supersededBy,
     lost: context.lost,
     ...context.options.credentials?.(),
   } satisfies Partial<NodeStatus>;
-}
-
-/** Such a voter still works through the connections that it dials itself. Two of them cannot connect. */
-function isAddressUncovered(context: NodeContext): boolean {
-  const { id, certificate } = context.options;
-  const self = context.memberById(id);
-  if (self === undefined || context.members.length === 1 || !context.isVoter(id)) return false;
-  return certificate?.covers(self.address) === false;
 }
 
 /** Whether the node is a member and knows a leader. */

@@ -5,7 +5,7 @@ import { statusScreen } from '../../src/cli/status/screen.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import { type NodeStatus, SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { ChangePhase, ChangeRecord, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
-import { joint, leaderless, oneDown, steady } from './views.js';
+import { joint, leaderless, link, oneDown, saying, steady } from './views.js';
 
 const now = new Date('2026-09-15T10:22:31Z');
 
@@ -138,7 +138,6 @@ describe('what status warns of', () => {
       'W_CREDENTIALS',
       'n2 cannot use its new certificate or tokens: key.pem is not a PEM file',
     ],
-    ['a wrong host name', withStatus(2, { addressUncovered: true }), 'W_CERTIFICATE', 'of n2 does not name'],
     ['a full disk', withStatus(4, { storage: disk(512 * 1024 ** 2) }), 'W_DISK', 'the disk of n4 has 512 MiB free.'],
     [
       'one below its reserve',
@@ -192,6 +191,14 @@ describe('what status warns of', () => {
     second!.recentActive = false;
     for (const link of view.leader!.links) link.connected = link.id !== 2;
     expect(messages(view)).toContainEqual(expect.objectContaining(stopped));
+  });
+
+  test('a voter that no node can dial degrades the cluster, so that a rollout halts', () => {
+    const dialling = (view: ReturnType<typeof steady>, from: number, toSecond: Parameters<typeof link>[1]) =>
+      saying(view, from, { links: [link(2, toSecond), link(from === 1 ? 3 : 1)] });
+    const failed = dialling(dialling(steady(), 1, { dialError: 'no answer' }), 4, { dialError: 'no answer' });
+    expect(assess(dialling(failed, 3, {}), { now }).health).toBe('healthy');
+    expect(assess(dialling(failed, 3, { dialUntested: true }), { now }).health).toBe('degraded');
   });
 
   test('not the clock of the machine that runs the command', () => {

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { whyNotReady } from '../../src/base/readiness.js';
 import { UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
 import { MemoryCluster } from './memory-cluster.js';
 
@@ -35,6 +36,19 @@ describe('the address of a member', () => {
       expect.arrayContaining([['node 2', 'address 127.0.0.1:7002 -> 127.0.0.1:8002']]),
     );
     await cluster.until(() => cluster.at(2).store.settings.address === '127.0.0.1:8002' || undefined);
+  });
+
+  it('makes a voter not ready if no peer can dial it, unless they can dial no other node either', async () => {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    const reasons = () => whyNotReady(cluster.at(2).node.status());
+    await cluster.until(() => reasons().length === 0 || undefined);
+    cluster.network.blockDialling(1, 2);
+    expect(reasons()).toEqual([]);
+    cluster.network.blockDialling(3, 2);
+    expect(reasons()).toEqual(['its peers cannot dial it: raftctl doctor']);
+    cluster.network.blockDialling(1, 3);
+    cluster.network.blockDialling(3, 1);
+    expect(reasons()).toEqual([]);
   });
 
   it('can be swapped with that of another member', async () => {

@@ -4,6 +4,7 @@ import { notSecured } from '../../base/peer-facts.js';
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
+import { isUndialable } from '../../membership/placement/distances.js';
 import { withSteadyLinks } from '../../membership/what-if.js';
 import { readClocks } from '../cluster/clocks.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
@@ -95,12 +96,14 @@ export const networkRules: Rules = {
 
   /** Raft works over one stream from either side, so only writes through followers and snapshots suffer. */
   *undialable({ view, members }) {
+    const reports = statusesOf(view).map(({ links }) => links.filter(({ connected }) => connected));
     for (const { id, name, address, progress } of members) {
       const failures = dialFailures(id, view);
       if (failures.length === 0) continue;
       const leads = id === view.ledBy?.id;
       const needsSnapshot = progress?.needsSnapshot || progress?.state === 'snapshot';
       const isStuck = needsSnapshot && failures.some(({ from }) => from.id === view.ledBy?.id);
+      const haltsRollout = votes(id, view) && isUndialable(reports, id);
       const dialers = failures.map(({ from }) => from.id);
       const advertised = failures.find(({ saysAddress }) => saysAddress)?.saysAddress;
       const [cause, remedy] = advertised
@@ -113,7 +116,7 @@ export const networkRules: Rules = {
         what: `${cause}: ${dialEffect(dialers, leads, view)}`,
         evidence: failures.map(({ from, error }) => `${nameOf(from.id, view)} to ${name}: ${error}`),
         next: [remedy, ...(leads && !advertised ? handOverHint(members, view) : [])],
-        checks: { network: 'warn', ...(leads && { leader: 'warn' }) },
+        checks: { network: 'warn', ...(leads && { leader: 'warn' }), ...(haltsRollout && { members: 'warn' }) },
         nodes: [id],
       };
     }

@@ -64,7 +64,10 @@ const tuning = inGroup('TUNING', {
   }),
   'keep-entries': numberFlag({ description: 'entries kept after a compaction for lagging nodes [default: 10000]' }),
   history: durationFlag({ description: 'how long to keep old revisions of keys; 0 keeps all [default: 1h]' }),
-  'proposal-size-max': sizeFlag({ description: 'largest proposal, less than 4MiB [default: 1MiB]' }),
+  'proposal-size-max': sizeFlag({
+    description: 'largest proposal, less than 4MiB [default: 1MiB]',
+    range: { least: '1KiB', most: '4MiB' },
+  }),
   'inbox-max': count('most queued proposals and peer messages [default: 16384]'),
   'inbox-size-max': sizeFlag({ description: 'most bytes of queued proposals and peer messages [default: 64MiB]' }),
   'calls-max': count('most proposals and reads in flight [default: 65536]'),

@@ -52,6 +52,18 @@ export function isSplit(topology: Topology, voters: readonly number[]): boolean 
   return live.length >= majority(voters.length) && !live.some(canLead);
 }
 
+/**
+ * Whether no peer can dial a node, although they can dial another one. So a failure of DNS does not blame all nodes.
+ * The node still works over the connections that it dials itself, but two such nodes cannot connect.
+ * @param reports the open links of each other node
+ */
+export function isUndialable(reports: readonly (readonly PeerDistance[])[], id: number): boolean {
+  const peers = reports.filter((links) => links.some((link) => link.id === id)).flat();
+  const dialled = peers.filter(({ dialError, dialUntested }) => !dialError && !dialUntested);
+  const hasFailed = peers.some((link) => link.id === id && link.dialError);
+  return hasFailed && dialled.length > 0 && dialled.every((link) => link.id !== id);
+}
+
 /** The round trip from a leader to its nearest majority. Infinite if too few working links are measured. */
 export function commitMs(topology: Topology, { leader, voters }: Led): number {
   const isLinked = (id: number) => topology.live.has(id) && brokenLinksOf(topology, [leader, id]).length === 0;

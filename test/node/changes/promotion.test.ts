@@ -148,7 +148,7 @@ describe('a change that waits to be promoted', () => {
     const { node } = await cluster.leader();
     await cluster.until(() => (node.getChange(id).stuck && node.getChange(id).stillMs > 1500 ? true : undefined));
     expect(node.getChange(id)).toMatchObject({ change: { phase: ChangePhase.READY }, canAbort: true });
-    expect(node.getChange(id).advice[0]).toMatch(/^start n4 at .*, which the change needs as a voter$/);
+    expect(node.getChange(id).advice[0]).toMatch(/^start or reconnect n4 at .*, which the change needs as a voter$/);
     await cluster.start(4);
     await cluster.until(() => (node.getChange(id).catchUp.some(({ ready }) => ready === true) ? true : undefined));
   });
