@@ -22,7 +22,7 @@ export interface ElectionObstacle {
   /** `links`: they do not reach each other. `paused`: the leader would leave, and their elections are paused. */
   readonly kind: 'links' | 'paused';
   readonly text: string;
-  /** What the operator can do, with a command. */
+  /** Advice for the operator, with a command. */
   readonly remedy: string;
 }
 
@@ -110,7 +110,9 @@ function goForward(situation: ChangeSituation): NextStep {
   if (isHeld) return waitForPromotion(record, changes.catchUp);
   const voters = record.to?.voters ?? [];
   const wait = waitForElectable(situation, voters, ChangePhase.CATCHING_UP);
-  if (wait !== undefined) return wait;
+  // An operator may keep the new voters paused until the leave, which checks them again.
+  const mayStayPaused = wait?.for === 'paused' && record.request?.explicitLeave;
+  if (wait !== undefined && !mayStayPaused) return wait;
   if (changes.joint) return propose(ChangePhase.ENTERING_JOINT, changes.final, 'entering the joint configuration');
   return handOver(situation, voters) ?? propose(ChangePhase.CHANGING, changes.final, 'one simple change');
 }

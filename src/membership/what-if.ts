@@ -1,6 +1,7 @@
 import { majority } from '../base/majority.js';
 import type { QuorumSet } from '../gen/raftctl/v1/member.js';
 import type { EntryId } from '../gen/raftctl/v1/transport.js';
+import { ascending, except } from './target.js';
 import { combinations, liveOf, minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets } from './tolerance.js';
 
 /** The real or assumed state of a cluster, as far as elections and writes depend on it. */
@@ -113,14 +114,17 @@ function electableCore(situation: Situation): number[] {
   return weak.length === 0 ? voters : electableCore(without(situation, weak));
 }
 
-/** The losses that leave a majority, but stop writes because of broken links. For over nine voters, only small ones. */
+/** The losses that leave a majority, but stop writes because of broken links. For over nine voters, only some. */
 function dividingLosses(situation: Situation, tolerates: number): number[][] {
   const voters = liveVoters(situation);
   const broken = (situation.brokenLinks ?? []).filter((pair) => pair.every((id) => voters.includes(id))).flat();
   if (broken.length === 0) return [];
-  return (voters.length > 9 ? [1, 2] : [1, 2, 3, 4])
-    .filter((size) => size <= tolerates)
-    .flatMap((size) => [...combinations(voters, size)])
+  // For many voters, the search starts from the loss of all possible leaders that have no broken link.
+  const [first, sizes] = voters.length > 9 ? [except(possibleLeaders(situation), broken), [0, 1]] : [[], [1, 2, 3, 4]];
+  return sizes
+    .filter((size) => first.length + size <= tolerates + 1)
+    .flatMap((size) => [...combinations(except(voters, first), size)])
+    .map((more) => ascending([...first, ...more]))
     .filter((lost) => possibleLeaders(without(situation, lost)).length === 0);
 }
 

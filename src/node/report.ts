@@ -25,6 +25,7 @@ export function nodeStatus(context: NodeContext) {
   const { store, config, transport, clock, id, name, address, version, stateMachine } = context.options;
   const self = context.memberById(id);
   const links = transport.links();
+  const peerLinks = links.map(({ distances = [] }) => distances);
   return {
     id,
     name: self?.name || name,
@@ -67,13 +68,7 @@ export function nodeStatus(context: NodeContext) {
     receivesSnapshot: context.incomingSnapshot && true,
     clusterCommit: context.clusterCommit,
     certificateEndsMs: context.options.certificate?.endsMs,
-    undialable:
-      (context.isVoter(id) &&
-        isUndialable(
-          links.map(({ distances = [] }) => distances),
-          id,
-        )) ||
-      undefined,
+    undialable: isUndialable(peerLinks, id, context.applied.confState.voters) || undefined,
     instance: store.identity.instance,
     removed: context.removed.slice(0, removedShownMax),
     supersededBy: context.supersededBy,

@@ -185,7 +185,7 @@ describe('what status warns of', () => {
   test('that writes have stopped, while the majority needs a voter that gets a snapshot', () => {
     const view = steady();
     const [second, third] = [2, 3].map((id) => view.leader!.progress.find((peer) => peer.id === id));
-    const stopped = { code: 'W_LATE_MAJORITY', message: expect.stringContaining('until n3 has caught up') };
+    const stopped = { code: 'W_LATE_MAJORITY', message: expect.stringContaining('caught up; late: n3') };
     third!.needsSnapshot = true;
     expect(messages(view)).not.toContainEqual(expect.objectContaining(stopped));
     second!.recentActive = false;

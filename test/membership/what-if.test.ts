@@ -37,6 +37,15 @@ describe('the outcome of a situation', () => {
     expect(judgeSituation(without({ ...now, leader: 3 }, [1, 2])).writes).toBe(true);
   });
 
+  test('a broken link can make a single voter a cut of a joint configuration', () => {
+    const halves = [
+      [1, 2, 3],
+      [3, 4, 5],
+    ];
+    const now = situation(halves, [1, 2, 3, 4], { leader: 1, brokenLinks: [[2, 3]] });
+    expect(judgeSituation(now).minimalCuts).toContainEqual([1]);
+  });
+
   test('writes continue exactly if every order of the logs has a winner, for all broken links of four voters', () => {
     const live = [2, 3, 4, 5];
     const links = [...combinations(live, 2)] as [number, number][];

@@ -38,7 +38,7 @@ describe('the address of a member', () => {
     await cluster.until(() => cluster.at(2).store.settings.address === '127.0.0.1:8002' || undefined);
   });
 
-  it('makes a voter not ready if no peer can dial it, unless they can dial no other node either', async () => {
+  it('makes a voter not ready if no peer can dial it, unless they can dial no majority either', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const reasons = () => whyNotReady(cluster.at(2).node.status());
     await cluster.until(() => reasons().length === 0 || undefined);
@@ -47,7 +47,6 @@ describe('the address of a member', () => {
     cluster.network.blockDialling(3, 2);
     expect(reasons()).toEqual(['its peers cannot dial it: raftctl doctor']);
     cluster.network.blockDialling(1, 3);
-    cluster.network.blockDialling(3, 1);
     expect(reasons()).toEqual([]);
   });
 

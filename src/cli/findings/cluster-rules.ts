@@ -69,7 +69,7 @@ export const clusterRules = {
       id: 'late-majority',
       code: 'W_LATE_MAJORITY',
       severity: 'acts-now',
-      what: `writes have stopped until ${late.map(({ name }) => name).join(' or ')} has caught up`,
+      what: `writes have stopped: too few voters have caught up; late: ${late.map(({ name }) => name).join(', ')}`,
       next: ['raftctl progress --watch'],
       nodes,
       checks: { quorum: 'fail' },

@@ -103,7 +103,7 @@ export const networkRules: Rules = {
       const leads = id === view.ledBy?.id;
       const needsSnapshot = progress?.needsSnapshot || progress?.state === 'snapshot';
       const isStuck = needsSnapshot && failures.some(({ from }) => from.id === view.ledBy?.id);
-      const haltsRollout = votes(id, view) && isUndialable(reports, id);
+      const haltsRollout = isUndialable(reports, id, view.confState.voters);
       const dialers = failures.map(({ from }) => from.id);
       const advertised = failures.find(({ saysAddress }) => saysAddress)?.saysAddress;
       const [cause, remedy] = advertised

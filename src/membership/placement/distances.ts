@@ -53,15 +53,15 @@ export function isSplit(topology: Topology, voters: readonly number[]): boolean 
 }
 
 /**
- * Whether no peer can dial a node, although they can dial another one. So a failure of DNS does not blame all nodes.
- * The node still works over the connections that it dials itself, but two such nodes cannot connect.
- * @param reports the open links of each other node
+ * Whether the peers fail to dial a voter, but can dial a majority of the voters. So a failure of DNS blames no node.
+ * The voter still works over the connections that it dials itself, but two such voters cannot connect.
+ * @param reports the open links of each peer
  */
-export function isUndialable(reports: readonly (readonly PeerDistance[])[], id: number): boolean {
-  const peers = reports.filter((links) => links.some((link) => link.id === id)).flat();
-  const dialled = peers.filter(({ dialError, dialUntested }) => !dialError && !dialUntested);
-  const hasFailed = peers.some((link) => link.id === id && link.dialError);
-  return hasFailed && dialled.length > 0 && dialled.every((link) => link.id !== id);
+export function isUndialable(reports: readonly (readonly PeerDistance[])[], id: number, voters: readonly number[]) {
+  const links = reports.filter((report) => report.some((link) => link.id === id)).flat();
+  const dialled = voters.filter((to) => links.some((link) => link.id === to && !link.dialError && !link.dialUntested));
+  const hasFailed = links.some((link) => link.id === id && link.dialError);
+  return hasFailed && voters.includes(id) && !dialled.includes(id) && dialled.length >= majority(voters.length);
 }
 
 /** The round trip from a leader to its nearest majority. Infinite if too few working links are measured. */

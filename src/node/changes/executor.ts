@@ -207,7 +207,7 @@ class ChangeRun {
     else if (step.for !== 'leave') this.reportProgress(record, step, isForNodes);
   }
 
-  /** A joint configuration cannot fail: it waits for a repair or an abort. */
+  /** Broken links fail a change, unless it is joint. A joint change waits for a repair or an abort. */
   private splitFailure({ request }: ChangeRecord, step: Wait, waitedMs: number): string | undefined {
     const { isJoint, options } = this.context;
     const { stallMs = options.config.catchUpStallMs } = request ?? {};

@@ -27,7 +27,7 @@ export function situationOf(context: NodeContext, record: ChangeRecord, stillMs:
   const nodes = isCatchingUp ? watch?.poll() : undefined;
   const absent = unconnected(context, nodes?.behind);
   const hasLeader = context.core.raft.leaderId !== 0;
-  const remedy = electionObstacle(context, goalOf(record)?.voters)?.remedy;
+  const remedy = awaitedRepair(context, record);
   const isMissing = quorums.some(isBroken) || absent.length > 0 || remedy !== undefined;
   const stuck = (isMissing && stillMs > context.electionTimeoutMs) || (context.isJoint && !hasLeader);
   const obstacle = abortObstacle(context, record, quorums);
@@ -93,6 +93,12 @@ export function electionObstacle(context: NodeContext, voters: readonly number[]
   if (hasCandidate || live[0] === undefined) return undefined;
   const text = `elections are paused on all of ${braces(voters)} that answer`;
   return { kind: 'paused', text, remedy: `let a paused voter lead: raftctl node election resume ${live[0].id}` };
+}
+
+/** Paused elections may be on purpose, so they count only after the record says that the change waits for them. */
+function awaitedRepair(context: NodeContext, record: ChangeRecord): string | undefined {
+  const obstacle = electionObstacle(context, goalOf(record)?.voters);
+  return obstacle?.kind === 'paused' && !record.text.endsWith(obstacle.text) ? undefined : obstacle?.remedy;
 }
 
 function isBroken({ voters, needed, missing }: QuorumAcks): boolean {

@@ -38,6 +38,17 @@ describe('a leader that would leave only paused voters', () => {
     expect((await cluster.leader()).id).toBe(5);
   });
 
+  it('enters the joint configuration if the operator leaves it later, and is not stuck', async () => {
+    const leader = await lead(cluster, 1);
+    const promotion = { when: PromoteWhen.MANUAL, voterDownMs: 0 };
+    const id = await begin(leader, { ...move, promotion, explicitLeave: true }, ChangePhase.READY);
+    for (const voter of [4, 5]) await pause(voter);
+    await leader.node.promoteChange({ id, reason: '', by: '' });
+    await cluster.until(() => shape(leader) === '45/123//' || undefined);
+    await cluster.turns(1, 40);
+    expect(leader.node.getChange(id)).toMatchObject({ stuck: false, advice: [] });
+  });
+
   it('does not leave the joint configuration on request', async () => {
     const leader = await lead(cluster, 1);
     const id = await begin(leader, { voters: sets(2, 3, 4), peers: peers(4), explicitLeave: true }, ChangePhase.JOINT);

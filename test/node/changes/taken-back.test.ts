@@ -283,7 +283,7 @@ describe('a new voter that stalls', () => {
       { id: 4, match: 0, required: true },
       { id: 5, match: 0, required: false },
     ]);
-    expect(situation.advice[0]).toContain('start n4 at 127.0.0.1:7004');
+    expect(situation.advice[0]).toContain('start or reconnect n4 at 127.0.0.1:7004');
     // Watchers get the same report.
     for await (const event of leader.node.watchChange('')) {
       expect(event).toMatchObject({ changeId: id, phase: ChangePhase.CATCHING_UP, plan: { changeId: id } });
