@@ -7,7 +7,7 @@ import { abortChange, changeStatusOutput } from '../../../src/cli/member/change-
 export default class MemberChangeAbort extends ClusterCommand<typeof MemberChangeAbort> {
   static override summary = 'abort a running membership change';
   static override description =
-    'Removes the learners that the change added, and rolls a joint configuration back. If that needs unreachable nodes, it names them and exits with 5. Without a leader, the reachable nodes record the request, and it exits with 8; repeat it if another node becomes the leader. With --no-wait it also exits with 8 until the rollback is done. To undo a finished change, use raftctl member change revert.';
+    'Removes the learners that the change added, and rolls a joint configuration back. If that needs unreachable nodes, it names them and exits with 5. It is refused if the old voters could not elect a leader. Without a leader, the reachable nodes record the request, and it exits with 8; repeat it if another node becomes the leader. With --no-wait it also exits with 8 until the rollback is done. To undo a finished change, use raftctl member change revert.';
   static override examples = [
     'raftctl member change abort',
     'raftctl member change abort 01HZX3P2QK7V --reason "wrong zone"',

@@ -6,7 +6,7 @@ import { needlessYesFlag } from '../../../src/cli/member/change-flags.js';
 export default class MemberChangeLeave extends ClusterCommand<typeof MemberChangeLeave> {
   static override summary = 'leave the joint configuration after --explicit-leave';
   static override description =
-    'With an id, it acts only on that change. Without one, it also leaves a joint configuration that belongs to no change. To roll back instead, use raftctl member change abort.';
+    'With an id, it acts only on that change. Without one, it also leaves a joint configuration that belongs to no change. It is refused if the new voters could not elect a leader. To roll back instead, use raftctl member change abort.';
   static override examples = [
     'raftctl member change leave',
     'raftctl member change leave 01HZX3P2QK7V --json',
