@@ -12,9 +12,7 @@ export type NextStep = Readonly<
   | HandOver
 >;
 
-/**
- * `majority`: there are no new voters, but too few of the remaining ones are reachable.
- */
+/** `majority`: there are no new voters, but too few of the remaining ones are reachable. */
 type WaitReason = 'catching-up' | 'majority' | 'acknowledgements' | 'leave' | 'promotion' | ElectionObstacle['kind'];
 
 /** Why voters that answer could not elect a leader. */
@@ -110,7 +108,7 @@ function goForward(situation: ChangeSituation): NextStep {
   if (isHeld) return waitForPromotion(record, changes.catchUp);
   const voters = record.to?.voters ?? [];
   const wait = waitForElectable(situation, voters, ChangePhase.CATCHING_UP);
-  // An operator may keep the new voters paused until the leave, which checks them again.
+  // With `--explicit-leave`, the new voters may stay paused. `leave` checks them again.
   const mayStayPaused = wait?.for === 'paused' && record.request?.explicitLeave;
   if (wait !== undefined && !mayStayPaused) return wait;
   if (changes.joint) return propose(ChangePhase.ENTERING_JOINT, changes.final, 'entering the joint configuration');

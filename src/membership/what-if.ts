@@ -105,8 +105,8 @@ function possibleLeaders(situation: Situation): number[] {
 }
 
 /**
- * The largest group in which each voter reaches a majority within the group. Its newest log wins an election.
- * Other votes are not certain: a voter that reaches no majority may have a newer log, and then votes for no candidate.
+ * The largest group of voters in which each one has a majority from the group alone. The one with the newest log wins.
+ * A voter outside the group cannot be relied on: if its log is newer, it refuses its vote.
  */
 function electableCore(situation: Situation): number[] {
   const voters = liveVoters(situation);
@@ -119,8 +119,10 @@ function dividingLosses(situation: Situation, tolerates: number): number[][] {
   const voters = liveVoters(situation);
   const broken = (situation.brokenLinks ?? []).filter((pair) => pair.every((id) => voters.includes(id))).flat();
   if (broken.length === 0) return [];
-  // For many voters, the search starts from the loss of all possible leaders that have no broken link.
-  const [first, sizes] = voters.length > 9 ? [except(possibleLeaders(situation), broken), [0, 1]] : [[], [1, 2, 3, 4]];
+  // A full search is too slow for many voters. There it assumes the loss of all possible leaders with no broken link.
+  const isLarge = voters.length > 9;
+  const first = isLarge ? except(possibleLeaders(situation), broken) : [];
+  const sizes = isLarge ? [0, 1] : [1, 2, 3, 4];
   return sizes
     .filter((size) => first.length + size <= tolerates + 1)
     .flatMap((size) => [...combinations(except(voters, first), size)])

@@ -3,9 +3,8 @@ import { sameReleaseHint } from '../../base/peer-facts.js';
 import { counted, formatDuration, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
 import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
-import { except } from '../../membership/target.js';
 import { STOPPED, tolerance } from '../../membership/tolerance.js';
-import { judgeSituation } from '../../membership/what-if.js';
+import { judgeSituation, without } from '../../membership/what-if.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn, shortageOf, situationOf } from '../cluster/configuration.js';
 import { formatIds } from '../terminal/units.js';
@@ -64,7 +63,7 @@ export const clusterRules = {
       return isLate && live.has(id) && votes(id, view) && space !== 'full';
     });
     const nodes = late.map(({ id }) => id);
-    if (tolerance(sets, new Set(except([...live], nodes))) !== STOPPED) return;
+    if (tolerance(sets, without({ live }, nodes).live) !== STOPPED) return;
     yield {
       id: 'late-majority',
       code: 'W_LATE_MAJORITY',

@@ -103,7 +103,7 @@ export const networkRules: Rules = {
       const leads = id === view.ledBy?.id;
       const needsSnapshot = progress?.needsSnapshot || progress?.state === 'snapshot';
       const isStuck = needsSnapshot && failures.some(({ from }) => from.id === view.ledBy?.id);
-      const haltsRollout = isUndialable(reports, id, view.confState.voters);
+      const isUnready = isUndialable(reports, id, view.confState.voters);
       const dialers = failures.map(({ from }) => from.id);
       const advertised = failures.find(({ saysAddress }) => saysAddress)?.saysAddress;
       const [cause, remedy] = advertised
@@ -116,7 +116,7 @@ export const networkRules: Rules = {
         what: `${cause}: ${dialEffect(dialers, leads, view)}`,
         evidence: failures.map(({ from, error }) => `${nameOf(from.id, view)} to ${name}: ${error}`),
         next: [remedy, ...(leads && !advertised ? handOverHint(members, view) : [])],
-        checks: { network: 'warn', ...(leads && { leader: 'warn' }), ...(haltsRollout && { members: 'warn' }) },
+        checks: { network: 'warn', ...(leads && { leader: 'warn' }), ...(isUnready && { members: 'warn' }) },
         nodes: [id],
       };
     }

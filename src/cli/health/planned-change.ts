@@ -1,6 +1,7 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { isWideId, standInFor, standInForName } from '../../base/wide-ids.js';
 import type { ClusterView } from '../../client/index.js';
+import { ascending } from '../../membership/target.js';
 import { type VoterSets, voterSets } from '../../membership/tolerance.js';
 import { isMapping } from '../files/yaml-file.js';
 import { escapeControl } from '../terminal/style.js';
@@ -48,7 +49,7 @@ export function toPlannedChange(file: string, document: unknown, view: ClusterVi
 
 function describeSets(sets: VoterSets): string {
   return sets
-    .map((set) => set.toSorted((a, b) => a - b).join())
+    .map((set) => ascending(set).join())
     .sort()
     .join(' ');
 }

@@ -21,7 +21,8 @@ export interface Joiner {
 
 /**
  * Completes a new member. A missing id comes from the node itself, or else from the member or announced node at
- * its address. Otherwise the node gets an unused id. A replacement at the same address inherits the zone and the priority.
+ * its address. Otherwise the node gets an unused id.
+ * A replacement at the same address inherits the zone and the priority.
  * @throws RaftctlError E_CONFLICT if the node is a member that has lost its data
  */
 export async function resolveJoiner(client: Client, given: Joiner, current: ListMembersResponse): Promise<Member> {

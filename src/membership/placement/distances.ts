@@ -53,8 +53,8 @@ export function isSplit(topology: Topology, voters: readonly number[]): boolean 
 }
 
 /**
- * Whether the peers fail to dial a voter, but can dial a majority of the voters. So a failure of DNS blames no node.
- * The voter still works over the connections that it dials itself, but two such voters cannot connect.
+ * Whether the peers fail to dial a voter, but can dial a majority of the voters. If DNS fails for all, this is false.
+ * Such a voter still works over the connections that it dials itself, but two of them cannot connect.
  * @param reports the open links of each peer
  */
 export function isUndialable(reports: readonly (readonly PeerDistance[])[], id: number, voters: readonly number[]) {

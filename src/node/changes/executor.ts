@@ -84,7 +84,7 @@ class ChangeRun {
   private awaited = 0;
   private isHandingOver = false;
   private waitingSinceMs: number | undefined;
-  /** Since when the final voters could not have elected a leader. */
+  /** When the current wait for an `ElectionObstacle` began. */
   private obstacleSinceMs: number | undefined;
   private measuringSinceMs: number | undefined;
   private caughtUpAtMs: number | undefined;
@@ -201,9 +201,9 @@ class ChangeRun {
     this.waitingSinceMs ??= options.clock();
     // A short wait for a majority is not worth recording: a new leader hears from its peers in a moment.
     if (step.for === 'majority' && options.clock() - this.waitingSinceMs < electionTimeoutMs) return;
-    // The record shows an obstacle that lasts. New voters often need a moment to connect to each other.
-    const isNews = obstacleMs > electionTimeoutMs && record.text !== step.text;
-    if (record.phase !== step.phase || isNews) this.recordPhase(step);
+    // Record an obstacle only if it lasts: new voters often need a moment to connect to each other.
+    const isUnrecorded = obstacleMs > electionTimeoutMs && record.text !== step.text;
+    if (record.phase !== step.phase || isUnrecorded) this.recordPhase(step);
     else if (step.for !== 'leave') this.reportProgress(record, step, isForNodes);
   }
 

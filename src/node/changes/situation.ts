@@ -95,7 +95,7 @@ export function electionObstacle(context: NodeContext, voters: readonly number[]
   return { kind: 'paused', text, remedy: `let a paused voter lead: raftctl node election resume ${live[0].id}` };
 }
 
-/** Paused elections may be on purpose, so they count only after the record says that the change waits for them. */
+/** The remedy for an obstacle. A pause may be intended, so it counts only once the record names it. */
 function awaitedRepair(context: NodeContext, record: ChangeRecord): string | undefined {
   const obstacle = electionObstacle(context, goalOf(record)?.voters);
   return obstacle?.kind === 'paused' && !record.text.endsWith(obstacle.text) ? undefined : obstacle?.remedy;
