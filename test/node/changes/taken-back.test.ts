@@ -211,6 +211,48 @@ describe('a new voter that waits for the leader to write a snapshot', () => {
   });
 });
 
+describe('a new voter whose snapshot transfers break', () => {
+  const wanted = { voters: sets(1, 4), peers: peers(4), stallMs: 500 };
+
+  /** Each transfer reports ten chunks of 100 ms, or as many as `chunksOf` says. A shorter one breaks. */
+  async function leaderWithBadLink(chunksOf: (attempt: number) => number): Promise<TestNode> {
+    cluster = await MemoryCluster.bootstrapped([1]);
+    await cluster.start(4);
+    const leader = await cluster.leader();
+    await put(leader, 'key');
+    await leader.node.triggerSnapshot(0);
+    const transport = cluster.network.ends.get(1)!;
+    const send = transport.sendSnapshot.bind(transport);
+    let attempt = 0;
+    transport.sendSnapshot = async (message, source, onSent) => {
+      const chunks = chunksOf(++attempt);
+      for (let sent = 1; sent <= chunks; sent++) {
+        onSent(sent);
+        cluster.clock.nowMs += 100;
+        // The leader checks its change after each turn.
+        await put(leader, 'meanwhile');
+      }
+      if (chunks < 10) throw new Error('the connection was reset');
+      await send(message, source, () => {});
+    };
+    return leader;
+  }
+
+  it.each([
+    ['one breaks just before its end', (attempt: number) => (attempt === 1 ? 9 : 10)],
+    ['several break at their start', (attempt: number) => (attempt <= 3 ? 1 : 10)],
+  ])('is promoted if %s', async (_, chunksOf) => {
+    const leader = await leaderWithBadLink(chunksOf);
+    await change(leader, wanted);
+    expect(shape(leader)).toBe('14///');
+  });
+
+  it('stalls if they all break at the same place', async () => {
+    const leader = await leaderWithBadLink(() => 3);
+    await expect(change(leader, wanted)).rejects.toThrow('node 4: it has not got its snapshot');
+  });
+});
+
 describe('a new voter that stalls', () => {
   it('stays a learner; the error says what it lacks, and the same request gets the same error again', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
