@@ -3,7 +3,7 @@ import { ofOneCluster } from '../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { fileFlag, idSetFlag, numberFlag, partitionFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
 import { readJsonFile } from '../src/cli/files/read-file.js';
-import { toPlannedChange } from '../src/cli/health/planned-change.js';
+import { toSavedPlan } from '../src/cli/health/saved-plan.js';
 import { toWhatIfData, whatIfError, whatIfText } from '../src/cli/health/what-if.js';
 
 export default class WhatIf extends ClusterCommand<typeof WhatIf> {
@@ -34,7 +34,7 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
     const file = this.flags.during;
     const plan = file === undefined ? undefined : await readJsonFile(file);
     const view = ofOneCluster(await this.view());
-    const during = file === undefined ? undefined : toPlannedChange(file, plan, view);
+    const during = file === undefined ? undefined : toSavedPlan(file, plan, view);
     const assumption = { down, zones, leaderLost, addDead, partition, during };
     const data = toWhatIfData(view, assumption, { matrix, requireTolerance });
     const error = whatIfError(data, requireTolerance);

@@ -3,6 +3,9 @@
 /** By default, a member counts as caught up if it lags by at most this many entries. */
 export const MAX_LAG_DEFAULT = 1000;
 
+/** The longest client id of a session. */
+export const CLIENT_ID_BYTES_MAX = 64;
+
 /** From this round trip on, two nodes count as being in different regions. */
 export const DISTANT_RTT_MS = 20;
 

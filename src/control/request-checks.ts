@@ -1,13 +1,12 @@
 import { configureTextEncoding, getTextEncoding } from '@bufbuild/protobuf/wire';
 import { isDialable } from '../base/address.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
-import { nameProblem } from '../base/limits.js';
+import { CLIENT_ID_BYTES_MAX, nameProblem } from '../base/limits.js';
 import { isInstance } from '../base/peer-facts.js';
 import type { Member } from '../gen/raftctl/v1/member.js';
 import { Consistency, type Session } from '../gen/raftctl/v1/proposal.js';
 import { limitedReader, type MessageInput } from '../wire/index.js';
 
-const clientIdBytesMax = 64;
 const addressCharsMax = 300;
 /**
  * Allows about 100,000 fields, ten for each operation of the largest transaction. Without a limit, a request can hold
@@ -82,8 +81,8 @@ export function checkMember(field: string, member: Member): void {
 export function checkSession(session: Session | undefined): void {
   if (session === undefined) return;
   const bytes = Buffer.byteLength(session.clientId);
-  if (bytes < 1 || bytes > clientIdBytesMax) {
-    throw badField('session.client_id', `must be 1 to ${clientIdBytesMax} bytes, and is ${bytes}`);
+  if (bytes < 1 || bytes > CLIENT_ID_BYTES_MAX) {
+    throw badField('session.client_id', `must be 1 to ${CLIENT_ID_BYTES_MAX} bytes, and is ${bytes}`);
   }
   if (session.sequence < 1) throw badField('session.sequence', 'must be 1 or more');
   if (session.lowestPending > session.sequence) {

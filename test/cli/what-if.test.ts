@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { standInFor } from '../../src/base/wide-ids.js';
 import type { Assumption } from '../../src/cli/health/assumption.js';
-import { toPlannedChange } from '../../src/cli/health/planned-change.js';
+import { toSavedPlan } from '../../src/cli/health/saved-plan.js';
 import { toOkToStopData, toWhatIfData, whatIfError, whatIfText } from '../../src/cli/health/what-if.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import { joint, leaderless, oneDown, steady } from './views.js';
@@ -153,7 +153,7 @@ describe('node ok-to-stop', () => {
 describe('a saved plan', () => {
   const phase = (name: string, ...sets: number[][]) => ({ phase: name, sets: sets.map((voters) => ({ voters })) });
   const read = (safety: object[], { clusterId = steady().clusterId, members = [] as object[] } = {}) =>
-    toPlannedChange('plan.json', { clusterId, plan: { safety, members } }, steady());
+    toSavedPlan('plan.json', { clusterId, plan: { safety, members } }, steady());
   const present = [phase('now', [1, 2, 3])];
 
   test('is refused if it is stale, or for another cluster', () => {
@@ -179,6 +179,6 @@ describe('a saved plan', () => {
     const plan = { members: [first, second], steps: [{ action: 'promote', member: second }] };
     const voter = standInFor(`0x${first.id}`);
     const view = { ...steady(), confState: { ...steady().confState, voters: [voter] } };
-    expect(toPlannedChange('plan.json', plan, view).phases.at(-1)?.sets).toEqual([[voter, 2]]);
+    expect(toSavedPlan('plan.json', plan, view).phases.at(-1)?.sets).toEqual([[voter, 2]]);
   });
 });

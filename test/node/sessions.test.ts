@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { CLIENT_ID_BYTES_MAX } from '../../src/base/limits.js';
 import type { Session } from '../../src/gen/raftctl/v1/proposal.js';
 import {
   applyOnce,
-  CLIENT_ID_BYTES_MAX,
   countSessions,
   SESSION_RESULTS_MAX,
   SESSION_USE_GRAIN_ENTRIES,

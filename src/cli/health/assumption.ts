@@ -7,7 +7,7 @@ import { type VoterSets, voterSets } from '../../membership/tolerance.js';
 import { type Situation, without } from '../../membership/what-if.js';
 import { nameOf } from '../cluster/cluster-data.js';
 import { writeSituationOf } from '../cluster/configuration.js';
-import type { Phase, PlannedChange } from './planned-change.js';
+import type { Phase, SavedPlan } from './saved-plan.js';
 
 /** The failures that `what-if` assumes. Everything else stays as it is now. */
 export interface Assumption {
@@ -20,7 +20,7 @@ export interface Assumption {
   /** The number of voters that are added but never start. */
   readonly addDead?: number;
   /** A membership change that runs at the same time. */
-  readonly during?: PlannedChange | undefined;
+  readonly during?: SavedPlan | undefined;
 }
 
 /**
@@ -98,7 +98,7 @@ export function uncheckedVoters(view: ClusterView): string[] {
 }
 
 /** A node that a plan moves to another zone counts in both. */
-function nodesIn(view: ClusterView, zone: string, during: PlannedChange | undefined): number[] {
+function nodesIn(view: ClusterView, zone: string, during: SavedPlan | undefined): number[] {
   const placed = [...view.nodes.flatMap(({ member }) => member ?? []), ...(during?.members ?? [])];
   const ids = new Set(placed.filter((member) => member.zone === zone).map(({ id }) => id));
   if (ids.size > 0) return [...ids];

@@ -106,12 +106,12 @@ export class MembershipChanges {
     const { context, records } = this;
     const latest = id === '' ? (this.steps.unmanagedJoint() ?? records.list(1)[0]) : undefined;
     if (id === '' && latest === undefined) throw new RaftctlError('E_NOT_FOUND', 'there was no membership change yet');
-    return situationOf(context, latest ?? records.require(id), records.stillMs, this.executor.catchUp);
+    return situationOf(context, latest ?? records.require(id), records.stillMs, this.executor.execution);
   }
 
   /** The unreachable nodes that the running change waits for. */
   absent(): string[] {
-    return absentNodes(this.context, this.executor.catchUp);
+    return absentNodes(this.context, this.executor.execution?.catchUp);
   }
 
   /** Appends the record. If another caller began an equivalent change first, returns that change. */

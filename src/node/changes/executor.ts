@@ -33,7 +33,7 @@ import type { Control } from '../state/keyspace.js';
 import type { AppliedChanges } from './applied-changes.js';
 import { CatchUpWatch } from './catch-up.js';
 import type { ChangeEvents } from './events.js';
-import { electionObstacle, goalOf, isAcknowledged, quorumAcks } from './situation.js';
+import { type Execution, electionObstacle, goalOf, isAcknowledged, quorumAcks } from './situation.js';
 
 /** A link needs four pings, a second apart, and one more to report its round trip. */
 const MEASURING_MS_MAX = 7000;
@@ -59,9 +59,9 @@ export class ChangeExecutor {
     private readonly events: ChangeEvents,
   ) {}
 
-  /** Undefined unless this node is executing a change that has waited for nodes. */
-  get catchUp(): CatchUpWatch | undefined {
-    return this.context.isLeader && this.run?.term === this.context.core.raft.term ? this.run.catchUp : undefined;
+  /** Undefined unless this node is executing a change. */
+  get execution(): Execution | undefined {
+    return this.context.isLeader && this.run?.term === this.context.core.raft.term ? this.run : undefined;
   }
 
   onTurn(): void {
@@ -78,14 +78,13 @@ export class ChangeExecutor {
 }
 
 /** The execution of one change during one term. */
-class ChangeRun {
+class ChangeRun implements Execution {
   catchUp: CatchUpWatch | undefined;
+  obstacleSinceMs: number | undefined;
   /** Index of the last proposal. It must be applied before the next step is decided. */
   private awaited = 0;
   private isHandingOver = false;
   private waitingSinceMs: number | undefined;
-  /** When the current wait for an `ElectionObstacle` began. */
-  private obstacleSinceMs: number | undefined;
   private measuringSinceMs: number | undefined;
   private caughtUpAtMs: number | undefined;
   private reportedAtMs = Number.NEGATIVE_INFINITY;

@@ -18,16 +18,24 @@ import type { CatchUpWatch } from './catch-up.js';
 /** In these phases a configuration is proposed, and only the next leader can know whether it was committed. */
 const undecided = [ChangePhase.ADDING_LEARNERS, ChangePhase.ENTERING_JOINT, ChangePhase.CHANGING];
 
+/** What only the leader knows about the change that it executes. */
+export interface Execution {
+  /** Undefined until the change has waited for nodes. */
+  readonly catchUp: CatchUpWatch | undefined;
+  /** When the current wait for an `ElectionObstacle` began. */
+  readonly obstacleSinceMs: number | undefined;
+}
+
 /** This node's view of a change: what it waits for, whether it is stuck, and what would help. Needs no leader. */
-export function situationOf(context: NodeContext, record: ChangeRecord, stillMs: number, watch?: CatchUpWatch) {
+export function situationOf(context: NodeContext, record: ChangeRecord, stillMs: number, run?: Execution) {
   const fromLeader = context.isLeader;
   if (!isRunning(record)) return GetChangeResponse.fromPartial({ change: record, fromLeader });
   const quorums = quorumAcks(context);
   const isCatchingUp = record.phase === ChangePhase.CATCHING_UP || record.phase === ChangePhase.READY;
-  const nodes = isCatchingUp ? watch?.poll() : undefined;
+  const nodes = isCatchingUp ? run?.catchUp?.poll() : undefined;
   const absent = unconnected(context, nodes?.behind);
   const hasLeader = context.core.raft.leaderId !== 0;
-  const remedy = awaitedRepair(context, record);
+  const remedy = awaitedRepair(context, record, run);
   const isMissing = quorums.some(isBroken) || absent.length > 0 || remedy !== undefined;
   const stuck = (isMissing && stillMs > context.electionTimeoutMs) || (context.isJoint && !hasLeader);
   const obstacle = abortObstacle(context, record, quorums);
@@ -95,10 +103,10 @@ export function electionObstacle(context: NodeContext, voters: readonly number[]
   return { kind: 'paused', text, remedy: `let a paused voter lead: raftctl node election resume ${live[0].id}` };
 }
 
-/** The remedy for an obstacle. A pause may be intended, so it counts only once the record names it. */
-function awaitedRepair(context: NodeContext, record: ChangeRecord): string | undefined {
+/** The remedy for an obstacle. A pause may be intended, so it counts only while the change waits for it. */
+function awaitedRepair(context: NodeContext, record: ChangeRecord, run?: Execution): string | undefined {
   const obstacle = electionObstacle(context, goalOf(record)?.voters);
-  return obstacle?.kind === 'paused' && !record.text.endsWith(obstacle.text) ? undefined : obstacle?.remedy;
+  return obstacle?.kind === 'paused' && run?.obstacleSinceMs === undefined ? undefined : obstacle?.remedy;
 }
 
 function isBroken({ voters, needed, missing }: QuorumAcks): boolean {

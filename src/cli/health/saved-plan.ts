@@ -7,7 +7,7 @@ import { isMapping } from '../files/yaml-file.js';
 import { escapeControl } from '../terminal/style.js';
 
 /** The rest of a saved membership change, for `what-if --during`. */
-export interface PlannedChange {
+export interface SavedPlan {
   /** The first one has the present voters. */
   readonly phases: readonly Phase[];
   /** The members to which the plan gives a zone. */
@@ -26,7 +26,7 @@ type Fields = Readonly<Record<string, unknown>>;
  * Reads a plan file, or the JSON output of a dry run. Phases that the cluster has already passed are left out.
  * @throws RaftctlError E_USAGE if it is not a plan; E_WRONG_CLUSTER; E_CONFLICT if no phase has the present voters
  */
-export function toPlannedChange(file: string, document: unknown, view: ClusterView): PlannedChange {
+export function toSavedPlan(file: string, document: unknown, view: ClusterView): SavedPlan {
   const { data = document } = fieldsOf(document);
   const { clusterId, plan = data } = fieldsOf(data);
   const { safety, members } = fieldsOf(plan);
