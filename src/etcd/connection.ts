@@ -54,6 +54,18 @@ export class EtcdConnection {
     }
   }
 
+  /** Like `call`, for a change. It logs in first, or etcd would apply the rights of the client certificate instead. */
+  async change<Request, Response>(
+    to: Receiver,
+    method: Method<Request, Response>,
+    request: Request,
+    timeoutMs?: number,
+  ): Promise<Response> {
+    const { login, tls } = this.options;
+    if (login !== undefined && tls?.cert !== undefined && this.#token === undefined) await this.#authenticate(login);
+    return this.call(to, method, request, timeoutMs);
+  }
+
   /** Streams the responses to a request. There is no timeout. */
   async *stream<Request, Response>(to: Receiver, method: Method<Request, Response>, request: Request) {
     const url = await this.#urlOf(to);
@@ -135,6 +147,7 @@ export class EtcdConnection {
     } catch (thrown) {
       const errors: RaftctlError[] = (thrown as AggregateError).errors;
       const facts = errors.map(({ message }) => message);
+      if (facts.some((fact) => fact.includes('authentication is not enabled'))) return;
       if (facts.every((fact) => fact.includes('for learner'))) {
         throw new RaftctlError('E_REFUSED', 'an etcd learner cannot check passwords', {
           hint: 'give the client URL of a voter',

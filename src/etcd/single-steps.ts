@@ -1,3 +1,6 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { normalizeAddress, parseAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import { shownId } from '../base/wide-ids.js';
 import type { ClusterView } from '../client/index.js';
@@ -47,23 +50,33 @@ export class EtcdSteps {
   }
 
   async addLearner(peerUrl: string): Promise<void> {
-    await change(this.connection.call('voter', ClusterService.memberAdd, { peerURLs: [peerUrl], isLearner: true }));
+    await step(this.connection.change('voter', ClusterService.memberAdd, { peerURLs: [peerUrl], isLearner: true }));
   }
 
   async promote(id: string): Promise<void> {
-    await change(this.connection.call('voter', ClusterService.memberPromote, { ID: decimal(id) }));
+    await step(this.connection.change('voter', ClusterService.memberPromote, { ID: decimal(id) }));
   }
 
   async remove(id: string): Promise<void> {
-    await change(this.connection.call('voter', ClusterService.memberRemove, { ID: decimal(id) }));
+    await step(this.connection.change('voter', ClusterService.memberRemove, { ID: decimal(id) }));
   }
 
   async setPeerUrl(id: string, peerUrl: string): Promise<void> {
-    await this.connection.call('voter', ClusterService.memberUpdate, { ID: decimal(id), peerURLs: [peerUrl] });
+    await this.connection.change('voter', ClusterService.memberUpdate, { ID: decimal(id), peerURLs: [peerUrl] });
+  }
+
+  async listensAt(peerUrl: string): Promise<boolean> {
+    const address = parseAddress(normalizeAddress(peerUrl));
+    if (address === undefined) return false;
+    const socket = connect(address);
+    const signal = AbortSignal.timeout(this.connection.options.dialTimeoutMs);
+    const connected = await once(socket, 'connect', { signal }).catch(() => undefined);
+    socket.destroy();
+    return connected !== undefined;
   }
 
   async moveLeader(id: string): Promise<void> {
-    await this.connection.call('leader', MaintenanceService.moveLeader, { targetID: decimal(id) });
+    await this.connection.change('leader', MaintenanceService.moveLeader, { targetID: decimal(id) });
   }
 
   startFlags({ members }: Roster, joiner: RosterMember, name: string): Record<string, string> {
@@ -88,7 +101,7 @@ function isLive(id: number, { nodes, leader, ledBy }: ClusterView): boolean {
 const decimal = (id: string) => BigInt(`0x${id}`).toString();
 
 /** An earlier call with an unknown outcome may have taken the step just now. The next roster shows that. */
-function change(call: Promise<unknown>): Promise<unknown> {
+function step(call: Promise<unknown>): Promise<unknown> {
   return call.catch((thrown: unknown) => {
     const taken = /already exist|member not found|ID removed|can only promote a learner/;
     throw thrown instanceof RaftctlError && taken.test(thrown.message) ? thrown.with({ retryable: true }) : thrown;

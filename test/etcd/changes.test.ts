@@ -246,6 +246,23 @@ describeWithEtcd('changes of the members of etcd', () => {
     await expectMembers(etcd, ['infra1', 'new']);
   });
 
+  it.concurrent('moves the peer URL of a second voter only after the first listens at its own', async (test) => {
+    const { etcd, member, peerUrl } = await setUp(test);
+    await member(`update infra1 --address ${peerUrl} --yes`);
+    const second = `update infra2 --address ${(await etcd.reserve('later')).peerUrl} --yes`;
+    expect((await member(second, 9)).stderr).toContain('first restart infra1');
+    await etcd.restart('infra1', ['--listen-peer-urls', peerUrl]);
+    await member(second);
+  });
+
+  it.concurrent('keeps the name from the file for a member that has not started', async (test) => {
+    const { etcd, member, peerUrl } = await setUp(test, { members: 1 });
+    await member('export m.yaml');
+    await member(`add new=${peerUrl} --yes`);
+    await etcd.shell(`sed -i 's|^voters:|&\\n  - { name: new, address: "${peerUrl}" }|' m.yaml`);
+    expect((await member('diff -f m.yaml')).stdout).toContain(`--peer new=${peerUrl}`);
+  });
+
   it.concurrent('does not make a member with the alarm CORRUPT the leader', async (test) => {
     const { etcd, member } = await setUp(test);
     const [leader, [corrupt = '', sound]] = [await etcd.leader(), await etcd.followers()];

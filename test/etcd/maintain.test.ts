@@ -87,6 +87,20 @@ describeWithEtcd('cluster maintain, if it must skip a member,', () => {
     await expect(cluster.etcdctl(['get', 'key', '--rev=2'])).rejects.toThrow('compacted');
   });
 
+  test('runs as the named user, even if the client certificate has more rights', async () => {
+    const cluster = await startEtcd({ members: 1, tls: true, password: 'secret' });
+    const setUp = await cluster.shell(`set -e
+      etcdctl put key old; etcdctl put key new
+      etcdctl user add client:unused; etcdctl user grant-role client root; etcdctl user add bob:bob`);
+    expect(setUp).toMatchObject(succeeded);
+    const maintainAs = (user?: string) => cluster.raftctl([...maintain, '--yes'], { ETCDCTL_USER: user });
+    for (const user of ['bob:bob', 'bob:wrong']) expect(await maintainAs(user)).toMatchObject({ exitCode: 4 });
+    expect(await cluster.etcdctl(['get', 'key', '--rev=2'])).toContain('old');
+    expect(await maintainAs(undefined)).toMatchObject(succeeded);
+    await cluster.etcdctl(['auth', 'disable']);
+    expect(await maintainAs('bob:wrong')).toMatchObject(succeeded);
+  });
+
   test('compacts nothing for a user who may not defragment', async () => {
     const cluster = await startEtcd({ members: 1, password: 'secret' });
     const setUp = await cluster.shell(`set -e

@@ -87,6 +87,13 @@ describeWithEtcd('a healthy etcd cluster', () => {
     expect(stdout).toContain('new would use https, but its peers use http');
   });
 
+  test('differs from a file with another name, which only a restart can change', async () => {
+    const run = await etcd.shell(`raftctl member export | sed 's/name: infra1/name: first/' >renamed.yaml
+      raftctl member diff -f renamed.yaml --detailed-exitcode`);
+    expect(run).toMatchObject({ exitCode: 13, stdout: expect.stringContaining('restart infra1 with --name first') });
+    expect(run.stdout).not.toContain('member update');
+  });
+
   test('matches its export, and a new member in the file leads to a plan', async () => {
     expect((await etcd.shell('raftctl member export m.yaml && raftctl member diff -f m.yaml')).stdout).toContain(
       'is as the file',

@@ -48,6 +48,7 @@ async function callsOf(request: StepRequest, states: readonly Roster[]): Promise
     remove: call('remove'),
     setPeerUrl: call('update'),
     moveLeader: call('transfer'),
+    listensAt: async () => true,
     startFlags: () => ({}),
   };
   const options = { acceptRisks: [], maxLag: 1, reason: '', wait: true, waitTimeoutMs: 60_000, log: () => {} };

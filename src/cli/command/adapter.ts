@@ -70,6 +70,8 @@ export interface SingleSteps {
   promote(id: string): Promise<void>;
   remove(id: string): Promise<void>;
   setPeerUrl(id: string, peerUrl: string): Promise<void>;
+  /** Whether this client can open a connection to a peer URL. */
+  listensAt(peerUrl: string): Promise<boolean>;
   moveLeader(id: string): Promise<void>;
   /** The flags that an added member must be started with, without their dashes. */
   startFlags(roster: Roster, joiner: RosterMember, name: string): Record<string, string>;

@@ -49,8 +49,8 @@ export function planMaintenance(view: ClusterView, revision: number, isFull: boo
   return { steps, warnings, refusal };
 }
 
-function whySkipped({ confState }: ClusterView, { id, status }: NodeView): string | undefined {
-  if (status === undefined) return 'it does not answer';
+function whySkipped({ confState }: ClusterView, { id, status, error }: NodeView): string | undefined {
+  if (status === undefined) return error?.code === 'E_PERMISSION' ? error.message : 'it does not answer';
   if (status.leader === 0) return 'it has no leader';
   if (status.applyStalled) return 'it serves no linearizable reads';
   return confState.voters.includes(id) ? undefined : 'a learner cannot be defragmented';

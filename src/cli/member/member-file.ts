@@ -98,6 +98,8 @@ export interface MemberDiffData {
   readonly differences: readonly MemberDifference[];
   /** Commands that make the cluster match the file, in order. */
   readonly commands: readonly string[];
+  /** Work that no command does. Only etcd has any. */
+  readonly manualSteps: readonly string[];
 }
 
 interface MemberDifference {
@@ -125,14 +127,23 @@ export function diffMembers(list: MemberListData, spec: MemberSpec, clusterId: s
   const staying = list.members.filter(({ set }) => set !== 'voter(out)');
   const now = new Map(staying.map((member) => [shownId(member.id), describedNow(member)]));
   const wanted = new Map<SpecId, DescribedMember>();
+  const joiners = new Map<SpecId, string>();
   for (const set of ['voter', 'learner'] as const) {
-    for (const member of spec[`${set}s`].map((listed) => fitted(listed, list.members))) {
+    for (const listed of spec[`${set}s`]) {
+      const member = fitted(listed, list.members);
       wanted.set(member.id, describedIn(set, member, now.get(member.id)));
+      if (listed.name !== undefined && member.name === undefined) joiners.set(member.id, listed.name);
     }
   }
   const ids = [...new Set([...now.keys(), ...wanted.keys()])].sort(byId);
   const differences = ids.flatMap((id) => difference(id, now.get(id) ?? null, wanted.get(id) ?? null));
-  return { same: differences.length === 0, differences, commands: commandsFor(differences, wanted) };
+  const updates = isEtcd(list.members) ? etcdUpdates(differences, now) : updatesFor(differences);
+  const commands = [...updates.commands, ...changeCommands(differences, wanted, joiners)];
+  return { same: differences.length === 0, differences, commands, manualSteps: updates.manualSteps };
+}
+
+function isEtcd(members: readonly MemberData[]): boolean {
+  return members.some(({ clientUrls }) => clientUrls);
 }
 
 function byId(a: SpecId, b: SpecId): number {
@@ -142,7 +153,7 @@ function byId(a: SpecId, b: SpecId): number {
 /** A member of the file in the terms of the cluster. @throws RaftctlError E_USAGE if the cluster cannot have it */
 function fitted(member: SpecMember, members: readonly MemberData[]): SpecMember {
   const { id, name, address, zone, priority } = member;
-  if (!members.some(({ clientUrls }) => clientUrls)) {
+  if (!isEtcd(members)) {
     if (typeof id === 'string') throw usageError(`member ${id} needs an id: a number from 1 to 2^53-1`, hint);
     return { ...member, address: address && normalizeAddress(address) };
   }
@@ -150,23 +161,23 @@ function fitted(member: SpecMember, members: readonly MemberData[]): SpecMember 
   const known =
     members.find((other) => shownId(other.id) === id) ??
     members.find((other) => (other.role === 'not started' ? other.address === address : other.name === name));
-  const isRenamed = known !== undefined && known.role !== 'not started' && (name ?? known.name) !== known.name;
-  if (isRenamed || zone !== undefined || priority !== undefined) {
-    throw usageError(`member ${id}: etcd has no zones or priorities, and takes the name from --name`, hint);
-  }
-  return known ? { ...member, id: shownId(known.id), name: undefined } : { ...member, id: name ?? id };
+  if (zone !== undefined || priority !== undefined)
+    throw usageError(`member ${id}: etcd has no zones or priorities`, hint);
+  if (known === undefined) return { ...member, id: name ?? id };
+  return { ...member, id: shownId(known.id), name: known.role === 'not started' ? undefined : name };
 }
 
 /** One line for each member that differs, then the commands. */
-export function memberDiffText({ same, differences, commands }: MemberDiffData, style: Style): string {
+export function memberDiffText({ same, differences, commands, manualSteps }: MemberDiffData, style: Style): string {
   if (same) return 'the cluster is as the file describes it';
   const lines = differences.map(({ id, kind, now, wanted }) => {
     const sign = { add: '+', remove: '-', change: '~' }[kind];
     const details = now && wanted ? changed(now, wanted) : wordsOf(wanted ?? now);
     return style.bold(`${sign} ${id}  ${escapeControl(details)}`);
   });
-  const indented = commands.map((command) => `  ${escapeControl(command)}`);
-  return [...lines, '', 'to apply the differences:', ...indented].join('\n');
+  const section = (title: string, items: readonly string[]) =>
+    items.length === 0 ? [] : ['', title, ...items.map((item) => `  ${escapeControl(item)}`)];
+  return [...lines, ...section('to apply the differences:', commands), ...section('by hand:', manualSteps)].join('\n');
 }
 
 /** The error for `--detailed-exitcode`. */
@@ -215,23 +226,56 @@ function wordsOf(member: DescribedMember | null): string {
   return [set, name, address, zone === null ? null : `zone ${zone}`].filter((word) => word !== null).join('  ');
 }
 
-/** Updates existing members, then changes the sets, then updates the new members. */
-function commandsFor(differences: readonly MemberDifference[], wanted: ReadonlyMap<SpecId, DescribedMember>): string[] {
-  const updates = [
+/** The updates of the members that stay. */
+function updatesFor(differences: readonly MemberDifference[]) {
+  const commands = [
     ...differences.flatMap((holder) => freeName(holder, differences)),
-    ...differences.flatMap(({ id, now, wanted: next }) => (now && next ? updateCommand(id, now, next) : [])),
+    ...differences.flatMap(({ id, now, wanted }) => (now && wanted ? updateCommand(id, now, wanted) : [])),
   ];
-  const moved = differences.some(({ now, wanted: next }) => now?.set !== next?.set);
-  if (!moved) return updates;
-  const ids = (set: string) => [...wanted.keys()].filter((id) => wanted.get(id)?.set === set).sort(byId);
+  return { commands, manualSteps: [] };
+}
+
+/** etcd takes its name from a flag. `member update` gives a voter one peer URL, which no other member may have. */
+function etcdUpdates(differences: readonly MemberDifference[], members: ReadonlyMap<SpecId, DescribedMember>) {
+  const commands: string[] = [];
+  const manualSteps: string[] = [];
+  for (const { id, now, wanted } of differences) {
+    if (now === null || wanted === null) continue;
+    const { name, address } = wanted;
+    if (name !== now.name) manualSteps.push(`restart ${now.name} with --name ${name}`);
+    if (address === null || address === now.address) continue;
+    const holder = [...members.values()].find((other) => other.address === address);
+    if (now.set === 'learner') manualSteps.push(`remove the learner ${now.name}, and add it again at ${address}`);
+    else if (address.includes(',')) manualSteps.push(`etcdctl member update ${id} --peer-urls ${shellWord(address)}`);
+    else if (holder) manualSteps.push(`free ${address}, the peer URL of ${holder.name}, and compare again`);
+    else {
+      commands.push(...updateCommand(id, now, { ...now, address }));
+      manualSteps.push(`restart ${now.name} at ${address}, before you update the next member`);
+    }
+  }
+  return { commands, manualSteps };
+}
+
+/**
+ * Changes the sets, then updates the new members.
+ * @param joiners the names in the file of etcd members that were added, but have not started
+ */
+function changeCommands(
+  differences: readonly MemberDifference[],
+  wanted: ReadonlyMap<SpecId, DescribedMember>,
+  joiners: ReadonlyMap<SpecId, string>,
+): string[] {
+  if (differences.every(({ now, wanted: next }) => now?.set === next?.set)) return [];
+  const word = (id: SpecId) => joiners.get(id) ?? id;
+  const ids = (set: string) => [...wanted].flatMap(([id, member]) => (member.set === set ? word(id) : [])).sort(byId);
   const peers = differences.flatMap(({ id, kind, wanted: next }) => {
-    if (kind !== 'add' || !next?.address) return [];
+    if ((kind !== 'add' && !joiners.has(id)) || !next?.address) return [];
     // The plan needs the zone to check the placement, and to choose the next leader.
     const place = next.zone ? `${next.address}@${next.zone}` : next.address;
-    return `--peer ${shellWord(`${id}=${place}`)}`;
+    return `--peer ${shellWord(`${word(id)}=${place}`)}`;
   });
   const sets = `--voters ${shellWord(ids('voter').join(','))} --learners ${shellWord(ids('learner').join(',') || 'none')}`;
-  return [...updates, ['raftctl member change', sets, ...peers].join(' '), ...newcomers(differences)];
+  return [['raftctl member change', sets, ...peers].join(' '), ...newcomers(differences)];
 }
 
 /** Names are unique, so a member gives up its name before another one takes it. */

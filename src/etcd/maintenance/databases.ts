@@ -20,13 +20,13 @@ export class EtcdDatabases {
   async compact(id: number, revision: number, timeoutMs: number): Promise<void> {
     // The first call compacts all members. Later ones are refused, but only after their receiver has finished.
     const result = await orError(
-      this.connection.call(id, KVService.compact, { revision: String(revision), physical: true }, timeoutMs),
+      this.connection.change(id, KVService.compact, { revision: String(revision), physical: true }, timeoutMs),
     );
     if (result instanceof RaftctlError && !isCompacted(result)) throw result;
   }
 
   async defragment(id: number, timeoutMs: number): Promise<void> {
-    await this.connection.call(id, MaintenanceService.defragment, {}, timeoutMs);
+    await this.connection.change(id, MaintenanceService.defragment, {}, timeoutMs);
   }
 
   async awaitServing(id: number, timeoutMs: number): Promise<void> {
@@ -40,7 +40,7 @@ export class EtcdDatabases {
 
   async clearSpaceAlarms(): Promise<void> {
     for (const alarm of await this.#spaceAlarms()) {
-      await this.connection.call('voter', MaintenanceService.alarm, { ...alarm, action: AlarmAction.DEACTIVATE });
+      await this.connection.change('voter', MaintenanceService.alarm, { ...alarm, action: AlarmAction.DEACTIVATE });
     }
   }
 
@@ -50,7 +50,7 @@ export class EtcdDatabases {
    */
   async #requireAdmin(): Promise<void> {
     const request = { revision: String(Number.MAX_SAFE_INTEGER) };
-    const result = await orError(this.connection.call('leader', MaintenanceService.hashKv, request));
+    const result = await orError(this.connection.change('leader', MaintenanceService.hashKv, request));
     if (result instanceof RaftctlError && result.code === 'E_PERMISSION') throw result;
   }
 

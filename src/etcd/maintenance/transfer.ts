@@ -40,7 +40,7 @@ export async function transferLeader(
 
   const { id: to, name } = successor;
   const startMs = performance.now();
-  const result = await orError(connection.call('leader', MaintenanceService.moveLeader, { targetID: wireId(to) }));
+  const result = await orError(connection.change('leader', MaintenanceService.moveLeader, { targetID: wireId(to) }));
   const elapsedMs = Math.round(performance.now() - startMs);
   if (result instanceof RaftctlError && result.changed === 'no') throw result;
   // A call that timed out may have worked.

@@ -6,6 +6,7 @@ import {
   goalOf,
   parsePeerUrl,
   type Roster,
+  type RosterMember,
   requireMember,
   type StepRequest,
 } from '../../../membership/single-steps/goal.js';
@@ -71,7 +72,8 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
     const [typed] = typedValues(this.raw, 'address');
     if (typed === undefined) throw usageError('nothing to change: give the peer URL with --address');
     const roster = await this.#roster(cluster);
-    const { id, name, peerUrls, isLive, role } = requireMember(typedValues(this.raw)[0] ?? '', roster);
+    const member = requireMember(typedValues(this.raw)[0] ?? '', roster);
+    const { id, name, peerUrls, isLive, role } = member;
     const address = parsePeerUrl(typed, roster);
     const changed = peerUrls.join() !== address;
     if (changed && role === 'learner') {
@@ -81,6 +83,7 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
       });
     }
     if (changed) {
+      if (isLive) await refuseSecondMove(cluster, roster, member, address);
       const lines = [
         await this.clusterLine(roster.clusterId),
         `  peer URL of ${name || id}`,
@@ -177,6 +180,23 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
     // etcd itself accepts a learner that has 90 % of the leader's index, which may be millions of entries behind.
     const { 'accept-risk': acceptRisks = [], 'max-lag': maxLag = MAX_LAG_DEFAULT, reason = '' } = this.#flags;
     return { acceptRisks, maxLag, reason };
+  }
+}
+
+/**
+ * Two voters that do not listen at their peer URLs cannot connect to each other. Their open connections would hide that.
+ * The check needs a client that can reach peer ports, which the old URL shows.
+ */
+async function refuseSecondMove(cluster: SingleSteps, { members }: Roster, moving: RosterMember, peerUrl: string) {
+  const listens = async (urls: readonly string[]) =>
+    (await Promise.all(urls.map((url) => cluster.listensAt(url)))).includes(true);
+  if (!(await listens(moving.peerUrls)) || (await listens([peerUrl]))) return;
+  for (const { id, name, role, isLive, peerUrls } of members) {
+    if (id === moving.id || role !== 'voter' || !isLive || (await listens(peerUrls))) continue;
+    throw new RaftctlError('E_REFUSED', `${name} and ${moving.name} could not connect to each other again`, {
+      facts: [`${name} does not answer at its peer URL ${peerUrls}`, `${moving.name} does not answer at ${peerUrl}`],
+      hint: `first restart ${name} at its peer URL; if it listens there already, stop ${moving.name} for the update`,
+    });
   }
 }
 
