@@ -7,7 +7,7 @@ import { confirmedView, toOkToStopData } from '../../src/cli/health/what-if.js';
 export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
   static override summary = 'check that writes would continue without these nodes';
   static override description =
-    'Exits with 0 if all of the nodes may stop at the same time, and with 5 if not. Also shows how many further failures the cluster would tolerate. Other drained voters count as stopped. A node is refused if a fault in its certificate, authority or tokens might keep it from coming back.';
+    'Exits with 0 if all of the nodes may stop at the same time, and with 5 if not. Also shows how many further failures the cluster would tolerate. Other drained voters count as stopped. A node is refused if a fault in its certificate, authority or tokens might keep it from coming back. A node checks those files every ten seconds, and on SIGHUP.';
   static override examples = [
     'raftctl node ok-to-stop 2 -q && systemctl stop raftnode',
     'raftctl node ok-to-stop 2 --require-tolerance 1',

@@ -30,7 +30,15 @@ export {
   nextStep,
   wayOf,
 } from './next-step.js';
-export { idsIn, isSplit, isUndialable, lacksRoundTrips, reachesMajority, unreached } from './placement/distances.js';
+export {
+  idsIn,
+  isIsolated,
+  isSplit,
+  isUndialable,
+  lacksRoundTrips,
+  reachesMajority,
+  unreached,
+} from './placement/distances.js';
 export { judgeMove, roundTripLimits } from './placement/election-timeout.js';
 export { countCutOff, dialFailures, isDialUntested, rankSuccessors, type Succession } from './placement/successors.js';
 export { type PlannedChange, planChange } from './plan-change.js';

@@ -57,7 +57,7 @@ test('a stop of that leader is not suggested for a small skew, or if the majorit
 test('a client is not asked for another certificate if only one node hangs up', () => {
   const error = new RaftctlError('E_CONN_REFUSED', 'n1:7400 closed the connection at once', { hint: 'give one' });
   expect(ofRunningNode('n1', error).hint).toBe(
-    'other nodes accept this client: compare the CA file and the clock of n1 with theirs',
+    'other nodes accept this client: compare the CA file, token file and clock of n1 with theirs',
   );
 });
 

@@ -4,7 +4,7 @@ import { assess } from '../../src/cli/findings/assess.js';
 import { toOkToStopData } from '../../src/cli/health/what-if.js';
 import type { ClusterView } from '../../src/client/index.js';
 import type { CredentialsSummary } from '../../src/gen/raftctl/v1/cluster.js';
-import { saying, steady } from './views.js';
+import { leaderless, link, saying, steady } from './views.js';
 
 // Node 1 leads the voters 1, 2 and 3. Node 4 is a learner.
 
@@ -17,13 +17,15 @@ function missedOnThree(taken: Partial<CredentialsSummary>): ClusterView {
   return [1, 2, 3, 4].reduce(withFiles, steady());
 }
 
-/** The view of a client that refuses the certificate of a node. */
-function expired(id: number): ClusterView {
-  const view = steady();
-  const error = new RaftctlError('E_TLS', 'certificate has expired');
-  const nodes = view.nodes.map((node) => (node.id === id ? { ...node, status: undefined, error } : node));
-  return { ...view, nodes, leader: id === 1 ? undefined : view.leader };
+/** The view of a client that gets an error from running nodes. */
+function failing(ids: number[], error: RaftctlError, view = steady()): ClusterView {
+  const nodes = view.nodes.map((node) =>
+    ids.includes(node.id) ? { ...node, status: undefined, isRunning: true, error } : node,
+  );
+  return { ...view, nodes, leader: ids.includes(1) ? undefined : view.leader };
 }
+
+const expired = (id: number) => failing([id], new RaftctlError('E_TLS', 'certificate has expired'));
 
 const stoppable = (view: ClusterView) => [1, 2, 3].filter((id) => toOkToStopData(view, [id]).ok);
 
@@ -33,7 +35,11 @@ test('equal files draw no warning', () => {
 
 test('a token file that was not copied to one node is reported', () => {
   expect(assess(missedOnThree({ tokens: '' })).findings).toMatchObject([
-    { id: 'different-tokens', evidence: ['n1, n2, n4: none', 'n3: a1'] },
+    {
+      id: 'different-tokens',
+      evidence: ['n1, n2, n4: none', 'n3: a1'],
+      next: [expect.stringContaining('copy'), expect.stringContaining('--client-tokens needs a restart')],
+    },
   ]);
 });
 
@@ -47,6 +53,29 @@ test('a CA file that was not copied to one node is reported, and restarts are st
 
 test('no node may restart once the others have certificates that one node does not trust', () => {
   expect(stoppable(missedOnThree({ authorities: ['NEW', 'OLD'], issuers: ['NEW'] }))).toEqual([]);
+});
+
+test('no node may restart while a member refuses this client, because its CA file is unknown', () => {
+  const withTls = saying(steady(), 1, { certificateEndsMs: Number.MAX_SAFE_INTEGER });
+  const hungUp = new RaftctlError('E_CONN_REFUSED', '10.0.0.3:7400 closed the connection at once');
+  expect(stoppable(failing([3], hungUp, withTls))).toEqual([]);
+});
+
+test('a certificate of the old authority is reported before that authority is removed', () => {
+  const authorities = ['NEW', 'OLD'];
+  const view = saying(missedOnThree({ authorities, issuers: ['NEW'] }), 3, { credentials: { ...before, authorities } });
+  expect(assess(view).findings).toMatchObject([{ id: 'different-issuers', evidence: ['n1, n2, n4: NEW', 'n3: OLD'] }]);
+});
+
+test('a majority that refuses this client is not reported as an election', () => {
+  const view = failing([2, 3], new RaftctlError('E_TLS', 'the server answers in plain text'), leaderless());
+  expect(assess(view).findings[0]?.what).toBe('the leader is unknown: most voters run, but do not serve this client');
+});
+
+test('voters that refuse each other’s certificates are not blamed on the network', () => {
+  const links = [link(2, { connected: false, error: 'not secured: self-signed certificate' })];
+  const view = { ...saying(steady(), 1, { links }), leader: undefined, ledBy: undefined };
+  expect(assess(view).findings[0]?.next?.[0]).toBe('compare their certificates and CA files');
 });
 
 test('a node with an expired certificate may not stop, because it would not start again', () => {

@@ -1,5 +1,5 @@
 import { cutHint, destroyedHint, distrustHint, startAdvice } from '../../base/lost-quorum.js';
-import { sameReleaseHint } from '../../base/peer-facts.js';
+import { notSecured, sameReleaseHint } from '../../base/peer-facts.js';
 import { counted, formatDuration, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
 import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
@@ -18,18 +18,19 @@ export const clusterRules = {
   *unavailable(facts) {
     const { leader, quorum } = facts.data;
     if (leader !== null && quorum.available) return;
-    const cause =
+    const { state = leader === null ? 'there is no leader' : 'writes have stopped', ...cause } =
       laterIncarnation(facts) ??
       changedAddresses(facts) ??
       isolatedLeader(facts) ??
       missingVoters(facts) ??
+      hiddenMajority(facts) ??
       failedElection(facts);
     yield {
       id: 'no-leader',
       code: 'W_NO_LEADER',
       severity: 'acts-now',
       ...cause,
-      what: `${leader === null ? 'there is no leader' : 'writes have stopped'}: ${cause.what}`,
+      what: `${state}: ${cause.what}`,
       checks: { ...(leader === null && { leader: 'fail' }), ...(!quorum.available && { quorum: 'fail' }) },
     };
   },
@@ -163,8 +164,8 @@ function hasMixedFormats(view: Facts['view']): boolean {
   return new Set(membersIn(view).flatMap(({ status }) => (status ? [status.dataFormat] : []))).size > 1;
 }
 
-/** Why the cluster is unavailable. */
-type Cause = Pick<Finding, 'what'> & Partial<Finding>;
+/** Why the cluster is unavailable. `state` replaces the usual words for the effect. */
+type Cause = Pick<Finding, 'what'> & Partial<Finding> & { readonly state?: string };
 
 /** This is only a note, because `identityRules` reports the fenced nodes or the copy. */
 function laterIncarnation({ data: { leader, nodes, copies } }: Facts): Cause | undefined {
@@ -234,6 +235,19 @@ function missingVoters({ view, members, data: { config } }: Facts): Cause | unde
   };
 }
 
+/** A majority runs, but refuses this client. It may have a leader that the other nodes do not hear. */
+function hiddenMajority({ view, members }: Facts): Cause | undefined {
+  const { sets, live } = situationOf(view);
+  const hidden = members.filter(({ id, reachable }) => live.has(id) && !reachable && votes(id, view));
+  if (tolerance(sets, new Set(hidden.map(({ id }) => id))) === STOPPED) return undefined;
+  return {
+    state: 'the leader is unknown',
+    what: 'most voters run, but do not serve this client',
+    evidence: hidden.map(nodeLine),
+    next: ['ask those voters, with the settings that they need'],
+  };
+}
+
 /** A majority is running, but has not elected a leader. */
 function failedElection({ view, members }: Facts): Cause {
   const voters = members.filter(({ set, reachable }) => set.startsWith('voter') && reachable);
@@ -251,14 +265,17 @@ function failedElection({ view, members }: Facts): Cause {
   const brokenLinks = view.nodes.flatMap(({ name, status }) =>
     (status?.links ?? [])
       .filter(({ id, connected }) => !connected && nodes.includes(id))
-      .map(({ id, error }) => `${name} does not reach ${nameOf(id, view)}${error && `: ${error}`}`),
+      .map((link) => ({ name, ...link })),
   );
   if (brokenLinks.length > 0) {
-    const what = 'the voters answer this client, but do not reach each other';
+    const isTls = brokenLinks.some(({ error }) => error.startsWith(notSecured));
+    const repair = isTls ? 'compare their certificates and CA files' : 'repair the network between them';
     return {
-      what,
-      evidence: brokenLinks,
-      next: [hasMixedFormats(view) ? sameReleaseHint : 'repair the network between them', wait],
+      what: 'the voters answer this client, but do not reach each other',
+      evidence: brokenLinks.map(
+        ({ name, id, error }) => `${name} does not reach ${nameOf(id, view)}${error && `: ${error}`}`,
+      ),
+      next: [hasMixedFormats(view) ? sameReleaseHint : repair, wait],
       nodes,
       explains: ['W_LINK'],
     };

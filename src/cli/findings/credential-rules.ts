@@ -1,6 +1,8 @@
+import { distrustEachOther } from '../../base/peer-facts.js';
 import { formatDuration } from '../../base/words.js';
-import type { ClusterView, CredentialsSummary, NodeStatus } from '../../client/index.js';
-import { membersIn, situationOf } from '../cluster/configuration.js';
+import type { ClusterView, CredentialsSummary } from '../../client/index.js';
+import { mayDistrust } from '../../client/routing/status-error.js';
+import { membersIn, situationOf, usesTls } from '../cluster/configuration.js';
 import type { Rules } from './finding.js';
 
 /** A certificate is reported this long before it expires. */
@@ -53,16 +55,35 @@ export const credentialRules = {
     };
   },
 
+  *differentIssuers({ view }) {
+    const issuers = membersIn(view).flatMap(({ status }) => (status?.credentials ? [status.credentials.issuers] : []));
+    const known = issuers.filter(({ length }) => length > 0);
+    if (known[0] === undefined || known[0].some((issuer) => known.every((own) => own.includes(issuer)))) return;
+    yield {
+      id: 'different-issuers',
+      code: 'W_CREDENTIALS',
+      severity: 'warning',
+      what: 'different authorities have signed the certificates of the nodes: the CA files need all of them',
+      evidence: differences(view, (summary) => summary.issuers.join(', ')),
+      next: ['to replace an authority, install the new certificates on all nodes first: see docs/security.md'],
+    };
+  },
+
   *differentTokens({ view }) {
     const evidence = differences(view, ({ tokens }) => tokens);
     if (evidence.length === 0) return;
+    const lacking = membersIn(view).flatMap(({ name, status }) => (status?.credentials?.tokens === '' ? name : []));
+    const restart =
+      lacking.length === 0
+        ? []
+        : [`a node without --client-tokens needs a restart with it: check ${lacking.join(', ')}`];
     yield {
       id: 'different-tokens',
       code: 'W_CREDENTIALS',
       severity: 'warning',
       what: 'the nodes have different token files: a removed token may still work',
       evidence,
-      next: ['copy the same token file to all nodes: they reload it within ten seconds'],
+      next: ['copy the same token file to all nodes: they reload it within ten seconds', ...restart],
     };
   },
 } satisfies Rules;
@@ -81,21 +102,17 @@ function differences(view: ClusterView, pick: (summary: CredentialsSummary) => s
 export function restartProblem(id: number, view: ClusterView): string | undefined {
   const members = membersIn(view);
   const { status, error } = members.find((member) => member.id === id) ?? {};
-  if (status === undefined)
-    return error?.code === 'E_TLS' && situationOf(view).live.has(id) ? error.message : undefined;
+  const { live } = situationOf(view);
+  if (status === undefined && !live.has(id)) return undefined;
+  // Such a member hides its CA file, and may refuse other nodes too.
+  const refusing = members.find((other) => live.has(other.id) && mayDistrust(other.error, usesTls(view)));
+  if (refusing !== undefined) return `${refusing.name} refuses this client, and may have another CA file`;
+  if (status === undefined) return error?.code === 'E_TLS' ? error.message : undefined;
   const { certificateEndsMs = Infinity, wallClockMs = 0 } = status;
   if (certificateEndsMs < wallClockMs) return 'its certificate or its authority has expired';
   if (wallClockMs < (status.credentials?.certificateStartsMs ?? 0)) {
     return 'its certificate is not valid yet, by its own clock';
   }
-  const peer = members.find(
-    (other) => other.status && (distrusts(other.status, status) || distrusts(status, other.status)),
-  );
+  const peer = members.find((other) => distrustEachOther(other.status?.credentials, status.credentials));
   return status.credentialsProblem ?? (peer && `it and ${peer.name} do not trust each other’s authority`);
-}
-
-/** Whether the first node would refuse the certificate of the second on a new connection. */
-function distrusts({ credentials: own }: NodeStatus, { credentials: other }: NodeStatus): boolean {
-  if (own === undefined || !other?.issuers.length) return false;
-  return !other.issuers.some((issuer) => own.authorities.includes(issuer));
 }

@@ -211,6 +211,7 @@ function reviveAdvice(id: number, view: ClusterView): string {
   const { name = '', error } = view.nodes.find((node) => node.id === id) ?? {};
   const compare = 'compare its certificate and CA file with those of the other nodes';
   if (error?.code === 'E_TLS') return `${name} runs: ${compare}`;
+  if (error?.code === 'E_TLS_REQUIRED') return `start ${name}; if it runs, check that all nodes or none use TLS`;
   if (mayDistrust(error, usesTls(view))) return `start ${name}; if it runs, ${compare}`;
   return error?.code === 'E_CONN_TIMEOUT'
     ? `start ${name}, resume it if it hangs, or repair the network to it`

@@ -53,7 +53,7 @@ export function ofRunningNode(name: string, error: RaftctlError): RaftctlError {
   }
   if (isUnconnected(error) && hasHungUp(error)) {
     return error.with({
-      hint: `other nodes accept this client: compare the CA file and the clock of ${name} with theirs`,
+      hint: `other nodes accept this client: compare the CA file, token file and clock of ${name} with theirs`,
     });
   }
   if (error.code !== 'E_PERMISSION' || error.hint !== undefined) return error;
@@ -142,7 +142,8 @@ function noLeader(
   const arePaused = everyVoterAsked && voters.every(({ electionsPaused }) => electionsPaused);
   const isUp = (id: number) => voters.some((voter) => voter.id === id);
   const hasBrokenLink = voters.some(({ links }) => links.some(({ id, connected }) => !connected && isUp(id)));
-  const next = hasBrokenLink ? 'doctor' : 'wait leader --timeout 30s';
+  const isRefused = everyVoterAsked && sets.some((set) => set.filter(isUp).length < majority(set.length));
+  const next = hasBrokenLink || isRefused ? 'doctor' : 'wait leader --timeout 30s';
   const remedy = arePaused && voters[0] ? `node election resume ${voters[0].id}` : next;
   const details = { facts, retryable: true, hint: hint ?? `raftctl ${remedy}` };
   return new RaftctlError('E_NO_LEADER', 'no leader, although enough voters may be there to elect one', details);

@@ -8,7 +8,7 @@ import {
   GetChangeResponse,
   type QuorumAcks,
 } from '../../gen/raftctl/v1/member.js';
-import { type ElectionObstacle, isBeyondAbort, isSplit } from '../../membership/index.js';
+import { type ElectionObstacle, isBeyondAbort, isIsolated, isSplit } from '../../membership/index.js';
 import { braces } from '../../membership/words.js';
 import type { NodeContext } from '../context.js';
 import { successionOf } from '../leadership/transfer.js';
@@ -89,10 +89,13 @@ export function goalOf({ abortRequested, from, to }: ChangeRecord) {
   return abortRequested ? from : to;
 }
 
-/** Why these voters could not elect a leader on their own. Undefined if they could, or if this node does not lead. */
+/** Why these voters could not work on their own. Undefined if they could, or if this node does not lead. */
 export function electionObstacle(context: NodeContext, voters: readonly number[] = []): ElectionObstacle | undefined {
   if (!context.isLeader) return undefined;
-  if (isSplit(successionOf(context), voters)) {
+  const topology = successionOf(context);
+  // Such a learner catches up from this leader, but would be cut off after the leader has left.
+  const isCutOff = (id: number) => !context.isVoter(id) && isIsolated(topology, id, voters);
+  if (isSplit(topology, voters) || voters.some(isCutOff)) {
     const text = `the voters ${braces(voters)} do not reach each other`;
     return { kind: 'links', text, remedy: 'let the voters reach each other: raftctl check net' };
   }

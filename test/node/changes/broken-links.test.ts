@@ -37,6 +37,14 @@ describe('a move to voters that do not reach each other', () => {
     await put(leader, 'a');
   });
 
+  it('does not replace the leader with a node that reaches only the leader', async () => {
+    const leader = await withNewNodes();
+    for (const id of [2, 3]) cluster.network.cut(id, 4);
+    const id = await begin(leader, { voters: sets(2, 3, 4), peers: peers(4), stallMs: 2000 });
+    expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.FAILED });
+    expect(shape(leader)).toBe('123//4/');
+  });
+
   it('records the cause while it waits, and ends after the repair', async () => {
     const leader = await withNewNodes();
     cluster.network.cut(4, 5);
