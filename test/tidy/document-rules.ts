@@ -61,6 +61,7 @@ export function unknownCommands(text: string, commandFiles: readonly string[]): 
 
 /** Flags of etcd and etcdctl that hints name or recognize. */
 const etcdFlags = [
+  '--peer-urls',
   '--advertise-client-urls',
   '--cluster',
   '--detail',

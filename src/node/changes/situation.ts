@@ -18,7 +18,7 @@ import type { CatchUpWatch } from './catch-up.js';
 /** In these phases a configuration is proposed, and only the next leader can know whether it was committed. */
 const undecided = [ChangePhase.ADDING_LEARNERS, ChangePhase.ENTERING_JOINT, ChangePhase.CHANGING];
 
-/** What only the leader knows about the change that it executes. */
+/** The state of a running change that only the leader has. */
 export interface Execution {
   /** Undefined until the change has waited for nodes. */
   readonly catchUp: CatchUpWatch | undefined;
