@@ -1,7 +1,8 @@
 import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
 import { deferred } from '../base/deferred.js';
-import type { RaftctlError } from '../base/errors.js';
+import { RaftctlError } from '../base/errors.js';
 import { RenewedMap } from '../base/renewed-map.js';
+import { counted } from '../base/words.js';
 import { ErrorDetail } from '../gen/raftctl/v1/errors.js';
 import type {
   ProposeResponse,
@@ -10,7 +11,7 @@ import type {
   Session,
 } from '../gen/raftctl/v1/proposal.js';
 import { Command, type CommandKind, ProposalServiceService as Proposals } from '../gen/raftctl/v1/proposal.js';
-import { callLeader, isTransient } from './routing/calls.js';
+import { callLeader, isTransient, retryHint } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
 import type { Sessions } from './routing/sessions.js';
@@ -36,8 +37,9 @@ const messageBytesMax = 256 * 1024;
 
 /**
  * Pipelines proposals over one stream, and yields outcomes as they arrive. If the stream breaks or the leader changes,
- * it resends the unanswered proposals with the same sessions, so none is applied twice.
- * @throws RaftctlError if it cannot continue; the outcome of unanswered proposals is then unknown
+ * it resends the unanswered proposals with the same sessions, so none is applied twice. A proposal that is refused and
+ * resent, as under overload, may be applied after later ones.
+ * @throws RaftctlError if it cannot continue; with `changed: 'unknown'` if a proposal without an outcome may be applied
  */
 export async function* proposeStream(
   context: ClientContext,
@@ -51,12 +53,22 @@ export async function* proposeStream(
   filled.catch(() => {});
   const close = () => batch.close();
   context.signal?.addEventListener('abort', close);
+  // Between two polls the batch is unfinished too.
+  const unfinished = { hint: retryHint(write.requestId) };
   try {
     while (await batch.hasWork()) {
+      context.unanswered.add(unfinished);
       yield* await callLeader(context, (node, deadlineMs) => batch.poll(node, deadlineMs), write);
     }
     await filled;
+  } catch (thrown) {
+    const doubtful = batch.abandon();
+    if (doubtful === 0 || !(thrown instanceof RaftctlError) || thrown.changed !== 'no') throw thrown;
+    const message = `${counted(doubtful, 'proposal')} got no answer, and may or may not be applied`;
+    const facts = [`then: ${thrown.message}`, ...thrown.facts];
+    throw new RaftctlError('E_OUTCOME_UNKNOWN', message, { ...unfinished, facts, changed: 'unknown', cause: thrown });
   } finally {
+    context.unanswered.delete(unfinished);
     context.signal?.removeEventListener('abort', close);
     close();
     context.sessions.giveBack(sessions);
@@ -69,6 +81,9 @@ interface OpenStream {
   readonly call: ClientDuplexStream<ProposeStreamRequest, ProposeStreamResponse>;
   /** Received, but not processed yet. */
   readonly responses: ProposeStreamResponse[];
+  hasResponded: boolean;
+  /** The positions that had a transient error, and certainly no effect. */
+  readonly refused: Set<number>;
   /** Why the stream has ended. */
   failure?: RaftctlError;
   /** A transient error of a proposal, which requires a new stream. */
@@ -84,8 +99,8 @@ class Batch {
   #answered = 0;
   #sent = 0;
   #taken = 0;
-  /** The first position that no earlier stream has sent. */
-  #neverSent = 0;
+  /** The unanswered positions that an earlier stream may have applied. */
+  readonly #doubtful = new Set<number>();
   /** Replaced only after the batch. If its rest got a new session, a second run would apply that rest again. */
   #expired: Session | undefined;
   #isExhausted = false;
@@ -133,25 +148,34 @@ class Batch {
     try {
       for (;;) {
         if (this.#isClosed) return [];
-        if (this.#stream?.refusal) throw this.#stream.refusal;
         const stream = this.#stream?.node === node ? this.#stream : this.#open(node);
-        if (stream.responses.length === 0 && stream.failure) throw stream.failure;
         const outcomes = this.#settle(stream);
         if (outcomes.length > 0 || this.finished) return outcomes;
-        if (stream.refusal || (await this.#waitForActivity(deadlineMs))) continue;
-        throw timeoutError(node.address, 'unknown');
+        const { refusal, failure } = stream;
+        // An overloaded leader still answers those that it took. Without these answers, the window would never move.
+        if (refusal && (refusal.code !== 'E_OVERLOADED' || this.#inFlight(stream).length === 0)) throw refusal;
+        if (failure) throw failure;
+        if (!(await this.#waitForActivity(deadlineMs))) throw timeoutError(node.address, 'unknown');
       }
     } catch (thrown) {
-      this.#abandon();
+      this.abandon();
       throw thrown;
     }
+  }
+
+  /** Cancels the stream. Returns the number of unanswered proposals that may have been applied. */
+  abandon(): number {
+    for (const position of this.#stream ? this.#inFlight(this.#stream) : []) this.#doubtful.add(position);
+    this.#stream?.call.cancel();
+    this.#stream = undefined;
+    return this.#doubtful.size;
   }
 
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#capacity.resolve();
-    if (this.#waiting.size > 0) this.#abandon();
+    if (this.#waiting.size > 0) this.abandon();
     else this.#stream?.call.end();
     // Abandoned proposals must not keep the cluster from discarding later results.
     for (let position = this.#answered; position < this.#taken; position++) this.#complete(position, false);
@@ -177,9 +201,11 @@ class Batch {
   }
 
   #open(node: Connection): OpenStream {
-    this.#abandon();
-    const stream: OpenStream = { node, call: node.duplex(Proposals.proposeStream), responses: [] };
+    this.abandon();
+    const call = node.duplex(Proposals.proposeStream);
+    const stream: OpenStream = { node, call, responses: [], hasResponded: false, refused: new Set() };
     stream.call.on('data', (response: ProposeStreamResponse) => {
+      stream.hasResponded = true;
       stream.responses.push(response);
       this.#onActivity();
     });
@@ -197,15 +223,19 @@ class Batch {
     return stream;
   }
 
-  #abandon(): void {
-    this.#neverSent = Math.max(this.#neverSent, this.#sent);
-    this.#stream?.call.cancel();
-    this.#stream = undefined;
+  /** The positions that this stream may still apply. */
+  #inFlight({ failure, hasResponded, refused }: OpenStream): number[] {
+    const sent = Array.from({ length: this.#sent - this.#answered }, (_, at) => this.#answered + at);
+    const open = sent.filter((position) => this.#waiting.has(position) && !refused.has(position));
+    if (failure?.changed !== 'no') return open;
+    // Only the last message can exceed the limit of a node. Another error before any response refuses the whole call.
+    if (failure.code === 'E_TOO_LARGE') return open.slice(0, -1);
+    return hasResponded ? open : [];
   }
 
   /** Sends all unsent proposals. The tags of a message are consecutive, so a gap starts a new message. */
   #send(): void {
-    while (this.#stream && !this.#stream.failure && this.#sent < this.#taken) {
+    while (this.#stream && !this.#stream.failure && !this.#stream.refusal && this.#sent < this.#taken) {
       const firstTag = this.#sent;
       const commands: Command[] = [];
       let bytes = 0;
@@ -232,14 +262,15 @@ class Batch {
       }
       for (const { firstTag, count, error } of failed) {
         const failure = fromDetail(error ?? ErrorDetail.create());
+        const end = Math.min(firstTag + count, this.#taken);
         if (isTransient(failure)) {
-          stream.refusal = failure;
+          if (stream.refusal === undefined || stream.refusal.code === 'E_OVERLOADED') stream.refusal = failure;
+          if (failure.changed === 'no') for (let at = firstTag; at < end; at++) stream.refused.add(at);
           continue;
         }
-        const end = Math.min(firstTag + count, this.#taken);
         for (let position = firstTag; position < end; position++) {
           if (failure.code === 'E_SESSION_EXPIRED') this.#expired = this.#waiting.get(position)?.session;
-          const failed = position < this.#neverSent ? failure.with({ changed: 'unknown' }) : failure;
+          const failed = this.#doubtful.has(position) ? failure.with({ changed: 'unknown' }) : failure;
           if (this.#complete(position, false)) outcomes.push({ position, failed });
         }
       }
@@ -253,6 +284,7 @@ class Batch {
     const command = this.#waiting.get(position);
     if (command === undefined) return false;
     this.#waiting.delete(position);
+    this.#doubtful.delete(position);
     this.#waitingBytes -= command.payload.length;
     while (this.#answered < this.#taken && !this.#waiting.has(this.#answered)) this.#answered++;
     if (command.session !== undefined) this.sessions.done(command.session, isApplied);

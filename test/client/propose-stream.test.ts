@@ -2,7 +2,7 @@ import type { ServerDuplexStream } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { type BatchItem, type BatchOutcome, type Client, createClient } from '../../src/client/index.js';
-import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
+import { Changed, ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import {
   type Command,
   CommandKind,
@@ -114,6 +114,37 @@ test('a leader hint redirects the stream, and a permanent refusal becomes an out
   ]);
 });
 
+test('a refusal of a later proposal does not say that nothing changed while an earlier one is unanswered', async () => {
+  const refuseFrom = (firstTag: number) => {
+    const error = ErrorDetail.create({ code: 'E_NO_SPACE', message: 'full', retryable: true, changed: Changed.NO });
+    nodes[0].onProposals = (call) => {
+      call.on('data', () => call.write({ applied: [], failed: [{ firstTag, count: 3, error }] }));
+    };
+  };
+  refuseFrom(1);
+  await expect(all(client.proposeStream(items(3)))).rejects.toMatchObject({
+    code: 'E_OUTCOME_UNKNOWN',
+    hint: expect.stringContaining(client.clientId),
+  });
+  refuseFrom(0);
+  await expect(all(client.proposeStream(items(3)))).rejects.toMatchObject({ code: 'E_NO_SPACE', changed: 'no' });
+});
+
+test('the window moves although the leader takes only a part of it, and refuses the rest first', async () => {
+  const error = ErrorDetail.create({ code: 'E_OVERLOADED', retryable: true, changed: Changed.NO });
+  nodes[0].onProposals = (call) => {
+    call.on('data', async ({ firstTag, commands }: ProposeStreamRequest) => {
+      const taken = commands.slice(0, 2).map(apply);
+      if (commands.length > 2) call.write({ applied: [], failed: [{ firstTag: firstTag + 2, count: 9, error }] });
+      // A round trip lets the client see the refusal alone.
+      await client.nodeStatus(1);
+      const results = taken.map(() => Buffer.of());
+      call.write(ProposeStreamResponse.create({ applied: [{ firstTag, firstIndex: taken[0]!.index, results }] }));
+    });
+  };
+  expect(indexes(await all(client.proposeStream(items(5))))).toEqual(inOrder(5));
+});
+
 test('outcomes do not wait for more input, and an input error comes after them', async () => {
   nodes[0].onProposals = answerAll;
   const next = deferred<void>();
@@ -125,6 +156,8 @@ test('outcomes do not wait for more input, and an input error comes after them',
   }
   const outcomes = client.proposeStream(slow());
   const seen = [await outcomes.next(), await outcomes.next()];
+  // Ctrl-C must show the request id now too.
+  expect(client.unanswered).toMatchObject([{ hint: expect.stringContaining(client.clientId) }]);
   next.resolve();
   seen.push(await outcomes.next());
   expect(seen.map(({ value }) => value?.position)).toEqual([0, 1, 2]);

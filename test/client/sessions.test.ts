@@ -73,11 +73,11 @@ describe('an expired session', () => {
   });
 });
 
-it('only concurrent streams get further sessions, so a second run finds the session of the first', () => {
+it('each stream has its own session, and a second run finds that of the first stream', () => {
   const sessions = new Sessions();
   const [one, two] = [sessions.lend(), sessions.lend()];
   expect(one.open(hello)).toEqual(new Sessions(sessions.clientId).lend().open(hello));
-  expect(two).not.toBe(one);
+  expect(new Set([sessions, one, two]).size).toBe(3);
   sessions.giveBack(two);
   expect(sessions.lend()).toBe(two);
 });

@@ -302,7 +302,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 }
 
 function reportUnanswered({ unanswered }: Client, suggest: (hint: string) => string): void {
-  for (const { hint } of unanswered) {
+  for (const hint of new Set(unanswered.map((change) => change.hint))) {
     process.stderr.write('interrupted: sent the change, and has no answer yet — it may or may not be applied\n');
     if (hint !== undefined) process.stderr.write(`hint: ${escapeControl(suggest(hint))}\n`);
   }

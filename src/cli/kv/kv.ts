@@ -195,7 +195,10 @@ function batchError({ count, failed, expired, refusal, stop }: BatchEnd, request
   const facts = [...(stop?.facts ?? []), ...(refusal === undefined ? [] : [refusal]), ...(expired === 0 ? [] : [lost])];
   if (stop !== undefined) {
     const message = `the batch stopped after ${counted(count, 'applied proposal')}: ${stop.message}`;
-    const hint = `fix the cause, add or remove no line, and send the batch again with --request-id ${shellWord(requestId)}`;
+    const again = `add or remove no line, and send the batch again with --request-id ${shellWord(requestId)}`;
+    // A corrected first line would begin a new session. A later one may count as sent already.
+    const refused = refusal === undefined ? '' : '; leave refused lines unchanged, and correct them in another batch';
+    const hint = `fix the cause, ${again}${refused}`;
     const changed = stop.changed === 'unknown' ? 'unknown' : 'yes';
     return new RaftctlError(changed === 'unknown' ? stop.code : 'E_PARTIAL', message, { facts, changed, hint });
   }

@@ -95,6 +95,11 @@ export function isTransient({ retryable, code }: RaftctlError): boolean {
   return retryable || code === 'E_NOT_LEADER' || code === 'E_OUTCOME_UNKNOWN';
 }
 
+/** How to repeat a write safely, if it has a request id. */
+export function retryHint(requestId: string | undefined): string | undefined {
+  return requestId && `re-run the same command with --request-id ${requestId} (it is not applied twice)`;
+}
+
 /** One call with its retries. It proceeds in rounds: each `try` method finds a node and sends the request. */
 class Call<Result> implements UnansweredChange {
   readonly hint: string | undefined;
@@ -112,8 +117,7 @@ class Call<Result> implements UnansweredChange {
     private readonly attempt: Attempt<Result>,
     private readonly write: Write | undefined,
   ) {
-    const id = write?.requestId;
-    this.hint = write?.hint ?? (id && `re-run the same command with --request-id ${id} (it is not applied twice)`);
+    this.hint = write?.hint ?? retryHint(write?.requestId);
     this.#deadlineMs = context.deadline();
   }
 

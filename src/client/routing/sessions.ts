@@ -18,14 +18,14 @@ export class Sessions {
   /** The session's name in the cluster. The first proposal determines it. */
   #name: string | undefined;
   #isRenewed = false;
-  /** The sessions that no stream uses now. */
-  readonly #idle: Sessions[] = [this];
-  readonly clientId: string;
+  /** The sessions that no stream uses now. The first has the id of this client, so that another run can repeat it. */
+  #idle: Sessions[] | undefined;
 
   /** @param chosenId the caller's own id. Other runs may use it too, so all its proposals stay in one session. */
-  constructor(private readonly chosenId?: string) {
-    this.clientId = chosenId ?? randomUUID();
-  }
+  constructor(
+    private readonly chosenId?: string,
+    readonly clientId: string = chosenId ?? randomUUID(),
+  ) {}
 
   /** The id under which another run can repeat the proposals; undefined after the session was replaced. */
   get requestId(): string | undefined {
@@ -69,11 +69,13 @@ export class Sessions {
 
   /** Gives a stream its own session. One stream can fill all the results that the cluster keeps for a session. */
   lend(): Sessions {
-    return this.chosenId === undefined ? (this.#idle.pop() ?? new Sessions()) : this;
+    if (this.chosenId !== undefined) return this;
+    this.#idle ??= [new Sessions(undefined, this.clientId)];
+    return this.#idle.pop() ?? new Sessions();
   }
 
   giveBack(lent: Sessions): void {
-    if (this.chosenId === undefined) this.#idle.push(lent);
+    this.#idle?.push(lent);
   }
 }
 
