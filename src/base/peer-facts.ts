@@ -125,13 +125,3 @@ export function foundClusterHint(address: string): string {
 
 /** The error of a link begins with this if TLS has failed. */
 export const notSecured = 'not secured';
-
-/** The authorities that a node trusts, and those that have signed its certificate. Undefined without TLS. */
-type Trust = { readonly authorities: readonly string[]; readonly issuers: readonly string[] } | undefined;
-
-/** Whether one of two nodes would refuse the certificate of the other on a new connection. */
-export function distrustEachOther(a: Trust, b: Trust): boolean {
-  const refuses = (own: Trust, other: Trust) =>
-    own !== undefined && !!other?.issuers.length && !other.issuers.some((issuer) => own.authorities.includes(issuer));
-  return refuses(a, b) || refuses(b, a);
-}

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { isEndpoint } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
-import { distrustEachOther, formatMismatch, ID_REUSE, sameReleaseHint } from '../base/peer-facts.js';
+import { formatMismatch, ID_REUSE, sameReleaseHint } from '../base/peer-facts.js';
 import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import { type ListMembersResponse, type Member, MemberServiceService } from '../gen/raftctl/v1/member.js';
 import { type ClusterView, viewCluster } from './cluster-view.js';
@@ -41,7 +41,7 @@ export async function statusIfUp(
  * Checks new nodes before a change is requested. Once the change is in the log, a wrong node can only be removed.
  * @param acceptRisks as in the request
  * @returns the nodes that are not running yet; the change may start, and waits for them
- * @throws RaftctlError E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE; E_REFUSED for another data format or authority, a former
+ * @throws RaftctlError E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE; E_REFUSED for another data format, a former
  * voter with another data directory, or a `--join` that does not reach the cluster
  */
 export async function checkJoiners(
@@ -78,7 +78,6 @@ async function checkJoiner(
   const mismatch = formatMismatch(`node ${id}`, status.dataFormat, 'the cluster', dataFormat);
   if (mismatch !== undefined) throw new RaftctlError('E_REFUSED', mismatch, { hint: sameReleaseHint });
   if (!acceptRisks.includes(ID_REUSE)) checkReturning({ ...status, address }, cluster);
-  if (status.clusterId === '' && clusterId !== '') await checkTrust(context, status);
   if (status.clusterId !== '') await checkHistory(context, status, cluster);
   else if (clusterId !== '' && !hasHadData(id, cluster)) await checkSeeds(context, { ...status, address }, clusterId);
   return true;
@@ -91,21 +90,6 @@ function checkReturning({ id, address, instance }: NodeStatus, { members, remove
   throw new RaftctlError('E_REFUSED', `node ${id} at ${address} was a voter, and now has another data directory`, {
     facts: ['it has forgotten its votes and entries'],
     hint: `start it with an unused id and an empty directory; to keep the id, restart it with --join HOST:PORT of a member, and add --accept-risk ${ID_REUSE}`,
-  });
-}
-
-/** While an authority is replaced, a new node may connect to the leader, but not to other members. */
-async function checkTrust(context: ClientContext, { id, credentials }: NodeStatus): Promise<void> {
-  if (!credentials?.issuers.length) return;
-  const { nodes, leader } = await viewCluster(context);
-  // A member that the leader distrusts too must not block its own replacement.
-  const peers = nodes.filter(
-    ({ member, status }) => member && !distrustEachOther(status?.credentials, leader?.credentials),
-  );
-  const names = peers.flatMap(({ name, status }) => (distrustEachOther(status?.credentials, credentials) ? name : []));
-  if (names.length === 0) return;
-  throw new RaftctlError('E_REFUSED', `node ${id} and ${names.join(', ')} do not trust each other’s authority`, {
-    hint: 'give them the same CA file, with every authority in use; they reload it within ten seconds',
   });
 }
 

@@ -22,6 +22,7 @@ export class EtcdConnection {
   #last: Survey | undefined;
   #token: string | undefined;
   #login: Promise<void> | undefined;
+  #firstLogin: Promise<unknown> | undefined;
 
   constructor(readonly options: EtcdOptions) {}
 
@@ -54,7 +55,10 @@ export class EtcdConnection {
     }
   }
 
-  /** Like `call`, for a change. It logs in first, or etcd would apply the rights of the client certificate instead. */
+  /**
+   * Like `call`, for a change. It tries a login first, or etcd would apply the rights of the client certificate. If no
+   * endpoint can check the password, the certificate still allows repairs.
+   */
   async change<Request, Response>(
     to: Receiver,
     method: Method<Request, Response>,
@@ -62,7 +66,11 @@ export class EtcdConnection {
     timeoutMs?: number,
   ): Promise<Response> {
     const { login, tls } = this.options;
-    if (login !== undefined && tls?.cert !== undefined && this.#token === undefined) await this.#authenticate(login);
+    if (login !== undefined && tls?.cert !== undefined && this.#token === undefined) {
+      this.#firstLogin ??= orError(this.#authenticate(login, 1));
+      const failure = await this.#firstLogin;
+      if (failure instanceof RaftctlError && failure.code === 'E_PERMISSION') throw failure;
+    }
     return this.call(to, method, request, timeoutMs);
   }
 
@@ -140,14 +148,18 @@ export class EtcdConnection {
   async #authenticate(login: NonNullable<EtcdOptions['login']>, triesLeft = loginTries): Promise<void> {
     const { endpoints, timeoutMs } = this.options;
     const attempts = endpoints.map((url) =>
-      this.#channel(url).unary(AuthService.authenticate, login, timeoutMs / loginTries),
+      this.#channel(url)
+        .unary(AuthService.authenticate, login, timeoutMs / loginTries)
+        .catch((error: RaftctlError) => {
+          if (error.message.includes('authentication is not enabled')) return { token: undefined };
+          throw error;
+        }),
     );
     try {
       this.#token = (await Promise.any(attempts)).token;
     } catch (thrown) {
       const errors: RaftctlError[] = (thrown as AggregateError).errors;
       const facts = errors.map(({ message }) => message);
-      if (facts.some((fact) => fact.includes('authentication is not enabled'))) return;
       if (facts.every((fact) => fact.includes('for learner'))) {
         throw new RaftctlError('E_REFUSED', 'an etcd learner cannot check passwords', {
           hint: 'give the client URL of a voter',

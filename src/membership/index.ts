@@ -31,8 +31,8 @@ export {
   wayOf,
 } from './next-step.js';
 export {
+  brokenLinksOf,
   idsIn,
-  isIsolated,
   isSplit,
   isUndialable,
   lacksRoundTrips,

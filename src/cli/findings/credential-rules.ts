@@ -1,6 +1,5 @@
-import { distrustEachOther } from '../../base/peer-facts.js';
 import { formatDuration } from '../../base/words.js';
-import type { ClusterView, CredentialsSummary } from '../../client/index.js';
+import type { ClusterView, CredentialsSummary, NodeStatus } from '../../client/index.js';
 import { mayDistrust } from '../../client/routing/status-error.js';
 import { membersIn, situationOf, usesTls } from '../cluster/configuration.js';
 import type { Rules } from './finding.js';
@@ -113,6 +112,14 @@ export function restartProblem(id: number, view: ClusterView): string | undefine
   if (wallClockMs < (status.credentials?.certificateStartsMs ?? 0)) {
     return 'its certificate is not valid yet, by its own clock';
   }
-  const peer = members.find((other) => distrustEachOther(other.status?.credentials, status.credentials));
+  const peer = members.find(
+    (other) => other.status && (distrusts(other.status, status) || distrusts(status, other.status)),
+  );
   return status.credentialsProblem ?? (peer && `it and ${peer.name} do not trust each other’s authority`);
+}
+
+/** Whether the first node would refuse the certificate of the second on a new connection. */
+function distrusts({ credentials: own }: NodeStatus, { credentials: other }: NodeStatus): boolean {
+  if (own === undefined || !other?.issuers.length) return false;
+  return !other.issuers.some((issuer) => own.authorities.includes(issuer));
 }

@@ -52,13 +52,6 @@ export function isSplit(topology: Topology, voters: readonly number[]): boolean 
   return live.length >= majority(voters.length) && !live.some(canLead);
 }
 
-/** Whether a live node reports no connection to any other live one of `voters`. */
-export function isIsolated(topology: Topology, id: number, voters: readonly number[]): boolean {
-  const others = voters.filter((other) => other !== id && topology.live.has(other));
-  const missed = unreached(topology, { leader: id, voters: others });
-  return topology.live.has(id) && others.length > 0 && missed.length === others.length;
-}
-
 /**
  * Whether the peers fail to dial a voter, but can dial a majority of the voters. If DNS fails for all, this is false.
  * Such a voter still works over the connections that it dials itself, but two of them cannot connect.

@@ -3,10 +3,11 @@ import { formatDuration } from '../../base/words.js';
 import type { CatchUp, ChangeRecord } from '../../gen/raftctl/v1/member.js';
 import { sparesOf, wayOf } from '../../membership/index.js';
 import type { NodeContext } from '../context.js';
+import type { LinkStatus } from '../ports.js';
 
 /** Interval between two samples of a node's rate. */
 const SAMPLE_MS = 500;
-/** After this many failed snapshot transfers, another one counts as progress only if it gets further. */
+/** A node has stalled if more transfers in a row fail without getting further, for longer than the stall timeout. */
 const FAILED_TRANSFERS_MAX = 3;
 
 /** The progress of one node. */
@@ -18,8 +19,8 @@ interface Tracked {
   rounds: number;
   /** Match index plus snapshot bytes sent. It falls when a transfer fails. */
   reached: number;
-  /** The highest `reached` since the match index last changed, and how often it has fallen since. */
-  attempts: { readonly match: number; readonly furthest: number; readonly failed: number };
+  /** The highest `reached` at this match index, and the transfers that have failed since. */
+  furthest: { readonly match: number; readonly reached: number; readonly atMs: number; failedAtMs: number[] };
   /** The most snapshot bytes written since `reached` changed, so that failed attempts do not count as progress. */
   writtenBytes: number;
   movedAtMs: number;
@@ -78,11 +79,16 @@ export class CatchUpWatch {
     const { stallMs = options.config.catchUpStallMs, maxRounds = Number.POSITIVE_INFINITY } = this.record.request ?? {};
     const { behind } = this.poll();
     const now = options.clock();
-    const stalled = behind.filter(({ id }) => now - (this.tracked.get(id)?.movedAtMs ?? now) > stallMs);
+    const keepsFailing = (id: number) => failingMs(this.tracked.get(id)) > stallMs;
+    const stalled = behind.filter(
+      ({ id }) => now - (this.tracked.get(id)?.movedAtMs ?? now) > stallMs || keepsFailing(id),
+    );
     const slow = behind.filter(({ rounds = 0, roundMs = 0 }) => rounds >= maxRounds && roundMs >= electionTimeoutMs);
     const ids = (stalled.length > 0 ? stalled : slow).map(({ id }) => id);
     if (ids.length === 0) return undefined;
-    const causes = stalled.map((node) => `node ${node.id}: ${this.stallCause(node)}`);
+    const causeOf = (node: CatchUp) =>
+      keepsFailing(node.id) ? noSnapshot : stallCause(node, this.context.linkTo(node.id));
+    const causes = stalled.map((node) => `node ${node.id}: ${causeOf(node)}`);
     const why =
       stalled.length > 0
         ? `has made no progress for ${formatDuration(stallMs)} (${causes.join('; ')})`
@@ -104,7 +110,7 @@ export class CatchUpWatch {
       ...round,
       rounds: 0,
       reached: 0,
-      attempts: { match, furthest: 0, failed: 0 },
+      furthest: { match, reached: 0, atMs: now, failedAtMs: [] },
       writtenBytes: 0,
       movedAtMs: now,
       sample: { lag, atMs: now },
@@ -116,8 +122,11 @@ export class CatchUpWatch {
     const reached = match + (transfer?.sent ?? 0);
     const isConnected = this.context.linkTo(id)?.connected === true;
     const isAbsent = reached === 0 && this.required.includes(id) && !isConnected;
-    if (advance(node, match, reached) || (isAbsent && this.record.request?.waitForStart))
-      node = { ...node, writtenBytes: 0, movedAtMs: now };
+    if (match !== node.furthest.match || reached > node.furthest.reached)
+      node.furthest = { match, reached, atMs: now, failedAtMs: [] };
+    else if (reached < node.reached) node.furthest.failedAtMs.push(now);
+    if (reached !== node.reached || (isAbsent && this.record.request?.waitForStart))
+      node = { ...node, reached, writtenBytes: 0, movedAtMs: now };
     const awaitsFile = isConnected && state === 'probe' && nextIdx < options.store.firstIndex();
     const { writtenBytes } = options.store.snapshots;
     if (awaitsFile && writtenBytes > node.writtenBytes) node = { ...node, writtenBytes, movedAtMs: now };
@@ -144,27 +153,21 @@ export class CatchUpWatch {
       ready: isConnected && state === 'replicate' && lag <= maxLag && isQuick,
     };
   }
-
-  private stallCause(node: CatchUp): string {
-    const link = this.context.linkTo(node.id);
-    if (!link?.connected) return link?.error || 'not connected';
-    const keepsFailing = (this.tracked.get(node.id)?.attempts.failed ?? 0) >= FAILED_TRANSFERS_MAX;
-    if (keepsFailing || node.snapshotBytesWritten !== undefined)
-      return 'it has not got its snapshot: see the log of the leader';
-    if (node.state === 'probe') return 'it does not respond to appends';
-    if (node.state !== 'snapshot') return `it stopped acknowledging, ${node.lag} entries behind`;
-    if (node.snapshotBytesTotal === undefined) return 'it has not acknowledged the snapshot';
-    return `its snapshot is stalled at ${node.snapshotBytesSent} of ${node.snapshotBytesTotal} bytes`;
-  }
 }
 
-/** Records the position of a node, and returns whether that is progress. */
-function advance(node: Tracked, match: number, reached: number): boolean {
-  if (reached === node.reached) return false;
-  const isSameMatch = match === node.attempts.match;
-  const furthest = isSameMatch ? node.attempts.furthest : 0;
-  const failed = isSameMatch ? node.attempts.failed + Number(reached < node.reached) : 0;
-  node.reached = reached;
-  node.attempts = { match, furthest: Math.max(furthest, reached), failed };
-  return failed < FAILED_TRANSFERS_MAX || reached > furthest;
+/** For how long the snapshot transfers to a node have kept failing. A transfer that is still running does not count. */
+function failingMs(node: Tracked | undefined): number {
+  const { atMs = 0, failedAtMs = [] } = node?.furthest ?? {};
+  return failedAtMs.length > FAILED_TRANSFERS_MAX ? failedAtMs.at(-1)! - atMs : 0;
+}
+
+const noSnapshot = 'it has not got its snapshot: see the log of the leader';
+
+function stallCause(node: CatchUp, link: LinkStatus | undefined): string {
+  if (!link?.connected) return link?.error || 'not connected';
+  if (node.snapshotBytesWritten !== undefined) return noSnapshot;
+  if (node.state === 'probe') return 'it does not respond to appends';
+  if (node.state !== 'snapshot') return `it stopped acknowledging, ${node.lag} entries behind`;
+  if (node.snapshotBytesTotal === undefined) return 'it has not acknowledged the snapshot';
+  return `its snapshot is stalled at ${node.snapshotBytesSent} of ${node.snapshotBytesTotal} bytes`;
 }

@@ -207,11 +207,11 @@ class ChangeRun implements Execution {
   }
 
   /** Broken links fail a change, unless it is joint. A joint change waits for a repair or an abort. */
-  private splitFailure({ request }: ChangeRecord, step: Wait, waitedMs: number): string | undefined {
+  private splitFailure({ request, to }: ChangeRecord, step: Wait, waitedMs: number): string | undefined {
     const { isJoint, options } = this.context;
     const { stallMs = options.config.catchUpStallMs } = request ?? {};
     if (isJoint || step.for !== 'links' || waitedMs <= stallMs) return undefined;
-    return 'the new voters do not reach each other; the voters stay as they are';
+    return `${electionObstacle(this.context, to?.voters)?.text}; the voters stay as they are`;
   }
 
   /** For `--promote-when voter-down`: the reason to promote now, if a voter has been down or stalled long enough. */

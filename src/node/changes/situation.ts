@@ -8,7 +8,8 @@ import {
   GetChangeResponse,
   type QuorumAcks,
 } from '../../gen/raftctl/v1/member.js';
-import { type ElectionObstacle, isBeyondAbort, isIsolated, isSplit } from '../../membership/index.js';
+import { brokenLinksOf, type ElectionObstacle, isBeyondAbort, isSplit } from '../../membership/index.js';
+import { except } from '../../membership/target.js';
 import { braces } from '../../membership/words.js';
 import type { NodeContext } from '../context.js';
 import { successionOf } from '../leadership/transfer.js';
@@ -92,18 +93,30 @@ export function goalOf({ abortRequested, from, to }: ChangeRecord) {
 /** Why these voters could not work on their own. Undefined if they could, or if this node does not lead. */
 export function electionObstacle(context: NodeContext, voters: readonly number[] = []): ElectionObstacle | undefined {
   if (!context.isLeader) return undefined;
-  const topology = successionOf(context);
-  // Such a learner catches up from this leader, but would be cut off after the leader has left.
-  const isCutOff = (id: number) => !context.isVoter(id) && isIsolated(topology, id, voters);
-  if (isSplit(topology, voters) || voters.some(isCutOff)) {
-    const text = `the voters ${braces(voters)} do not reach each other`;
-    return { kind: 'links', text, remedy: 'let the voters reach each other: raftctl check net' };
-  }
+  const text = linkProblem(context, voters);
+  if (text !== undefined) return { kind: 'links', text, remedy: 'let the voters reach each other: raftctl check net' };
   const live = voters.flatMap((id) => context.linkTo(id) ?? []).filter(({ connected }) => connected);
   const hasCandidate = voters.includes(context.options.id) || live.some(({ electionsPaused }) => !electionsPaused);
   if (hasCandidate || live[0] === undefined) return undefined;
-  const text = `elections are paused on all of ${braces(voters)} that answer`;
-  return { kind: 'paused', text, remedy: `let a paused voter lead: raftctl node election resume ${live[0].id}` };
+  const remedy = `let a paused voter lead: raftctl node election resume ${live[0].id}`;
+  return { kind: 'paused', text: `elections are paused on all of ${braces(voters)} that answer`, remedy };
+}
+
+/**
+ * The voters need a connected majority. A learner that replaces a running voter must also reach all running voters.
+ * It catches up from the leader alone, so the lost tolerance would show only at the next failure.
+ */
+function linkProblem(context: NodeContext, voters: readonly number[]): string | undefined {
+  const topology = successionOf(context);
+  if (isSplit(topology, voters)) return `the voters ${braces(voters)} do not reach each other`;
+  if (!topology.voters.some((id) => topology.live.has(id) && !voters.includes(id))) return undefined;
+  const live = voters.filter((id) => topology.live.has(id));
+  const names = (ids: readonly number[]) => ids.map((id) => nameIn(context.members, id)).join(', ');
+  for (const learner of live.filter((id) => !context.isVoter(id))) {
+    const missed = brokenLinksOf(topology, live).filter((pair) => pair.includes(learner));
+    if (missed.length > 0) return `${names([learner])} does not reach ${names(except(missed.flat(), [learner]))}`;
+  }
+  return undefined;
 }
 
 /** The remedy for an obstacle. A pause may be intended, so it counts only while the change waits for it. */

@@ -37,12 +37,20 @@ describe('a move to voters that do not reach each other', () => {
     await put(leader, 'a');
   });
 
-  it('does not replace the leader with a node that reaches only the leader', async () => {
+  it.each([[[2, 3, 4]], [[1, 2, 4]]])('keeps a running voter if its successor misses one of %j', async (voters) => {
     const leader = await withNewNodes();
-    for (const id of [2, 3]) cluster.network.cut(id, 4);
-    const id = await begin(leader, { voters: sets(2, 3, 4), peers: peers(4), stallMs: 2000 });
-    expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.FAILED });
+    cluster.network.cut(2, 4);
+    const id = await begin(leader, { voters: sets(...voters), peers: peers(4), stallMs: 2000 });
+    expect(await ended(cluster, id)).toMatchObject({ text: 'n4 does not reach n2; the voters stay as they are' });
     expect(shape(leader)).toBe('123//4/');
+  });
+
+  it('replaces a dead voter even with such a successor', async () => {
+    const leader = await withNewNodes();
+    await cluster.crash(3);
+    cluster.network.cut(2, 4);
+    await change(leader, { voters: sets(1, 2, 4), peers: peers(4) });
+    expect(shape(leader)).toBe('124///');
   });
 
   it('records the cause while it waits, and ends after the repair', async () => {

@@ -240,7 +240,7 @@ describe('a new voter whose snapshot transfers break', () => {
 
   it.each([
     ['one breaks just before its end', (attempt: number) => (attempt === 1 ? 9 : 10)],
-    ['several break at their start', (attempt: number) => (attempt <= 3 ? 1 : 10)],
+    ['one gets far, and two more break early', (attempt: number) => [9, 2, 2][attempt - 1] ?? 10],
   ])('is promoted if %s', async (_, chunksOf) => {
     const leader = await leaderWithBadLink(chunksOf);
     await change(leader, wanted);

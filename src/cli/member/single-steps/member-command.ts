@@ -83,7 +83,7 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
       });
     }
     if (changed) {
-      if (isLive) await refuseSecondMove(cluster, roster, member, address);
+      if (isLive) await refuseSecondMove(cluster, roster, member);
       const lines = [
         await this.clusterLine(roster.clusterId),
         `  peer URL of ${name || id}`,
@@ -187,14 +187,14 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
  * Two voters that do not listen at their peer URLs cannot connect to each other. Their open connections would hide that.
  * The check needs a client that can reach peer ports, which the old URL shows.
  */
-async function refuseSecondMove(cluster: SingleSteps, { members }: Roster, moving: RosterMember, peerUrl: string) {
+async function refuseSecondMove(cluster: SingleSteps, { members }: Roster, moving: RosterMember) {
   const listens = async (urls: readonly string[]) =>
     (await Promise.all(urls.map((url) => cluster.listensAt(url)))).includes(true);
-  if (!(await listens(moving.peerUrls)) || (await listens([peerUrl]))) return;
+  if (!(await listens(moving.peerUrls))) return;
   for (const { id, name, role, isLive, peerUrls } of members) {
     if (id === moving.id || role !== 'voter' || !isLive || (await listens(peerUrls))) continue;
-    throw new RaftctlError('E_REFUSED', `${name} and ${moving.name} could not connect to each other again`, {
-      facts: [`${name} does not answer at its peer URL ${peerUrls}`, `${moving.name} does not answer at ${peerUrl}`],
+    throw new RaftctlError('E_REFUSED', `${name} and ${moving.name} might not connect to each other again`, {
+      facts: [`${name} does not answer at its peer URL ${peerUrls}`],
       hint: `first restart ${name} at its peer URL; if it listens there already, stop ${moving.name} for the update`,
     });
   }
