@@ -152,8 +152,8 @@ class Batch {
         const outcomes = this.#settle(stream);
         if (outcomes.length > 0 || this.finished) return outcomes;
         const { refusal, failure } = stream;
-        // An overloaded leader still answers those that it took. Without these answers, the window would never move.
-        if (refusal && (refusal.code !== 'E_OVERLOADED' || this.#inFlight(stream).length === 0)) throw refusal;
+        // The other answers show which proposals the node took. Under overload, only they move the window.
+        if (refusal && (refusal.changed !== 'no' || this.#inFlight(stream).length === 0)) throw refusal;
         if (failure) throw failure;
         if (!(await this.#waitForActivity(deadlineMs))) throw timeoutError(node.address, 'unknown');
       }
@@ -228,7 +228,7 @@ class Batch {
     const sent = Array.from({ length: this.#sent - this.#answered }, (_, at) => this.#answered + at);
     const open = sent.filter((position) => this.#waiting.has(position) && !refused.has(position));
     if (failure?.changed !== 'no') return open;
-    // Only the last message can exceed the limit of a node. Another error before any response refuses the whole call.
+    // A node reads nothing from an oversized message on. Another error before any response refuses the whole call.
     if (failure.code === 'E_TOO_LARGE') return open.slice(0, -1);
     return hasResponded ? open : [];
   }
@@ -264,7 +264,7 @@ class Batch {
         const failure = fromDetail(error ?? ErrorDetail.create());
         const end = Math.min(firstTag + count, this.#taken);
         if (isTransient(failure)) {
-          if (stream.refusal === undefined || stream.refusal.code === 'E_OVERLOADED') stream.refusal = failure;
+          if (stream.refusal?.changed !== 'unknown') stream.refusal = failure;
           if (failure.changed === 'no') for (let at = firstTag; at < end; at++) stream.refused.add(at);
           continue;
         }

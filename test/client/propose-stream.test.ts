@@ -1,4 +1,4 @@
-import type { ServerDuplexStream } from '@grpc/grpc-js';
+import { type ServerDuplexStream, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { type BatchItem, type BatchOutcome, type Client, createClient } from '../../src/client/index.js';
@@ -114,19 +114,30 @@ test('a leader hint redirects the stream, and a permanent refusal becomes an out
   ]);
 });
 
-test('a refusal of a later proposal does not say that nothing changed while an earlier one is unanswered', async () => {
-  const refuseFrom = (firstTag: number) => {
-    const error = ErrorDetail.create({ code: 'E_NO_SPACE', message: 'full', retryable: true, changed: Changed.NO });
-    nodes[0].onProposals = (call) => {
-      call.on('data', () => call.write({ applied: [], failed: [{ firstTag, count: 3, error }] }));
-    };
+const full = ErrorDetail.create({ code: 'E_NO_SPACE', message: 'full', retryable: true, changed: Changed.NO });
+
+test('an error does not say that nothing changed while an earlier proposal is unanswered', async () => {
+  nodes[0].onProposals = (call) => {
+    call.on('data', () => {
+      call.write({ applied: [], failed: [{ firstTag: 1, count: 2, error: full }] });
+      call.emit('error', { code: status.PERMISSION_DENIED, details: 'the token was removed' });
+    });
   };
-  refuseFrom(1);
   await expect(all(client.proposeStream(items(3)))).rejects.toMatchObject({
     code: 'E_OUTCOME_UNKNOWN',
+    message: '1 proposal got no answer, and may or may not be applied',
     hint: expect.stringContaining(client.clientId),
   });
-  refuseFrom(0);
+});
+
+test('a batch that is refused in several responses has changed nothing', async () => {
+  nodes[0].onProposals = (call) => {
+    call.on('data', async () => {
+      call.write({ applied: [], failed: [{ firstTag: 0, count: 1, error: full }] });
+      await client.nodeStatus(1);
+      call.write({ applied: [], failed: [{ firstTag: 1, count: 2, error: full }] });
+    });
+  };
   await expect(all(client.proposeStream(items(3)))).rejects.toMatchObject({ code: 'E_NO_SPACE', changed: 'no' });
 });
 
