@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
 import { RaftctlError } from '../../base/errors.js';
-import { isSilent } from '../../base/limits.js';
 import { features } from '../../base/peer-facts.js';
 import {
   ChangeMembersRequest,
@@ -9,7 +8,6 @@ import {
   ChangeRecord,
   ChangeResult,
   Member,
-  SpaceLevel,
 } from '../../gen/raftctl/v1/member.js';
 import {
   differingOptions,
@@ -28,6 +26,7 @@ import { successionOf } from '../leadership/transfer.js';
 import type { Announcements } from '../members/roster.js';
 import { selfAbilities } from '../options.js';
 import { isRunning } from '../state/change-records.js';
+import { liveIds } from './situation.js';
 
 /** Collects this leader's input for the planner. @param running id of the running change, or empty */
 export function planningFacts(context: NodeContext, announcements: Announcements, running: string): PlanningFacts {
@@ -40,19 +39,6 @@ export function planningFacts(context: NodeContext, announcements: Announcements
       .map(([peer, progress]) => [peer, { match: knownMatch(progress), state: progress.state }]),
   );
   const leaderForMs = context.leaderSinceMs === undefined ? 0 : clock() - context.leaderSinceMs;
-  // A new leader has not heard from all voters yet. A learner may be far behind, as long as it makes progress.
-  const fallsBehind = (peer: number) =>
-    context.isVoter(peer)
-      ? leaderForMs > context.electionTimeoutMs && context.progresses.isFarBehind(peer, context.matchOf(peer))
-      : context.progresses.stalledMs(peer) !== undefined;
-  // A node with a full disk acknowledges no new entries, even if it does not lag yet.
-  const isFull = (peer: number) => context.linkTo(peer)?.space === SpaceLevel.FULL;
-  // After an election, the connection to a frozen old leader is still open.
-  const answers = (peer: number) => {
-    const recentActive = raft.tracker.progress.get(peer)?.recentActive ?? false;
-    return !isSilent(context.linkTo(peer)?.lastSeenMs ?? 0, recentActive, context.electionTimeoutMs);
-  };
-  const isLive = (peer: number) => answers(peer) && !fallsBehind(peer) && !isFull(peer);
   return {
     confState,
     configIndex,
@@ -65,7 +51,7 @@ export function planningFacts(context: NodeContext, announcements: Announcements
     leaderForMs,
     tickMs: config.tickMs,
     electionTimeoutMs: context.electionTimeoutMs,
-    live: new Set([...context.quorum.reachableIds()].filter(isLive)),
+    live: liveIds(context),
     progress,
     commit: raft.raftLog.committed,
     applied: context.applied.index,

@@ -1,3 +1,4 @@
+import { isSilent } from '../../base/limits.js';
 import { majority } from '../../base/majority.js';
 import { refusalOf } from '../../base/peer-facts.js';
 import { nameIn, nameOrDefault } from '../../base/words.js';
@@ -7,9 +8,11 @@ import {
   type ChangeRecord,
   GetChangeResponse,
   type QuorumAcks,
+  SpaceLevel,
 } from '../../gen/raftctl/v1/member.js';
 import { brokenLinksOf, type ElectionObstacle, isBeyondAbort, isSplit } from '../../membership/index.js';
 import { except } from '../../membership/target.js';
+import { toleratedFailures } from '../../membership/what-if.js';
 import { braces } from '../../membership/words.js';
 import type { NodeContext } from '../context.js';
 import { successionOf } from '../leadership/transfer.js';
@@ -103,26 +106,58 @@ export function electionObstacle(context: NodeContext, voters: readonly number[]
 }
 
 /**
- * The voters need a connected majority. A learner that replaces a running voter must also reach all running voters.
- * It catches up from the leader alone, so the lost tolerance would show only at the next failure.
+ * The voters need a connected majority. If a voter leaves, the broken links of new voters must not lower the tolerance.
+ * The plan could not know those links, and a learner catches up from the leader alone.
  */
 function linkProblem(context: NodeContext, voters: readonly number[]): string | undefined {
   const topology = successionOf(context);
   if (isSplit(topology, voters)) return `the voters ${braces(voters)} do not reach each other`;
-  if (!topology.voters.some((id) => topology.live.has(id) && !voters.includes(id))) return undefined;
-  const live = voters.filter((id) => topology.live.has(id));
-  const names = (ids: readonly number[]) => ids.map((id) => nameIn(context.members, id)).join(', ');
-  for (const learner of live.filter((id) => !context.isVoter(id))) {
-    const missed = brokenLinksOf(topology, live).filter((pair) => pair.includes(learner));
-    if (missed.length > 0) return `${names([learner])} does not reach ${names(except(missed.flat(), [learner]))}`;
-  }
-  return undefined;
+  if (except(topology.voters, voters).length === 0) return undefined;
+  const live = liveIds(context);
+  const broken = brokenLinksOf(topology, [...live]);
+  const isOfNewVoter = (pair: readonly number[]) =>
+    pair.every((id) => voters.includes(id)) && pair.some((id) => !context.isVoter(id));
+  const missing = broken.filter(isOfNewVoter);
+  if (missing.length === 0) return undefined;
+  const tolerated = (set: readonly number[], brokenLinks: typeof broken) =>
+    toleratedFailures({
+      sets: [set],
+      live,
+      brokenLinks,
+      leader: topology.leader,
+      logs: new Map(),
+      declining: new Set(),
+    });
+  const known = broken.filter((pair) => !missing.includes(pair));
+  if (tolerated(voters, broken) >= Math.min(tolerated(voters, known), tolerated(topology.voters, broken)))
+    return undefined;
+  const pairs = missing.map((pair) => pair.map((id) => nameIn(context.members, id)).join(' and '));
+  return `the failure tolerance would drop, with no link between ${pairs.join(', ')}`;
 }
 
-/** The remedy for an obstacle. A pause may be intended, so it counts only while the change waits for it. */
+/** The nodes that answer the leader and acknowledge its entries, including the leader. */
+export function liveIds(context: NodeContext): Set<number> {
+  const leaderForMs = context.leaderSinceMs === undefined ? 0 : context.options.clock() - context.leaderSinceMs;
+  // A new leader has not heard from all voters yet. A learner may be far behind, as long as it makes progress.
+  const fallsBehind = (peer: number) =>
+    context.isVoter(peer)
+      ? leaderForMs > context.electionTimeoutMs && context.progresses.isFarBehind(peer, context.matchOf(peer))
+      : context.progresses.stalledMs(peer) !== undefined;
+  // A node with a full disk acknowledges no new entries, even if it does not lag yet.
+  const isFull = (peer: number) => context.linkTo(peer)?.space === SpaceLevel.FULL;
+  // After an election, the connection to a frozen old leader is still open.
+  const answers = (peer: number) => {
+    const recentActive = context.core.raft.tracker.progress.get(peer)?.recentActive ?? false;
+    return !isSilent(context.linkTo(peer)?.lastSeenMs ?? 0, recentActive, context.electionTimeoutMs);
+  };
+  return new Set([...context.quorum.reachableIds()].filter((id) => answers(id) && !fallsBehind(id) && !isFull(id)));
+}
+
+/** The remedy for an obstacle. It counts while the change waits for it, or if it splits a joint configuration. */
 function awaitedRepair(context: NodeContext, record: ChangeRecord, run?: Execution): string | undefined {
   const obstacle = electionObstacle(context, goalOf(record)?.voters);
-  return obstacle?.kind === 'paused' && run?.obstacleSinceMs === undefined ? undefined : obstacle?.remedy;
+  const counts = run?.obstacleSinceMs !== undefined || (context.isJoint && obstacle?.kind === 'links');
+  return counts ? obstacle?.remedy : undefined;
 }
 
 function isBroken({ voters, needed, missing }: QuorumAcks): boolean {

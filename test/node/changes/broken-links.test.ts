@@ -41,8 +41,15 @@ describe('a move to voters that do not reach each other', () => {
     const leader = await withNewNodes();
     cluster.network.cut(2, 4);
     const id = await begin(leader, { voters: sets(...voters), peers: peers(4), stallMs: 2000 });
-    expect(await ended(cluster, id)).toMatchObject({ text: 'n4 does not reach n2; the voters stay as they are' });
+    expect(await ended(cluster, id)).toMatchObject({ text: expect.stringContaining('no link between n2 and n4') });
     expect(shape(leader)).toBe('123//4/');
+  });
+
+  it('replaces a voter whose successor lacks only the same link', async () => {
+    const leader = await withNewNodes();
+    for (const id of [3, 4]) cluster.network.cut(2, id);
+    await change(leader, { voters: sets(1, 2, 4), peers: peers(4) });
+    expect(shape(leader)).toBe('124///');
   });
 
   it('replaces a dead voter even with such a successor', async () => {
