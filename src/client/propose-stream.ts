@@ -228,7 +228,7 @@ class Batch {
     const sent = Array.from({ length: this.#sent - this.#answered }, (_, at) => this.#answered + at);
     const open = sent.filter((position) => this.#waiting.has(position) && !refused.has(position));
     if (failure?.changed !== 'no') return open;
-    // A node reads nothing from an oversized message on. Another error before any response refuses the whole call.
+    // A node stops reading at an oversized message. Any other error before the first response refuses the whole call.
     if (failure.code === 'E_TOO_LARGE') return open.slice(0, -1);
     return hasResponded ? open : [];
   }
@@ -262,13 +262,13 @@ class Batch {
       }
       for (const { firstTag, count, error } of failed) {
         const failure = fromDetail(error ?? ErrorDetail.create());
-        const end = Math.min(firstTag + count, this.#taken);
+        const [start, end] = [Math.max(firstTag, this.#answered), Math.min(firstTag + count, this.#taken)];
         if (isTransient(failure)) {
           if (stream.refusal?.changed !== 'unknown') stream.refusal = failure;
-          if (failure.changed === 'no') for (let at = firstTag; at < end; at++) stream.refused.add(at);
+          if (failure.changed === 'no') for (let at = start; at < end; at++) stream.refused.add(at);
           continue;
         }
-        for (let position = firstTag; position < end; position++) {
+        for (let position = start; position < end; position++) {
           if (failure.code === 'E_SESSION_EXPIRED') this.#expired = this.#waiting.get(position)?.session;
           const failed = this.#doubtful.has(position) ? failure.with({ changed: 'unknown' }) : failure;
           if (this.#complete(position, false)) outcomes.push({ position, failed });

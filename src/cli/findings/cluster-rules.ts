@@ -265,16 +265,14 @@ function failedElection({ view, members }: Facts): Cause {
   const brokenLinks = view.nodes.flatMap(({ name, status }) =>
     (status?.links ?? [])
       .filter(({ id, connected }) => !connected && nodes.includes(id))
-      .map((link) => ({ name, ...link })),
+      .map(({ id, error }) => `${name} does not reach ${nameOf(id, view)}${error && `: ${error}`}`),
   );
   if (brokenLinks.length > 0) {
-    const isTls = brokenLinks.some(({ error }) => error.startsWith(notSecured));
+    const isTls = brokenLinks.some((line) => line.includes(notSecured));
     const repair = isTls ? 'compare their certificates and CA files' : 'repair the network between them';
     return {
       what: 'the voters answer this client, but do not reach each other',
-      evidence: brokenLinks.map(
-        ({ name, id, error }) => `${name} does not reach ${nameOf(id, view)}${error && `: ${error}`}`,
-      ),
+      evidence: brokenLinks,
       next: [hasMixedFormats(view) ? sameReleaseHint : repair, wait],
       nodes,
       explains: ['W_LINK'],

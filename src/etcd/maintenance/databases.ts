@@ -46,7 +46,7 @@ export class EtcdDatabases {
 
   /**
    * etcd lets more users compact than defragment, and a compaction cannot be undone. A hash needs the same role as a
-   * defragmentation, and costs nothing for a future revision.
+   * defragmentation, and costs nothing for a future revision. It must run as the same user as the changes.
    */
   async #requireAdmin(): Promise<void> {
     const request = { revision: String(Number.MAX_SAFE_INTEGER) };

@@ -11,7 +11,6 @@ import {
   SpaceLevel,
 } from '../../gen/raftctl/v1/member.js';
 import { brokenLinksOf, type ElectionObstacle, isBeyondAbort, isSplit } from '../../membership/index.js';
-import { except } from '../../membership/target.js';
 import { toleratedFailures } from '../../membership/what-if.js';
 import { braces } from '../../membership/words.js';
 import type { NodeContext } from '../context.js';
@@ -112,7 +111,7 @@ export function electionObstacle(context: NodeContext, voters: readonly number[]
 function linkProblem(context: NodeContext, voters: readonly number[]): string | undefined {
   const topology = successionOf(context);
   if (isSplit(topology, voters)) return `the voters ${braces(voters)} do not reach each other`;
-  if (except(topology.voters, voters).length === 0) return undefined;
+  if (topology.voters.every((id) => voters.includes(id))) return undefined;
   const live = liveIds(context);
   const broken = brokenLinksOf(topology, [...live]);
   const isOfNewVoter = (pair: readonly number[]) =>
@@ -153,7 +152,7 @@ export function liveIds(context: NodeContext): Set<number> {
   return new Set([...context.quorum.reachableIds()].filter((id) => answers(id) && !fallsBehind(id) && !isFull(id)));
 }
 
-/** The remedy for an obstacle. It counts while the change waits for it, or if it splits a joint configuration. */
+/** The remedy for an obstacle. A pause or a spare with a broken link counts only while the change waits for it. */
 function awaitedRepair(context: NodeContext, record: ChangeRecord, run?: Execution): string | undefined {
   const obstacle = electionObstacle(context, goalOf(record)?.voters);
   const counts = run?.obstacleSinceMs !== undefined || (context.isJoint && obstacle?.kind === 'links');
