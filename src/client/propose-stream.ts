@@ -53,7 +53,7 @@ export async function* proposeStream(
   filled.catch(() => {});
   const close = () => batch.close();
   context.signal?.addEventListener('abort', close);
-  // Between two polls the batch is unfinished too.
+  // Lets Ctrl-C show the request id between two polls too.
   const unfinished = { hint: retryHint(write.requestId) };
   try {
     while (await batch.hasWork()) {
@@ -152,7 +152,7 @@ class Batch {
         const outcomes = this.#settle(stream);
         if (outcomes.length > 0 || this.finished) return outcomes;
         const { refusal, failure } = stream;
-        // The other answers show which proposals the node took. Under overload, only they move the window.
+        // After a refusal, wait for the other answers. An overloaded leader may have taken a part of the window.
         if (refusal && (refusal.changed !== 'no' || this.#inFlight(stream).length === 0)) throw refusal;
         if (failure) throw failure;
         if (!(await this.#waitForActivity(deadlineMs))) throw timeoutError(node.address, 'unknown');

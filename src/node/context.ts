@@ -148,6 +148,11 @@ export class NodeContext {
     return this.applied.term === this.core.raft.term;
   }
 
+  /** 0 unless this node leads. */
+  get leaderForMs(): number {
+    return this.leaderSinceMs === undefined ? 0 : this.options.clock() - this.leaderSinceMs;
+  }
+
   get electionTimeoutMs(): number {
     return this.options.config.electionTicks * this.options.config.tickMs;
   }

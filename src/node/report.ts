@@ -22,7 +22,7 @@ const pageBytes = 1024 * 1024;
 
 /** The fields of a `NodeStatus` that come from the context. Needs neither a leader nor a quorum. */
 export function nodeStatus(context: NodeContext) {
-  const { store, config, transport, clock, id, name, address, version, stateMachine } = context.options;
+  const { store, config, transport, id, name, address, version, stateMachine } = context.options;
   const self = context.memberById(id);
   const links = transport.links();
   const peerLinks = links.map(({ distances = [] }) => distances);
@@ -45,7 +45,7 @@ export function nodeStatus(context: NodeContext) {
     members: [...context.members],
     log: logStatus(context),
     transferee: context.core.raft.leadTransferee,
-    leaderForMs: context.leaderSinceMs === undefined ? 0 : Math.round(clock() - context.leaderSinceMs),
+    leaderForMs: Math.round(context.leaderForMs),
     storage: store.status(),
     links: links.map((link) => ({ ...link, lastSeenMs: link.lastSeenMs && Math.round(link.lastSeenMs) })),
     snapshots: [...store.snapshots.list()],

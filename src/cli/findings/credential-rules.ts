@@ -55,9 +55,10 @@ export const credentialRules = {
   },
 
   *differentIssuers({ view }) {
-    const issuers = membersIn(view).flatMap(({ status }) => (status?.credentials ? [status.credentials.issuers] : []));
-    const known = issuers.filter(({ length }) => length > 0);
-    if (known[0] === undefined || known[0].some((issuer) => known.every((own) => own.includes(issuer)))) return;
+    const [first, ...others] = membersIn(view)
+      .map(({ status }) => status?.credentials?.issuers ?? [])
+      .filter(({ length }) => length > 0);
+    if (first === undefined || first.some((issuer) => others.every((issuers) => issuers.includes(issuer)))) return;
     yield {
       id: 'different-issuers',
       code: 'W_CREDENTIALS',
@@ -103,7 +104,7 @@ export function restartProblem(id: number, view: ClusterView): string | undefine
   const { status, error } = members.find((member) => member.id === id) ?? {};
   const { live } = situationOf(view);
   if (status === undefined && !live.has(id)) return undefined;
-  // Such a member hides its CA file, and may refuse other nodes too.
+  // A member that refuses this client may refuse other nodes too, and its CA file is unknown.
   const refusing = members.find((other) => live.has(other.id) && mayDistrust(other.error, usesTls(view)));
   if (refusing !== undefined) return `${refusing.name} refuses this client, and may have another CA file`;
   if (status === undefined) return error?.code === 'E_TLS' ? error.message : undefined;

@@ -196,7 +196,7 @@ function batchError({ count, failed, expired, refusal, stop }: BatchEnd, request
   if (stop !== undefined) {
     const message = `the batch stopped after ${counted(count, 'applied proposal')}: ${stop.message}`;
     const again = `add or remove no line, and send the batch again with --request-id ${shellWord(requestId)}`;
-    // A corrected first line would begin a new session. A later one may count as sent already.
+    // A corrected first line would begin a new session. Another corrected line may be skipped as already sent.
     const refused = refusal === undefined ? '' : '; leave refused lines unchanged, and correct them in another batch';
     const hint = `fix the cause, ${again}${refused}`;
     const changed = stop.changed === 'unknown' ? 'unknown' : 'yes';

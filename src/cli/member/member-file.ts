@@ -266,6 +266,7 @@ function changeCommands(
   joiners: ReadonlyMap<SpecId, string>,
 ): string[] {
   if (differences.every(({ now, wanted: next }) => now?.set === next?.set)) return [];
+  // Only a member that differs gets a `--peer`, which its name needs.
   const word = (id: SpecId) => (differences.some((other) => other.id === id) && joiners.get(id)) || id;
   const ids = (set: string) => [...wanted].flatMap(([id, member]) => (member.set === set ? word(id) : [])).sort(byId);
   const peers = differences.flatMap(({ id, kind, wanted: next }) => {

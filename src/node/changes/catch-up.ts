@@ -7,7 +7,7 @@ import type { LinkStatus } from '../ports.js';
 
 /** Interval between two samples of a node's rate. */
 const SAMPLE_MS = 500;
-/** A node has stalled if more transfers in a row fail without getting further, for longer than the stall timeout. */
+/** This many snapshot transfers may fail without getting further. After that, the stall timeout applies to them. */
 const FAILED_TRANSFERS_MAX = 3;
 
 /** The progress of one node. */

@@ -30,7 +30,7 @@ import { liveIds } from './situation.js';
 
 /** Collects this leader's input for the planner. @param running id of the running change, or empty */
 export function planningFacts(context: NodeContext, announcements: Announcements, running: string): PlanningFacts {
-  const { id, store, clock, config } = context.options;
+  const { id, store, config } = context.options;
   const { raft } = context.core;
   const { confState, configIndex } = context.applied;
   const progress = new Map(
@@ -38,7 +38,6 @@ export function planningFacts(context: NodeContext, announcements: Announcements
       .filter(([peer]) => peer !== id)
       .map(([peer, progress]) => [peer, { match: knownMatch(progress), state: progress.state }]),
   );
-  const leaderForMs = context.leaderSinceMs === undefined ? 0 : clock() - context.leaderSinceMs;
   return {
     confState,
     configIndex,
@@ -48,7 +47,7 @@ export function planningFacts(context: NodeContext, announcements: Announcements
     preferredZone: context.preference.zone,
     isPinned: context.isPinned,
     distances: successionOf(context).distances,
-    leaderForMs,
+    leaderForMs: context.leaderForMs,
     tickMs: config.tickMs,
     electionTimeoutMs: context.electionTimeoutMs,
     live: liveIds(context),

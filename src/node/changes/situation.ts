@@ -127,20 +127,20 @@ function linkProblem(context: NodeContext, voters: readonly number[]): string | 
       logs: new Map(),
       declining: new Set(),
     });
-  const known = broken.filter((pair) => !missing.includes(pair));
-  if (tolerated(voters, broken) >= Math.min(tolerated(voters, known), tolerated(topology.voters, broken)))
-    return undefined;
+  const today = tolerated(topology.voters, broken);
+  const otherBroken = broken.filter((pair) => !isOfNewVoter(pair));
+  const planned = tolerated(voters, otherBroken);
+  if (tolerated(voters, broken) >= Math.min(today, planned)) return undefined;
   const pairs = missing.map((pair) => pair.map((id) => nameIn(context.members, id)).join(' and '));
   return `the failure tolerance would drop, with no link between ${pairs.join(', ')}`;
 }
 
 /** The nodes that answer the leader and acknowledge its entries, including the leader. */
 export function liveIds(context: NodeContext): Set<number> {
-  const leaderForMs = context.leaderSinceMs === undefined ? 0 : context.options.clock() - context.leaderSinceMs;
   // A new leader has not heard from all voters yet. A learner may be far behind, as long as it makes progress.
   const fallsBehind = (peer: number) =>
     context.isVoter(peer)
-      ? leaderForMs > context.electionTimeoutMs && context.progresses.isFarBehind(peer, context.matchOf(peer))
+      ? context.leaderForMs > context.electionTimeoutMs && context.progresses.isFarBehind(peer, context.matchOf(peer))
       : context.progresses.stalledMs(peer) !== undefined;
   // A node with a full disk acknowledges no new entries, even if it does not lag yet.
   const isFull = (peer: number) => context.linkTo(peer)?.space === SpaceLevel.FULL;
@@ -152,7 +152,7 @@ export function liveIds(context: NodeContext): Set<number> {
   return new Set([...context.quorum.reachableIds()].filter((id) => answers(id) && !fallsBehind(id) && !isFull(id)));
 }
 
-/** The remedy for an obstacle. A pause or a spare with a broken link counts only while the change waits for it. */
+/** The remedy for the obstacle that the change waits for, or for broken links in a joint configuration. */
 function awaitedRepair(context: NodeContext, record: ChangeRecord, run?: Execution): string | undefined {
   const obstacle = electionObstacle(context, goalOf(record)?.voters);
   const counts = run?.obstacleSinceMs !== undefined || (context.isJoint && obstacle?.kind === 'links');

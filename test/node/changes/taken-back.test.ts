@@ -169,17 +169,22 @@ describe('a joint configuration without one of its majorities', () => {
   });
 });
 
-describe('a new voter that waits for the leader to write a snapshot', () => {
-  const wanted = { voters: sets(1, 4), peers: peers(4), stallMs: 500 };
+const addFour = { voters: sets(1, 4), peers: peers(4), stallMs: 500 };
 
+/** A single voter with a compacted log, and the fresh node 4. Followers would look stalled when the clock jumps. */
+async function leaderWithSnapshot(values: number): Promise<TestNode> {
+  cluster = await MemoryCluster.bootstrapped([1]);
+  await cluster.start(4);
+  const leader = await cluster.leader();
+  for (let i = 0; i < values; i++) await put(leader, `key-${i}`, 'x'.repeat(200_000));
+  await leader.node.triggerSnapshot(0);
+  return leader;
+}
+
+describe('a new voter that waits for the leader to write a snapshot', () => {
   /** The state has twelve frames. Each takes 100 ms, and then `afterFrame` runs. */
   async function leaderWithSlowDisk(afterFrame: (position: number) => void): Promise<TestNode> {
-    // A follower would look stalled too, because the clock jumps without waiting for it.
-    cluster = await MemoryCluster.bootstrapped([1]);
-    await cluster.start(4);
-    const leader = await cluster.leader();
-    for (let i = 0; i < 12; i++) await put(leader, `key-${i}`, 'x'.repeat(200_000));
-    await leader.node.triggerSnapshot(0);
+    const leader = await leaderWithSnapshot(12);
     const handle = await open(process.execPath);
     const files: FileHandle = Object.getPrototypeOf(handle);
     await handle.close();
@@ -197,7 +202,7 @@ describe('a new voter that waits for the leader to write a snapshot', () => {
 
   it('is promoted, even if the file takes longer than the stall timeout', async () => {
     const leader = await leaderWithSlowDisk(() => {});
-    await change(leader, wanted);
+    await change(leader, addFour);
     expect(shape(leader)).toBe('14///');
   });
 
@@ -205,22 +210,16 @@ describe('a new voter that waits for the leader to write a snapshot', () => {
     const leader = await leaderWithSlowDisk((position) => {
       if (position > 500_000) throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
     });
-    await expect(change(leader, wanted)).rejects.toThrow(
+    await expect(change(leader, addFour)).rejects.toThrow(
       'node 4: it has not got its snapshot: see the log of the leader',
     );
   });
 });
 
 describe('a new voter whose snapshot transfers break', () => {
-  const wanted = { voters: sets(1, 4), peers: peers(4), stallMs: 500 };
-
   /** Each transfer reports ten chunks of 100 ms, or as many as `chunksOf` says. A shorter one breaks. */
   async function leaderWithBadLink(chunksOf: (attempt: number) => number): Promise<TestNode> {
-    cluster = await MemoryCluster.bootstrapped([1]);
-    await cluster.start(4);
-    const leader = await cluster.leader();
-    await put(leader, 'key');
-    await leader.node.triggerSnapshot(0);
+    const leader = await leaderWithSnapshot(1);
     const transport = cluster.network.ends.get(1)!;
     const send = transport.sendSnapshot.bind(transport);
     let attempt = 0;
@@ -243,13 +242,13 @@ describe('a new voter whose snapshot transfers break', () => {
     ['one gets far, and two more break early', (attempt: number) => [9, 2, 2][attempt - 1] ?? 10],
   ])('is promoted if %s', async (_, chunksOf) => {
     const leader = await leaderWithBadLink(chunksOf);
-    await change(leader, wanted);
+    await change(leader, addFour);
     expect(shape(leader)).toBe('14///');
   });
 
   it('stalls if they all break at the same place', async () => {
     const leader = await leaderWithBadLink(() => 3);
-    await expect(change(leader, wanted)).rejects.toThrow('node 4: it has not got its snapshot');
+    await expect(change(leader, addFour)).rejects.toThrow('node 4: it has not got its snapshot');
   });
 });
 

@@ -185,7 +185,7 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
 
 /**
  * Two voters that do not listen at their peer URLs cannot connect to each other. Their open connections would hide that.
- * The check needs a client that can reach peer ports, which the old URL shows.
+ * The check is skipped if this client cannot reach the old URL, because it may not reach any peer port.
  */
 async function refuseSecondMove(cluster: SingleSteps, { members }: Roster, moving: RosterMember) {
   const listens = async (urls: readonly string[]) =>
