@@ -3,7 +3,9 @@ import MemberChangeAbort from '../../commands/member/change/abort.js';
 import MemberChange from '../../commands/member/change.js';
 import MemberPromote from '../../commands/member/promote.js';
 import NodeUndrain from '../../commands/node/undrain.js';
+import Propose from '../../commands/propose.js';
 import { RaftctlError } from '../../src/base/errors.js';
+import { Changed, ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import { ChangePhase, ChangeRecord, GetChangeResponse, ListMembersResponse } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { bareEnvironment } from './bare-environment.js';
@@ -50,6 +52,17 @@ describe('a failure after an accepted request does not claim that nothing was ch
       return { change, notedOnly: false };
     });
     expect((await runCommand(MemberChangeAbort, 'member:change:abort', at)).stderr).toMatch(honestError);
+  });
+
+  test('propose, if only a later proposal is in doubt', async () => {
+    const errors = [
+      ErrorDetail.create({ code: 'E_USAGE', message: 'invalid', changed: Changed.NO }),
+      ErrorDetail.create({ code: 'E_SESSION_EXPIRED', message: 'no longer kept', changed: Changed.UNKNOWN }),
+    ];
+    const failed = errors.map((error, firstTag) => ({ firstTag, count: 1, error }));
+    nodes[0].onProposals = (call) => call.on('data', () => call.write({ applied: [], failed }));
+    const { stderr } = await runCommand(Propose, 'propose', ['x', '--count', '2', ...at]);
+    expect(stderr).toMatch(/no longer kept\n.*not known whether anything was changed/s);
   });
 
   test('node undrain', async () => {

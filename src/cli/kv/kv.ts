@@ -152,13 +152,14 @@ export async function proposeAll(client: Client, items: Proposals): Promise<{ ou
     'payload' in items ? [{ ok: await client.propose(items.kind, items.payload) }] : client.proposeStream(items);
   let [count, duplicates, failed, expired] = [0, 0, 0, 0];
   let [first, last]: (ProposeResponse | undefined)[] = [];
-  let [firstError, stop]: (RaftctlError | undefined)[] = [];
+  let [firstError, inDoubt, stop]: (RaftctlError | undefined)[] = [];
   let refusal: string | undefined;
   try {
     for await (const outcome of outcomes) {
       if ('failed' in outcome) {
         failed += 1;
         firstError ??= outcome.failed;
+        if (outcome.failed.changed === 'unknown') inDoubt ??= outcome.failed;
         if (outcome.failed.code === 'E_SESSION_EXPIRED') expired += 1;
         else refusal ??= `proposal ${outcome.position + 1}: ${outcome.failed.message}`;
         continue;
@@ -172,7 +173,10 @@ export async function proposeAll(client: Client, items: Proposals): Promise<{ ou
     if (!(thrown instanceof RaftctlError)) throw thrown;
     stop = thrown;
   }
-  if (first === undefined || last === undefined) throw stop ?? firstError ?? usageError('the batch is empty');
+  if (first === undefined || last === undefined) {
+    const error = stop ?? firstError ?? usageError('the batch is empty');
+    throw error.changed === 'no' ? (inDoubt ?? error) : error;
+  }
   const output = proposalOutput(last, client.clientId, { count, duplicates, firstIndex: first.index, failed });
   const error = batchError({ count, failed, expired, refusal, stop }, client.clientId);
   return error === undefined ? { output } : { output, error };
