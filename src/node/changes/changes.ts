@@ -27,7 +27,7 @@ import {
   sameChange,
 } from './planning.js';
 import { isPaused, requireNoChange, waitLimits } from './refusals.js';
-import { absentNodes, situationOf } from './situation.js';
+import { absentNodes, changeStatusOf } from './situation.js';
 
 /**
  * Plans and begins membership changes. A change is a replicated record (state/change-records.ts) that the leader
@@ -106,7 +106,7 @@ export class MembershipChanges {
     const { context, records } = this;
     const latest = id === '' ? (this.steps.unmanagedJoint() ?? records.list(1)[0]) : undefined;
     if (id === '' && latest === undefined) throw new RaftctlError('E_NOT_FOUND', 'there was no membership change yet');
-    return situationOf(context, latest ?? records.require(id), records.stillMs, this.executor.execution);
+    return changeStatusOf(context, latest ?? records.require(id), records.stillMs, this.executor.execution);
   }
 
   /** The unreachable nodes that the running change waits for. */

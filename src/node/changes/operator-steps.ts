@@ -20,7 +20,7 @@ import { isRunning } from '../state/change-records.js';
 import type { AppliedChanges } from './applied-changes.js';
 import type { ChangeExecutor } from './executor.js';
 import { leadershipLost, notWaiting, requireNoChange, staysJoint, tooLate, waitLimits } from './refusals.js';
-import { electionObstacle, situationOf } from './situation.js';
+import { changeStatusOf, electionObstacle } from './situation.js';
 
 /**
  * An operator's requests to a running change: abort, promote, or leave the joint configuration. Each call records the
@@ -54,7 +54,7 @@ export class OperatorSteps {
     if (!canPropose) {
       if (isBeyondAbort(record, context.applied.confState)) throw tooLate(record);
       if (!record.abortRequested) this.executor.notedAbort = value;
-      const { change = record, abortObstacle } = situationOf(context, record, records.stillMs);
+      const { change = record, abortObstacle } = changeStatusOf(context, record, records.stillMs);
       const text = `node ${context.options.id} will abort it if it becomes the leader: ${abortObstacle}`;
       return { change: { ...change, text }, notedOnly: true };
     }

@@ -30,7 +30,7 @@ export interface Execution {
 }
 
 /** This node's view of a change: what it waits for, whether it is stuck, and what would help. Needs no leader. */
-export function situationOf(context: NodeContext, record: ChangeRecord, stillMs: number, run?: Execution) {
+export function changeStatusOf(context: NodeContext, record: ChangeRecord, stillMs: number, run?: Execution) {
   const fromLeader = context.isLeader;
   if (!isRunning(record)) return GetChangeResponse.fromPartial({ change: record, fromLeader });
   const quorums = quorumAcks(context);
@@ -95,7 +95,7 @@ export function goalOf({ abortRequested, from, to }: ChangeRecord) {
 /** Why these voters could not work on their own. Undefined if they could, or if this node does not lead. */
 export function electionObstacle(context: NodeContext, voters: readonly number[] = []): ElectionObstacle | undefined {
   if (!context.isLeader) return undefined;
-  const text = linkProblem(context, voters);
+  const text = missingLinks(context, voters);
   if (text !== undefined) return { kind: 'links', text, remedy: 'let the voters reach each other: raftctl check net' };
   const live = voters.flatMap((id) => context.linkTo(id) ?? []).filter(({ connected }) => connected);
   const hasCandidate = voters.includes(context.options.id) || live.some(({ electionsPaused }) => !electionsPaused);
@@ -108,7 +108,7 @@ export function electionObstacle(context: NodeContext, voters: readonly number[]
  * The voters need a connected majority. If a voter leaves, the broken links of new voters must not lower the tolerance.
  * The plan could not know those links, and a learner catches up from the leader alone.
  */
-function linkProblem(context: NodeContext, voters: readonly number[]): string | undefined {
+function missingLinks(context: NodeContext, voters: readonly number[]): string | undefined {
   const topology = successionOf(context);
   if (isSplit(topology, voters)) return `the voters ${braces(voters)} do not reach each other`;
   if (topology.voters.every((id) => voters.includes(id))) return undefined;
