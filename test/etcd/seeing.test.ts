@@ -94,6 +94,14 @@ describeWithEtcd('a healthy etcd cluster', () => {
     expect(run.stdout).not.toContain('member update');
   });
 
+  test('is not told to demote a voter, which it cannot do', async () => {
+    const { stdout } = await etcd.shell(`raftctl member export |
+      awk '/^  - id:/ && ++seen == 3 { print "learners:" } !/^learners:/' >demoted.yaml
+      raftctl member diff -f demoted.yaml`);
+    expect(stdout).toMatch(/etcd cannot demote infra\d: remove it/);
+    expect(stdout).not.toContain('member change');
+  });
+
   test('matches its export, and a new member in the file leads to a plan', async () => {
     expect((await etcd.shell('raftctl member export m.yaml && raftctl member diff -f m.yaml')).stdout).toContain(
       'is as the file',

@@ -137,9 +137,9 @@ export function diffMembers(list: MemberListData, spec: MemberSpec, clusterId: s
   }
   const ids = [...new Set([...now.keys(), ...wanted.keys()])].sort(byId);
   const differences = ids.flatMap((id) => difference(id, now.get(id) ?? null, wanted.get(id) ?? null));
-  const updates = isEtcd(list.members) ? etcdUpdates(differences, now) : updatesFor(differences);
-  const commands = [...updates.commands, ...changeCommands(differences, wanted, joiners)];
-  return { same: differences.length === 0, differences, commands, manualSteps: updates.manualSteps };
+  const change = changeCommands(differences, wanted, joiners);
+  const steps = isEtcd(list.members) ? etcdSteps(differences, now, change) : ownSteps(differences, change);
+  return { same: differences.length === 0, differences, ...steps };
 }
 
 function isEtcd(members: readonly MemberData[]): boolean {
@@ -226,21 +226,32 @@ function wordsOf(member: DescribedMember | null): string {
   return [set, name, address, zone === null ? null : `zone ${zone}`].filter((word) => word !== null).join('  ');
 }
 
-/** The updates of the members that stay. */
-function updatesFor(differences: readonly MemberDifference[]) {
+/** The updates of the members that stay, and then the `change` of the sets. */
+function ownSteps(differences: readonly MemberDifference[], change: readonly string[]) {
   const commands = [
     ...differences.flatMap((holder) => freeName(holder, differences)),
     ...differences.flatMap(({ id, now, wanted }) => (now && wanted ? updateCommand(id, now, wanted) : [])),
+    ...change,
   ];
   return { commands, manualSteps: [] };
 }
 
 /** etcd takes its name from a flag. `member update` gives a voter one peer URL, which no other member may have. */
-function etcdUpdates(differences: readonly MemberDifference[], members: ReadonlyMap<SpecId, DescribedMember>) {
+function etcdSteps(
+  differences: readonly MemberDifference[],
+  members: ReadonlyMap<SpecId, DescribedMember>,
+  change: readonly string[],
+) {
   const commands: string[] = [];
   const manualSteps: string[] = [];
+  let canChange = true;
   for (const { id, now, wanted } of differences) {
     if (now === null || wanted === null) continue;
+    if (now.set === 'voter' && wanted.set === 'learner') {
+      manualSteps.push(`etcd cannot demote ${now.name}: remove it, empty its data directory, and compare again`);
+      canChange = false;
+      continue;
+    }
     const { name, address } = wanted;
     if (name !== now.name) manualSteps.push(`restart ${now.name} with --name ${name}`);
     if (address === null || address === now.address) continue;
@@ -253,7 +264,7 @@ function etcdUpdates(differences: readonly MemberDifference[], members: Readonly
       manualSteps.push(`restart ${now.name} at ${address}, before you update the next member`);
     }
   }
-  return { commands, manualSteps };
+  return { commands: canChange ? [...commands, ...change] : commands, manualSteps };
 }
 
 /**
