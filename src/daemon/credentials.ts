@@ -1,4 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
+import type { Stats } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import { refuseOpenFile } from '../base/file-access.js';
@@ -28,12 +29,18 @@ interface CredentialsObserver {
   onPoll(): void;
 }
 
+interface TokenFile {
+  readonly path: string;
+  readonly stats: Stats;
+  readonly text: string;
+}
+
 interface Loaded {
   readonly tls: TlsMaterial | undefined;
   readonly tokens: TokenTable | undefined;
 }
 
-/** The TLS files and tokens of a node, reloaded when they change. Unusable files are reported and ignored. */
+/** The TLS files and tokens of a node, reloaded when they change. Unusable files are reported, and not used. */
 export class Credentials {
   #timer: NodeJS.Timeout | undefined;
   #problem: string | undefined;
@@ -130,10 +137,13 @@ export class Credentials {
     }
   }
 
+  /** A faulty file grants nothing new, but it still revokes: a typo in one line must not keep a removed token valid. */
   async #loadTokens(): Promise<void> {
     const { tokens: path } = this.source;
-    const tokens = path === undefined ? undefined : await readTokenFile(path);
-    this.loaded = { ...this.loaded, tokens };
+    if (path === undefined) return;
+    const file = await readTokenFile(path);
+    this.loaded = { ...this.loaded, tokens: this.tokens?.restrictedTo(file.text) };
+    this.loaded = { ...this.loaded, tokens: tokensIn(file) };
   }
 
   async #loadTls(): Promise<void> {
@@ -172,7 +182,7 @@ function shortIds(certificates: readonly X509Certificate[] = []): string[] {
 async function read({ tls, tokens, nodeId }: CredentialsSource): Promise<Loaded> {
   return {
     tls: tls === undefined ? undefined : await readTlsFiles(tls, nodeId),
-    tokens: tokens === undefined ? undefined : await readTokenFile(tokens),
+    tokens: tokens === undefined ? undefined : tokensIn(await readTokenFile(tokens)),
   };
 }
 
@@ -190,12 +200,16 @@ async function fingerprint({ tls, tokens }: CredentialsSource): Promise<string> 
 }
 
 /** Other users may read the hashes, but not write them. @throws RaftctlError E_USAGE */
-async function readTokenFile(path: string): Promise<TokenTable> {
+function tokensIn({ path, stats, text }: TokenFile): TokenTable {
+  refuseOpenFile(path, stats, process, { code: 'E_USAGE', isSecret: false });
+  return TokenTable.parse(text, path);
+}
+
+/** @throws RaftctlError E_USAGE */
+async function readTokenFile(path: string): Promise<TokenFile> {
   try {
-    refuseOpenFile(path, await stat(path), process, { code: 'E_USAGE', isSecret: false });
-    return TokenTable.parse(await readFile(path, 'utf8'), path);
+    return { path, stats: await stat(path), text: await readFile(path, 'utf8') };
   } catch (thrown) {
-    if (thrown instanceof RaftctlError) throw thrown;
     throw new RaftctlError('E_USAGE', `cannot read ${path}: ${messageOf(thrown)}`, { cause: thrown });
   }
 }

@@ -146,13 +146,27 @@ describe('credentials', () => {
 
   test('a bad token file does not block a new certificate', async () => {
     const credentials = await open();
-    const before = { tls: credentials.tls, tokens: credentials.tokens };
+    const before = { tls: credentials.tls };
     writeFileSync(tokens, 'root eve 00\n');
     put(node, 20);
     await credentials.refresh();
     expect(credentials.status().credentialsProblem).toContain('line 1: must be a role');
-    expect(credentials.tokens).toBe(before.tokens);
     expect(credentials.tls?.cert).not.toEqual(before.tls?.cert);
+  });
+
+  test('a token file with a bad line revokes tokens, but grants none', async () => {
+    const [ops, dana, eve, bob] = [newToken(), newToken(), newToken(), newToken()];
+    const kept = tokenLine('admin', 'ops', ops);
+    writeFileSync(tokens, [kept, tokenLine('admin', 'dana', dana), tokenLine('admin', 'eve', eve)].join('\n'));
+    const credentials = await open();
+    const lines = [`${kept} # a comment`, tokenLine('viewer', 'eve', eve), tokenLine('viewer', 'bob', bob)];
+    writeFileSync(tokens, lines.join('\n'));
+    await credentials.refresh();
+    const roles = () => [ops, dana, eve, bob].map((token) => credentials.tokens?.ownerOf(token)?.role);
+    expect(roles()).toEqual(['admin', undefined, undefined, undefined]);
+    writeFileSync(tokens, lines.join('\n').replace(' # a comment', ''));
+    await credentials.refresh();
+    expect(roles()).toEqual(['admin', undefined, 'viewer', 'viewer']);
   });
 
   test('a certificate that came too early is used once it is valid', async () => {

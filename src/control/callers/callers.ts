@@ -74,7 +74,13 @@ export class Callers {
   /** The owner of the only token of a call. @throws RaftctlError as `of` does */
   ofToken([token, ...more]: readonly (string | Buffer)[], from: string): Caller {
     const tokens = this.options.tokens?.();
-    if (tokens === undefined) throw refused('this node takes no tokens', 'use a certificate: --cert FILE --key FILE');
+    if (tokens === undefined) {
+      const hint =
+        this.clusterId === undefined
+          ? 'it has no TLS either, and accepts every caller: leave the token out, or restart it with --client-tokens'
+          : 'use a certificate: --cert FILE --key FILE';
+      throw refused('this node takes no tokens', hint);
+    }
     const owner = tokens.ownerOf(String(token));
     if (owner === undefined || more.length > 0) {
       const why = more.length > 0 ? 'a call may carry only one token' : 'the token is not one that this node knows';
