@@ -1,4 +1,5 @@
 import { EventEmitter } from 'node:events';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type LeaderHint, messageOf, RaftctlError, usageError } from '../base/errors.js';
 import type { Daemon } from '../daemon/index.js';
 import type { CallOptions } from '../daemon/relay/call-limits.js';
@@ -125,6 +126,8 @@ export class RunningNode extends EventEmitter<NodeEvents> implements EmbeddedNod
     if (consistency === undefined) throw usageError('consistency: must be quorum, leader or local');
     const bytes = encoded('query', query, this.#messages.encodeQuery);
     const { result } = await this.#daemon.relay.query(bytes, consistency, options).catch(throwWithRemedy);
+    // A query may need no I/O. A program that polls would then never let the node run.
+    await nextTurn();
     return this.#messages.decodeAnswer(result);
   }
 
@@ -143,8 +146,9 @@ function checkNames(options: object | undefined, known: readonly string[]): void
   if (unknown !== undefined) throw usageError(`there is no option ${unknown}`, `use ${known.join(', ')}`);
 }
 
-/** The node's own hint knows only the command line. */
-function throwWithRemedy(thrown: unknown): never {
+/** Lets the node run first, because the program may retry at once. The node's own hint knows only the command line. */
+async function throwWithRemedy(thrown: unknown): Promise<never> {
+  await nextTurn();
   if (!(thrown instanceof RaftctlError) || thrown.code !== 'E_NOT_BOOTSTRAPPED') throw thrown;
   throw thrown.with({ hint: 'start the first node with bootstrap: true; add the others: raftctl member add --help' });
 }

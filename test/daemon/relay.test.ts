@@ -70,6 +70,15 @@ test('a write outlasts a short lack of space, and reports a long one before its 
   expect(await proposeWith([...Array(30).fill(full), applied]).outcome).toBe('E_NO_SPACE');
 });
 
+test('a command that times out while it waits for the window is never sent', async () => {
+  const { relay, sent } = proposeWith([]);
+  const calls = Array.from({ length: 2000 }, () => relay.propose(Uint8Array.of(7), { timeoutMs: 1 }).catch((e) => e));
+  // The event loop is blocked until all timers are due.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
+  expect((await Promise.all(calls)).at(-1)).toMatchObject({ code: 'E_CONN_TIMEOUT', changed: 'no' });
+  expect(sent).toHaveLength(1024);
+});
+
 test('an evicted session is replaced', async () => {
   const { sent, outcome } = proposeWith([expired, applied]);
   expect(await outcome).toBe(applied);

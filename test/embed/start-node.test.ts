@@ -93,3 +93,17 @@ test.each<[object, RegExp]>([
   [{ bootstrap: true, join: ['127.0.0.1:1'] }, /bootstrap to the first node/],
   [{ stateMachine: { name: 'mine' } }, /lacks apply/],
 ])('the options %j are refused', (wrong, message) => expect(startNode(nodeOptions(wrong))).rejects.toThrow(message));
+
+test('a program that polls or retries without a pause lets the node run', async () => {
+  const node = await startJournal(nodeOptions({ bootstrap: true, config: { tickMs: 5, callsMax: 1 } }));
+  await node.query();
+  const triesMax = 1_000_000;
+  let tries = 0;
+  const first = node.propose('first');
+  while (++tries < triesMax && (await node.query(undefined, { consistency: 'local' })).length === 0);
+  await first;
+  const second = node.propose('second');
+  while (++tries < triesMax && (await node.propose('third').catch(({ code }) => code)) === 'E_OVERLOADED');
+  await second;
+  expect(tries).toBeLessThan(triesMax);
+});

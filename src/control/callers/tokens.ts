@@ -47,7 +47,9 @@ export class TokenTable {
   /** Keeps the tokens whose role, name and hash still begin a line. The other lines need not be valid. */
   restrictedTo(text: string): TokenTable {
     const listed = new Set(text.split('\n').map((line) => line.trim().split(/\s+/, 3).join(' ')));
-    return new TokenTable(new Map([...this.owners].filter(([hash, { role, name }]) => listed.has(`${role} ${name} ${hash}`))));
+    return new TokenTable(
+      new Map([...this.owners].filter(([hash, { role, name }]) => listed.has(`${role} ${name} ${hash}`))),
+    );
   }
 
   /** Undefined for an unknown token. Only hashes are compared, so the timing reveals nothing. */

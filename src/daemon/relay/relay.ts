@@ -98,7 +98,12 @@ export class Relay {
         else reject(pending.openAttempts > 0 ? outcomeUnknown(outcome) : outcome);
       };
       const pending: Pending = { payload, settle, openAttempts: 0, spaceRefusals: 0 };
-      const release = limitCall(options, () => pending.lastError ?? this.#refusal(), settle);
+      const giveUp = (error: RaftctlError) => {
+        settle(error);
+        // The other timers that are due fire first. Otherwise an overdue proposal would take the free slot.
+        setImmediate(() => this.#schedule());
+      };
+      const release = limitCall(options, () => pending.lastError ?? this.#refusal(), giveUp);
       this.#pending.add(pending);
       this.#queued.add(pending);
       this.#schedule();
@@ -147,7 +152,6 @@ export class Relay {
     this.#queued.delete(pending);
     this.#failed.delete(pending);
     pending.slot?.window.release(pending.slot.session);
-    this.#schedule();
   }
 
   #followLeader(): void {
