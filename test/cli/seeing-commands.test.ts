@@ -276,6 +276,21 @@ describe('wait', () => {
     expect(run).toMatchObject({ exitCode: 8, stdout: 'not met: change=ab12: catching-up\n' });
   });
 
+  test('does not trust the last streamed status of a node that has fallen silent', async () => {
+    const silent = new RaftctlError('E_STOPPED', 'no answer', { retryable: true });
+    for (const node of nodes) node.status.version = node === nodes[2] ? '1.1.0' : '1.2.0';
+    for (const node of nodes) {
+      node.onStream('watchStatus', async function* () {
+        nodes[0].on('getStatus', () => silent);
+        node.status.version = '1.2.0';
+        yield { status: node.status };
+        await new Promise(() => {});
+      });
+    }
+    const run = await runCommand(Wait, 'wait', ['version=1.2.0', ...e, '--timeout', '3s']);
+    expect(run).toMatchObject({ exitCode: 8 });
+  });
+
   test('for several conditions at once', async () => {
     for (const node of nodes) node.status.version = '1.2.0';
     expect((await waitFor('version=1.2.0', 'node=2:reachable', 'leader')).exitCode).toBe(0);
