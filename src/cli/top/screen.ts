@@ -56,7 +56,7 @@ export function topScreen(state: TopState, now: Date, terminal: Terminal): strin
 
 function* headerLines(state: TopState, now: Date, width: number): Iterable<Line> {
   const { cluster, problem, events } = state;
-  const clock = now.toTimeString().slice(0, 8);
+  const clock = state.paused ? 'PAUSED' : now.toTimeString().slice(0, 8);
   if (problem !== undefined) return yield [`! ${problem.message}   ${clock}`, 'red'];
   if (cluster === undefined) return yield [`looking for the cluster   ${clock}`, 'bold'];
   const { view, health, causes } = cluster;
