@@ -3,10 +3,16 @@ import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { variablesOf } from '../src/cli/command/connection.js';
 import { safeJson } from '../src/cli/command/documents.js';
 import { wholeClusterFlags } from '../src/cli/command/flags.js';
-import { eventLine, eventTypeFlag, requireLines, runForEvent, toEventData } from '../src/cli/status/events.js';
+import {
+  eventLine,
+  eventTypeFlag,
+  requireLines,
+  runForEvent,
+  toEventData,
+  watchNotices,
+} from '../src/cli/status/events.js';
 import { sinceFlag, withinPeriod } from '../src/cli/status/period.js';
 import { LineWriter } from '../src/cli/terminal/interrupted.js';
-import { escapeControl } from '../src/cli/terminal/style.js';
 
 export default class Watch extends ClusterCommand<typeof Watch> {
   static override summary = 'print events as they happen';
@@ -28,9 +34,7 @@ export default class Watch extends ClusterCommand<typeof Watch> {
   async execute() {
     requireLines(this.format);
     const { type: types = [], since, exec } = this.flags;
-    const onMove = (address: string, { message }: Error) =>
-      this.progress(escapeControl(`${message}; continuing at ${address}`));
-    const options = { types, onMove, ...(since && { since: since.seq ?? 0 }) };
+    const options = { types, ...watchNotices(this.progress), ...(since && { since: since.seq ?? 0 }) };
     const variables = variablesOf(await this.chosenCluster());
     const isWithin = withinPeriod(since);
     const lines = new LineWriter();

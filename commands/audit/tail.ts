@@ -2,10 +2,9 @@ import { auditFilterFlags, matchesFilter, toAuditData } from '../../src/cli/acce
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { safeJson } from '../../src/cli/command/documents.js';
 import { wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { parseEventTypes, requireLines } from '../../src/cli/status/events.js';
+import { parseEventTypes, requireLines, watchNotices } from '../../src/cli/status/events.js';
 import { sinceFlag, withinPeriod } from '../../src/cli/status/period.js';
 import { LineWriter } from '../../src/cli/terminal/interrupted.js';
-import { escapeControl } from '../../src/cli/terminal/style.js';
 
 export default class AuditTail extends ClusterCommand<typeof AuditTail> {
   static override summary = 'stream audit records, one JSON document per line';
@@ -27,9 +26,11 @@ export default class AuditTail extends ClusterCommand<typeof AuditTail> {
     requireLines(this.format);
     const { since } = this.flags;
     const client = await this.connect();
-    const onMove = (address: string, { message }: Error) =>
-      this.progress(escapeControl(`${message}; continuing at ${address}`));
-    const options = { types: parseEventTypes('audit'), onMove, ...(since && { since: since.seq ?? 0 }) };
+    const options = {
+      types: parseEventTypes('audit'),
+      ...watchNotices(this.progress),
+      ...(since && { since: since.seq ?? 0 }),
+    };
     const isWithin = withinPeriod(since);
     const lines = new LineWriter();
     for await (const event of client.watchEvents(options, lines.gone)) {

@@ -5,7 +5,8 @@ import { HistoryServiceService as History } from '../gen/raftctl/v1/history.js';
 import { backOff, callAny, unary } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
 import { explainAbsence } from './routing/no-leader.js';
-import { type Answer, answersOf, type Probe, survey } from './routing/survey.js';
+import { type Answer, answersOf, hasCluster, type Probe, sharedProbe, survey } from './routing/survey.js';
+import { mayPassAfterStart } from './store/watch.js';
 
 /** Which events to watch. */
 export interface WatchOptions {
@@ -15,6 +16,14 @@ export interface WatchOptions {
   readonly types?: readonly EventType[];
   /** Called when the watch switches to another node. */
   readonly onMove?: (address: string, reason: RaftctlError) => void;
+  /** Called once when no node has answered for `timeoutMs`. The watch keeps waiting. */
+  readonly onOutage?: (reason: RaftctlError) => void;
+}
+
+/** The node at which a watch has ended, and why. */
+interface Loss {
+  readonly address: string;
+  readonly reason: RaftctlError;
 }
 
 /** Lists events, oldest first. Prefers the leader. */
@@ -28,8 +37,9 @@ export function endOfHistory({ newest, events }: ListEventsResponse): number {
 }
 
 /**
- * Yields each event once. Sequence numbers are the same on all nodes, so the watch can resume on any node.
- * @throws RaftctlError if no node answers for `timeoutMs`
+ * Yields each event once. Sequence numbers are the same on all nodes, so the watch can resume on any node. Once
+ * it has started, it waits through outages of any length.
+ * @throws RaftctlError if no node answers at first; E_WRONG_CLUSTER if another cluster takes the addresses
  */
 export async function* watchEvents(
   context: ClientContext,
@@ -38,13 +48,15 @@ export async function* watchEvents(
 ): AsyncGenerator<HistoryEvent> {
   const types = [...(options.types ?? [])];
   let since = options.since ?? endOfHistory(await listEvents(context, { since: 0, types, limit: 1 }));
-  let lost: { address: string; reason: RaftctlError } | undefined;
+  let lost: Loss | undefined;
   for (let attempt = 1; !signal.aborted; attempt++) {
-    const address = await anyNode(context, lost?.address);
-    if (lost !== undefined && address !== lost.address) options.onMove?.(address, lost.reason);
+    const address = await (lost ? nextNode(context, lost, options, signal) : anyNode(context, undefined));
+    if (address === undefined) return;
     try {
       const events = context.connect(address).serverStream(History.watchEvents, { since, types }, Infinity, signal);
       for await (const { event, position = 0 } of events) {
+        // Any event may be part of a membership change, after which the known nodes can be gone.
+        if (context.settings.discover) void sharedProbe(context, Infinity, address);
         // Keep the position recent: a node refuses one that is older than a deleted event.
         since = Math.max(since, position);
         if (event === undefined || event.seq <= since) continue;
@@ -61,6 +73,22 @@ export async function* watchEvents(
   }
 }
 
+/** Waits for a node at which a watch can continue. Undefined if the signal is aborted. */
+async function nextNode(context: ClientContext, lost: Loss, { onMove, onOutage }: WatchOptions, signal: AbortSignal) {
+  for (let round = 1; !signal.aborted; round++) {
+    try {
+      const address = await anyNode(context, lost.address);
+      if (address !== lost.address || round > 1) onMove?.(address, lost.reason);
+      return address;
+    } catch (thrown) {
+      if (!mayPassAfterStart(thrown)) throw thrown;
+      if (round === 1) onOutage?.(thrown);
+      await backOff(context, round);
+    }
+  }
+  return undefined;
+}
+
 /** The address of a node that answers, preferably a ready one other than `last`. If none is ready, `last` is kept. */
 async function anyNode(context: ClientContext, last: string | undefined): Promise<string> {
   const deadlineMs = context.deadline();
@@ -70,7 +98,8 @@ async function anyNode(context: ClientContext, last: string | undefined): Promis
   let complete: readonly Probe[] | undefined;
   for (let attempt = 1; ; attempt++) {
     const probes = await survey(context, deadlineMs, (seen) => answersOf(seen).some(isPreferred));
-    const answers = answersOf(probes);
+    // An empty node accepts a watch of any cluster, and another one may be bootstrapped on it.
+    const answers = answersOf(probes).filter((answer) => hasCluster(answer) || !context.directory.clusterId);
     const found = answers.find(isPreferred) ?? answers.find(({ address }) => address === last) ?? answers[0];
     if (found !== undefined) return found.address;
     if (performance.now() >= deadlineMs) throw explainAbsence(complete ?? probes, context.settings.discover);

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Client, createClient } from '../../src/client/index.js';
 import { EventType, HistoryEvent, type WatchEventsRequest } from '../../src/gen/raftctl/v1/history.js';
+import { waitUntil } from '../wait-until.js';
 import { type FakeNode, startTrio } from './fake-node.js';
 
 let nodes: [FakeNode, FakeNode, FakeNode];
@@ -68,12 +69,45 @@ describe('watching events', () => {
     expect(asked().map(({ address }) => address)).toContain(moves[0]);
   });
 
-  test('fails with the reason if no node is left', async () => {
-    for (const node of nodes) node.onStream('watchEvents', () => eventsAfter(0, 1));
-    const watching = client.watchEvents({ since: 0 }, stop().signal);
-    expect((await watching.next()).value).toMatchObject({ seq: 1 });
+  test('fails with the reason if no node answers at the start', async () => {
     for (const node of nodes) node.stop();
-    await expect(watching.next()).rejects.toMatchObject({ exitCode: 3 });
+    await expect(client.watchEvents({ since: 0 }, stop().signal).next()).rejects.toMatchObject({ exitCode: 3 });
+  });
+
+  /** Passes event 1, wipes all nodes, and after the timeout gives them this cluster id. Returns the next event. */
+  async function afterOutage(clusterId: string) {
+    const statuses = nodes.map(({ status }) => ({ ...status }));
+    for (const node of nodes) {
+      node.onStream('watchEvents', async function* ({ since = 0 }: WatchEventsRequest) {
+        yield event(since + 1);
+      });
+    }
+    const onOutage = () => {
+      for (const [at, { status }] of nodes.entries()) Object.assign(status, statuses[at], { clusterId });
+    };
+    const watching = client.watchEvents({ since: 0, onOutage }, stop().signal);
+    await watching.next();
+    for (const { status } of nodes)
+      Object.assign(status, { clusterId: '', confState: undefined, members: [], leader: 0 });
+    const { value } = await watching.next();
+    expect(nodes[0].status.clusterId).toBe(clusterId);
+    return value;
+  }
+
+  test('waits through an outage that is longer than the timeout', async () => {
+    expect(await afterOutage(nodes[0].status.clusterId)).toMatchObject({ seq: 2 });
+  });
+
+  test('does not continue in another cluster at the same addresses', async () => {
+    await expect(afterOutage('ee'.repeat(16))).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
+  });
+
+  test('asks for the members after an event, because they may have changed', async () => {
+    const asked = () => nodes.flatMap((node) => node.requests('getStatus')).length;
+    for (const node of nodes) node.onStream('watchEvents', () => eventsAfter(0, 1));
+    await client.watchEvents({ since: 0 }, stop().signal).next();
+    const before = asked();
+    await waitUntil(() => asked() > before);
   });
 
   test('does not retry a permanent error', async () => {

@@ -12,6 +12,14 @@ import { formatTime, isoTime, orUnknown } from '../terminal/units.js';
 /** An event in `history` and `watch`. Fields that are unknown or do not apply are null. */
 export type EventData = ReturnType<typeof toEventData>;
 
+/** The options of a watch that report its changes of node. */
+export function watchNotices(print: (line: string) => void) {
+  return {
+    onMove: (address: string, { message }: Error) => print(escapeControl(`${message}; continuing at ${address}`)),
+    onOutage: ({ message }: Error) => print(`${escapeControl(message)}; waiting for a node`),
+  };
+}
+
 /** Converts an event for JSON output. */
 export function toEventData(event: HistoryEvent) {
   return {

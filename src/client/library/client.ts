@@ -225,7 +225,7 @@ export class Client {
     });
   }
 
-  /** Yields each event of the history once. Switches to another node if one fails. */
+  /** Yields each event of the history once. Switches to another node if one fails, and waits if all do. */
   watchEvents(options: EventOptions = {}): AsyncGenerator<ClusterEvent> {
     return this.#runner.watch(options, eventFields, async function* (wire, signal) {
       for await (const event of wire.watchEvents(toSelection(options), signal)) yield toEvent(event);

@@ -53,9 +53,7 @@ export async function* watchKeys(
       if (signal.aborted) return;
       const cannotStart = state === 'new' && (!hasNode || performance.now() >= startDeadlineMs);
       if (cannotStart || !(thrown instanceof RaftctlError)) throw thrown;
-      // A wiped node may be the first to come back.
-      const isWiped = state !== 'new' && thrown.code === 'E_NOT_BOOTSTRAPPED';
-      if (!isWiped && !mayPass(thrown)) throw thrown;
+      if (!(state === 'new' ? mayPass(thrown) : mayPassAfterStart(thrown))) throw thrown;
       if (state === 'running') {
         state = 'lost';
         onLoss?.(thrown);
@@ -68,6 +66,11 @@ export async function* watchKeys(
 /** Whether an error can be part of an outage. The name of a stopped container does not resolve. */
 export function mayPass(thrown: unknown): thrown is RaftctlError {
   return thrown instanceof RaftctlError && (isTransient(thrown) || ['E_CONN_TIMEOUT', 'E_DNS'].includes(thrown.code));
+}
+
+/** As `mayPass`, for a watch that has found its cluster before. A wiped node may be the first to come back. */
+export function mayPassAfterStart(thrown: unknown): thrown is RaftctlError {
+  return (thrown instanceof RaftctlError && thrown.code === 'E_NOT_BOOTSTRAPPED') || mayPass(thrown);
 }
 
 /** Holds fragments back, so that a broken stream never leaves a revision half delivered. */
