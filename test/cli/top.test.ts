@@ -216,7 +216,7 @@ describe('the terminal', () => {
     screen.draw(['late']);
     expect(terminal.raw).toBe(false);
     expect(terminal.written).toBe(
-      '\u001b[?1049h\u001b[?25l\u001b[?7l\u001b[Hone\u001b[K\r\ntwo\u001b[K\u001b[J\u001b[?7h\u001b[?25h\u001b[?1049l',
+      '\u001b[?1049h\u001b[?25l\u001b[?7l\u001b[H\u001b[Kone\r\n\u001b[Ktwo\u001b[?7h\u001b[?25h\u001b[?1049l',
     );
     expect(terminal.listenerCount('data') + terminal.listenerCount('resize')).toBe(0);
   });

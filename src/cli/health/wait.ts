@@ -42,24 +42,15 @@ export async function waitFor(
   const allUnmet = (detail: string) => wanted.map(({ text }) => ({ text, met: false, detail, impossible: false }));
   let conditions = allUnmet('the cluster did not answer in time');
   let last: Assessment | RaftctlError | undefined;
-  /** Returns false if the conditions are met by a later view, which may have the last status of a silent node. */
-  const watch = async () => {
-    let isFresh = true;
+  try {
     for await (const view of client.watch(stop.signal)) {
       if (view instanceof RaftctlError && !view.retryable && view.code !== 'E_NOT_BOOTSTRAPPED') throw view;
       last = view instanceof RaftctlError ? view : (view.twoClustersError ?? assess(view));
       const logged = conditions.map(conditionLine);
       conditions = last instanceof RaftctlError ? allUnmet(last.message) : await checkAll(last);
       for (const line of conditions.map(conditionLine)) if (!logged.includes(line)) log?.(line);
-      if (timeoutMs === 0 || conditions.some(({ impossible }) => impossible)) break;
-      if (conditions.every(({ met }) => met)) return isFresh;
-      isFresh = false;
+      if (timeoutMs === 0 || conditions.some((c) => c.impossible) || conditions.every((c) => c.met)) break;
     }
-    return true;
-  };
-  try {
-    // A new watch begins by asking all nodes.
-    while (!(await watch()));
   } finally {
     clearTimeout(timer);
     stop.abort();

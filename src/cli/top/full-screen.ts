@@ -5,7 +5,6 @@ const enter = '\u001b[?1049h\u001b[?25l\u001b[?7l';
 const leave = '\u001b[?7h\u001b[?25h\u001b[?1049l';
 const home = '\u001b[H';
 const clearLine = '\u001b[K';
-const clearBelow = '\u001b[J';
 
 /** One key: an escape sequence or a character. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: escape sequences start with one
@@ -54,9 +53,10 @@ export class FullScreen {
     return { width: this.output.columns ?? 80, height: this.output.rows ?? 24 };
   }
 
-  /** Replaces the content of the screen. */
+  /** Replaces the content of the screen. @param lines one for each row */
   draw(lines: readonly string[]): void {
-    if (this.#open) this.output.write(`${home}${lines.map((line) => `${line}${clearLine}`).join('\r\n')}${clearBelow}`);
+    // Clearing after a full line would erase its last character.
+    if (this.#open) this.output.write(`${home}${lines.map((line) => `${clearLine}${line}`).join('\r\n')}`);
   }
 
   readonly close = (): void => {
