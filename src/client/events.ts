@@ -5,7 +5,8 @@ import { HistoryServiceService as History } from '../gen/raftctl/v1/history.js';
 import { backOff, callAny, unary } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
 import { explainAbsence } from './routing/no-leader.js';
-import { type Answer, answersOf, hasCluster, type Probe, sharedProbe, survey } from './routing/survey.js';
+import { mayDistrust } from './routing/status-error.js';
+import { type Answer, answersOf, errorAt, hasCluster, type Probe, sharedProbe, survey } from './routing/survey.js';
 import { mayPassAfterStart } from './store/watch.js';
 
 /** Which events to watch. */
@@ -39,7 +40,7 @@ export function endOfHistory({ newest, events }: ListEventsResponse): number {
 /**
  * Yields each event once. Sequence numbers are the same on all nodes, so the watch can resume on any node. Once
  * it has started, it waits through outages of any length.
- * @throws RaftctlError if no node answers at first; E_WRONG_CLUSTER if another cluster takes the addresses
+ * @throws RaftctlError if no node answers at first, if nodes refuse the client, or if only another cluster answers
  */
 export async function* watchEvents(
   context: ClientContext,
@@ -50,7 +51,7 @@ export async function* watchEvents(
   let since = options.since ?? endOfHistory(await listEvents(context, { since: 0, types, limit: 1 }));
   let lost: Loss | undefined;
   for (let attempt = 1; !signal.aborted; attempt++) {
-    const address = await (lost ? nextNode(context, lost, options, signal) : anyNode(context, undefined));
+    const address = await (lost ? nextNode(context, lost, options, signal) : firstNode(context));
     if (address === undefined) return;
     try {
       const events = context.connect(address).serverStream(History.watchEvents, { since, types }, Infinity, signal);
@@ -76,21 +77,39 @@ export async function* watchEvents(
 /** Waits for a node at which a watch can continue. Undefined if the signal is aborted. */
 async function nextNode(context: ClientContext, lost: Loss, { onMove, onOutage }: WatchOptions, signal: AbortSignal) {
   for (let round = 1; !signal.aborted; round++) {
-    try {
-      const address = await anyNode(context, lost.address);
+    const { address, probes } = await findNode(context, lost.address);
+    if (address !== undefined) {
       if (address !== lost.address || round > 1) onMove?.(address, lost.reason);
       return address;
-    } catch (thrown) {
-      if (!mayPassAfterStart(thrown)) throw thrown;
-      if (round === 1) onOutage?.(thrown);
-      await backOff(context, round);
     }
+    const reason = requireOutage(context, probes);
+    if (round === 1) onOutage?.(reason);
+    await backOff(context, round);
   }
   return undefined;
 }
 
-/** The address of a node that answers, preferably a ready one other than `last`. If none is ready, `last` is kept. */
-async function anyNode(context: ClientContext, last: string | undefined): Promise<string> {
+/** Returns why no node was found. @throws RaftctlError unless all nodes are just down or empty */
+function requireOutage({ settings }: ClientContext, probes: readonly Probe[]): RaftctlError {
+  // A node of the client's own cluster would have been found.
+  const others = probes.filter(hasCluster);
+  const reason = explainAbsence(others.length > 0 ? others : probes, settings.discover);
+  const isRefused = probes.some(({ address }) => mayDistrust(errorAt(address, probes), settings.tls !== undefined));
+  if (isRefused || !mayPassAfterStart(reason)) throw reason;
+  return reason;
+}
+
+async function firstNode(context: ClientContext): Promise<string> {
+  const { address, probes } = await findNode(context, undefined);
+  if (address === undefined) throw explainAbsence(probes, context.settings.discover);
+  return address;
+}
+
+/**
+ * Looks for a node that answers, preferably a ready one other than `last`. If none is ready, `last` is kept.
+ * `address` is undefined after `timeoutMs`.
+ */
+async function findNode(context: ClientContext, last: string | undefined) {
   const deadlineMs = context.deadline();
   const isReady = ({ status }: Answer) => whyNotReady({ ...status, drained: false }).length === 0;
   const isPreferred = (answer: Answer) => answer.address !== last && isReady(answer);
@@ -101,8 +120,8 @@ async function anyNode(context: ClientContext, last: string | undefined): Promis
     // An empty node accepts a watch of any cluster, and another one may be bootstrapped on it.
     const answers = answersOf(probes).filter((answer) => hasCluster(answer) || !context.directory.clusterId);
     const found = answers.find(isPreferred) ?? answers.find(({ address }) => address === last) ?? answers[0];
-    if (found !== undefined) return found.address;
-    if (performance.now() >= deadlineMs) throw explainAbsence(complete ?? probes, context.settings.discover);
+    if (found !== undefined) return { address: found.address, probes };
+    if (performance.now() >= deadlineMs) return { address: undefined, probes: complete ?? probes };
     complete = probes;
     await backOff(context, attempt, deadlineMs);
   }
