@@ -133,7 +133,9 @@ export class Credentials {
       const ends = tls === undefined ? {} : { certificateEnds: new Date(tls.shown.endsMs).toISOString() };
       logger.info('credentials read again', { isNewCertificate, ...ends });
     } else if (hasChanged || this.#problem !== oldProblem) {
-      logger.warn('new credentials cannot be used: those before stay', { reason: this.#problem });
+      logger.warn('new credentials cannot be used: the old ones stay, except tokens that are no longer listed', {
+        reason: this.#problem,
+      });
     }
   }
 

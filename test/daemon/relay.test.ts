@@ -71,7 +71,7 @@ test('a write outlasts a short lack of space, and reports a long one before its 
 });
 
 test('a command that times out while it waits for the window is never sent', async () => {
-  const { relay, sent } = proposeWith([]);
+  const { relay, sent } = proposeWith([], 1);
   const calls = Array.from({ length: 2000 }, () => relay.propose(Uint8Array.of(7), { timeoutMs: 1 }).catch((e) => e));
   // The event loop is blocked until all timers are due.
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
