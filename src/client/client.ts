@@ -10,7 +10,13 @@ import * as proposal from '../gen/raftctl/v1/proposal.js';
 import * as snapshot from '../gen/raftctl/v1/snapshot.js';
 import { type BootstrapPlan, type BootstrapResult, bootstrap } from './bootstrap.js';
 import { ChangesClient, changeMembers } from './changes-client.js';
-import { type ClusterSight, type ClusterView, viewCluster, watchCluster } from './cluster-view.js';
+import {
+  type ClusterSight,
+  type ClusterView,
+  type ClusterWatchOptions,
+  viewCluster,
+  watchCluster,
+} from './cluster-view.js';
 import { listEvents, type WatchOptions, watchEvents } from './events.js';
 import { checkJoiners, type Joiner, statusIfUp } from './joiners.js';
 import { KvClient, proposeOnce, type ReadConsistency, RegisterClient, read } from './kv-client.js';
@@ -83,8 +89,8 @@ export class Client {
   }
 
   /** Yields the view now and after every change, until the signal is aborted. */
-  watch(signal: AbortSignal): AsyncGenerator<ClusterSight> {
-    return watchCluster(this.#context, signal);
+  watch(signal: AbortSignal, options: ClusterWatchOptions = {}): AsyncGenerator<ClusterSight> {
+    return watchCluster(this.#context, signal, options);
   }
 
   /** Finds the leader. Waits if an election is in progress. */

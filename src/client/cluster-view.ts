@@ -85,6 +85,12 @@ export interface ClusterView {
 /** The view, or the reason why it is unavailable. */
 export type ClusterSight = ClusterView | RaftctlError;
 
+/** The options of a watch of the whole cluster. */
+export interface ClusterWatchOptions {
+  /** Ask the nodes again for each view. Otherwise a frozen node keeps its last status until its connection times out. */
+  readonly fresh?: boolean;
+}
+
 /** The interval between probes of a node that is down. */
 const retryMs = 500;
 /** The maximum number of views while the leader changes. */
@@ -116,7 +122,11 @@ function mayBeHandingOver({ leader, absence, nodes }: ClusterView): boolean {
 }
 
 /** Yields the view now and after each change of a node's status, until the signal is aborted. */
-export async function* watchCluster(context: ClientContext, signal: AbortSignal): AsyncGenerator<ClusterSight> {
+export async function* watchCluster(
+  context: ClientContext,
+  signal: AbortSignal,
+  { fresh }: ClusterWatchOptions,
+): AsyncGenerator<ClusterSight> {
   const finished = new AbortController();
   const stop = AbortSignal.any([signal, finished.signal]);
   const probes = new Map((await freshSurvey(context)).map((result) => [result.address, result]));
@@ -144,11 +154,17 @@ export async function* watchCluster(context: ClientContext, signal: AbortSignal)
   try {
     watchNewNodes();
     // The first survey may outlast the signal, if a node is silent. Its result still counts.
-    do {
+    yield sightOf([...probes.values()], context);
+    while (!stop.aborted) {
+      await changed.promise;
+      if (fresh) await sleep(electionPollMs);
       changed = deferred();
-      yield sightOf([...probes.values()], context);
-      if (!stop.aborted) await changed.promise;
-    } while (!stop.aborted);
+      const streamed = [...probes.values()];
+      const seen = fresh ? await askAgain(context, streamed, stop) : streamed;
+      // A node that was only slow may not report another change.
+      if (seen.filter(isAnswer).length < streamed.filter(isAnswer).length) changed.resolve();
+      if (!stop.aborted) yield sightOf(seen, context);
+    }
   } finally {
     finished.abort();
   }
@@ -161,8 +177,9 @@ async function freshSurvey(context: ClientContext): Promise<readonly Probe[]> {
   return hasWaited ? askAgain(context, probes) : probes;
 }
 
-function askAgain(context: ClientContext, probes: readonly Probe[]): Promise<readonly Probe[]> {
-  return Promise.all(probes.map((old) => (isAnswer(old) ? probe(context, old.address, context.dialDeadline()) : old)));
+function askAgain(context: ClientContext, probes: readonly Probe[], signal?: AbortSignal): Promise<readonly Probe[]> {
+  const ask = (address: string) => probe(context, address, context.dialDeadline(), signal);
+  return Promise.all(probes.map((old) => (isAnswer(old) ? ask(old.address) : old)));
 }
 
 /** Streams the status of a node while it is up, and polls it while it is down. */

@@ -48,7 +48,7 @@ export { CommandKind, type ProposeResponse } from '../gen/raftctl/v1/proposal.js
 export type { RegisterExpectation } from '../gen/raftctl/v1/register.js';
 export type { SaveSnapshotResponse } from '../gen/raftctl/v1/snapshot.js';
 export { Client, createClient, type LeaderSight } from './client.js';
-export type { ClusterSight, ClusterView, NodeView, Stranger } from './cluster-view.js';
+export type { ClusterSight, ClusterView, ClusterWatchOptions, NodeView, Stranger } from './cluster-view.js';
 export type { BatchItem, BatchOutcome } from './propose-stream.js';
 export type { ClientOptions, TlsOptions } from './routing/options.js';
 export { hasHungUp, isTokenWithheld, seemsDown } from './routing/status-error.js';

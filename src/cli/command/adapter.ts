@@ -2,6 +2,7 @@ import type {
   Client,
   ClusterSight,
   ClusterView,
+  ClusterWatchOptions,
   GetStateHashResponse,
   LeaderSight,
   ListMembersResponse,
@@ -19,7 +20,7 @@ export interface Adapter
   /** Asks all members for their status. Needs no leader and no quorum. */
   view(): Promise<ClusterView>;
   /** Yields the view now and as it changes, until the signal is aborted. */
-  watch(signal: AbortSignal): AsyncGenerator<ClusterSight>;
+  watch(signal: AbortSignal, options?: ClusterWatchOptions): AsyncGenerator<ClusterSight>;
   /** Finds the leader. Waits if an election is in progress. */
   leader(): Promise<LeaderSight>;
   /** The members. Needs no leader and no quorum. */

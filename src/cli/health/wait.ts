@@ -43,7 +43,7 @@ export async function waitFor(
   let conditions = allUnmet('the cluster did not answer in time');
   let last: Assessment | RaftctlError | undefined;
   try {
-    for await (const view of client.watch(stop.signal)) {
+    for await (const view of client.watch(stop.signal, { fresh: true })) {
       if (view instanceof RaftctlError && !view.retryable && view.code !== 'E_NOT_BOOTSTRAPPED') throw view;
       last = view instanceof RaftctlError ? view : (view.twoClustersError ?? assess(view));
       const logged = conditions.map(conditionLine);
