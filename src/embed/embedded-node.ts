@@ -112,27 +112,35 @@ export class RunningNode extends EventEmitter<NodeEvents> implements EmbeddedNod
     return leader && this.#describe(leader);
   }
 
-  async propose(command: unknown, options?: CallOptions): Promise<unknown> {
-    checkNames(options, callOptions);
-    const bytes = encoded('command', command, this.#messages.encodeCommand);
-    const { result } = await this.#daemon.relay.propose(bytes, options).catch(throwWithRemedy);
-    // The node's state may share these bytes, so the program gets a copy.
-    return this.#messages.decodeResult(Buffer.from(result));
+  propose(command: unknown, options?: CallOptions): Promise<unknown> {
+    return this.#propose(command, options).catch(throwWithRemedy);
   }
 
-  async query(query: unknown, options: QueryOptions = {}): Promise<unknown> {
-    checkNames(options, queryOptions);
-    const consistency = consistencies.get(options.consistency ?? 'quorum');
-    if (consistency === undefined) throw usageError('consistency: must be quorum, leader or local');
-    const bytes = encoded('query', query, this.#messages.encodeQuery);
-    const { result } = await this.#daemon.relay.query(bytes, consistency, options).catch(throwWithRemedy);
-    // A query may need no I/O. A program that polls would then never let the node run.
-    await nextTurn();
-    return this.#messages.decodeAnswer(result);
+  query(query: unknown, options: QueryOptions = {}): Promise<unknown> {
+    return this.#query(query, options).catch(throwWithRemedy);
   }
 
   stop(): Promise<void> {
     return this.#daemon.stop();
+  }
+
+  async #propose(command: unknown, options?: CallOptions): Promise<unknown> {
+    checkNames(options, callOptions);
+    const bytes = encoded('command', command, this.#messages.encodeCommand);
+    const { result } = await this.#daemon.relay.propose(bytes, options);
+    // The node's state may share these bytes, so the program gets a copy.
+    return this.#messages.decodeResult(Buffer.from(result));
+  }
+
+  async #query(query: unknown, options: QueryOptions): Promise<unknown> {
+    checkNames(options, queryOptions);
+    const consistency = consistencies.get(options.consistency ?? 'quorum');
+    if (consistency === undefined) throw usageError('consistency: must be quorum, leader or local');
+    const bytes = encoded('query', query, this.#messages.encodeQuery);
+    const { result } = await this.#daemon.relay.query(bytes, consistency, options);
+    // A query may need no I/O. A program that polls would then never let the node run.
+    await nextTurn();
+    return this.#messages.decodeAnswer(result);
   }
 
   #describe(leader: LeaderHint): Leader {

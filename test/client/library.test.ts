@@ -100,6 +100,17 @@ test('a change is planned, waits for its promotion, and ends', async () => {
   );
 });
 
+test('a call that fails at once lets timers run first, so that a retry loop cannot block them', async () => {
+  const { client } = await start();
+  const signal = AbortSignal.abort();
+  for (const call of [() => client.kv.put('a', '1', { signal }), () => client.watchStatus({ signal }).next()]) {
+    let hasRun = false;
+    setImmediate(() => (hasRun = true));
+    await call().catch(() => {});
+    expect(hasRun).toBe(true);
+  }
+});
+
 test('a signal ends calls and streams, and close ends the rest', async () => {
   const { client } = await start();
   const stop = new AbortController();

@@ -171,7 +171,7 @@ export const areas: readonly Area[] = [
   {
     path: 'src/embed',
     areas: { 'src/base': any, 'src/gen': any, 'src/node': types, 'src/state-machine': any, 'src/daemon': any },
-    packages: ['node:events'],
+    packages: ['node:events', 'node:timers/promises'],
     forbiddenGlobals: outside,
   },
   {

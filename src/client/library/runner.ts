@@ -1,9 +1,11 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { Client as WireClient } from '../client.js';
 import { type ClientContext, closedError } from '../routing/context.js';
 import * as check from './arguments.js';
 import type { CallOptions } from './data-types.js';
 
+type Run<T> = (wire: WireClient, signal: AbortSignal) => Promise<T>;
 export type Open<Item> = (wire: WireClient, signal: AbortSignal) => AsyncGenerator<Item>;
 
 /** Runs the calls of one client. Ends each at once if its signal is aborted, or if the client is closed. */
@@ -15,11 +17,25 @@ export class Runner {
   constructor(private readonly context: ClientContext) {}
 
   /** @param fields the options that this call has besides those of `CallOptions` */
-  async call<T>(
+  call<T>(options: CallOptions, fields: check.Fields, run: Run<T>): Promise<T> {
+    return this.#call(options, fields, run).catch(throwLater);
+  }
+
+  /** `timeoutMs` limits the whole stream. The client's own timeout still limits each search for a node. */
+  async *stream<Item>(
     options: CallOptions,
     fields: check.Fields,
-    run: (wire: WireClient, signal: AbortSignal) => Promise<T>,
-  ): Promise<T> {
+    open: Open<Item>,
+    defaultTimeoutMs?: number,
+  ): AsyncGenerator<Item> {
+    try {
+      yield* this.#stream(options, fields, open, defaultTimeoutMs);
+    } catch (thrown) {
+      await throwLater(thrown);
+    }
+  }
+
+  async #call<T>(options: CallOptions, fields: check.Fields, run: Run<T>): Promise<T> {
     const { stop, release } = this.#begin(options, fields);
     try {
       const wire = new WireClient(this.context.limitedBy(stop.signal, options.timeoutMs));
@@ -29,8 +45,7 @@ export class Runner {
     }
   }
 
-  /** `timeoutMs` limits the whole stream. The client's own timeout still limits each search for a node. */
-  async *stream<Item>(
+  async *#stream<Item>(
     options: CallOptions,
     fields: check.Fields,
     open: Open<Item>,
@@ -64,7 +79,7 @@ export class Runner {
 
   /** A stream that has no end of its own, so closing the client ends it without an error. */
   async *watch<Item>(options: CallOptions, fields: check.Fields, open: Open<Item>): AsyncGenerator<Item> {
-    if (this.#isClosed) throw closedError();
+    if (this.#isClosed) await throwLater(closedError());
     try {
       yield* this.stream(options, fields, open);
     } catch (thrown) {
@@ -101,6 +116,12 @@ export class Runner {
     const signal = event.target as AbortSignal;
     for (const call of this.#running.get(signal) ?? []) call.abort(signal.reason);
   };
+}
+
+/** A program that retries at once would otherwise block its timers, and lose its leases. */
+async function throwLater(thrown: unknown): Promise<never> {
+  await nextTurn();
+  throw thrown;
 }
 
 /** Rejects without waiting for the work, which may be sharing a search for the leader with other calls. */
