@@ -1,9 +1,19 @@
-import { createClient } from 'raftctl/client';
+import { createClient, RaftctlError } from 'raftctl/client';
 
 const client = createClient({ endpoints: process.argv.slice(2) });
 const { kv, leases } = client;
 
 // A lock
+async function nextChange(prefix = '', revision = 0, signal = AbortSignal.any([])) {
+  try {
+    const options = { fromRevision: revision + 1, signal };
+    for await (const _ of kv.watch({ prefix }, options)) return;
+  } catch (error) {
+    const isGone = error instanceof RaftctlError && error.code === 'E_NO_REVISION';
+    if (!isGone) throw error;
+  }
+}
+
 async function lock(key = '', owner = '') {
   const { id: lease, signal, release } = await leases.hold(10);
   try {
@@ -13,8 +23,7 @@ async function lock(key = '', owner = '') {
         success: [{ op: 'put', key, value: owner, lease }],
       });
       if (succeeded) return { fence: { key, version: revision }, signal, release };
-      const changes = kv.watch({ key }, { fromRevision: revision + 1, signal });
-      for await (const { type } of changes) if (type === 'delete') break;
+      await nextChange(key, revision, signal);
     }
   } catch (error) {
     await release().catch(() => {});
@@ -78,8 +87,7 @@ async function work(worker = '') {
           ],
         });
       }
-      const options = { fromRevision: revision + 1, signal };
-      for await (const _ of kv.watch({ prefix: 'queue/' }, options)) break;
+      await nextChange('queue/', revision, signal);
     }
   } finally {
     await release().catch(() => {});

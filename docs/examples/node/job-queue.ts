@@ -5,9 +5,11 @@ import { json } from 'node:stream/consumers';
 import { type StateMachine, startNode } from 'raftctl/node';
 
 type Command = { op: 'add'; task: string } | { op: 'take' } | { op: 'finish'; id: number; token: number };
-type Job = { id: number; task: string; token: number; takenUntilMs: number };
+type Job = { id: number; task: string; token: number; dueMs: number };
 
 const leaseMs = 300_000;
+/** Sorts by time, so that `take` reads only one job. */
+const dueKey = ({ dueMs, id }: Job) => [dueMs, id].map((part) => `${part}`.padStart(16, '0')).join();
 
 /** A command returns the job that it added, took or finished, or null. */
 const stateMachine: StateMachine<Command, Job | null, void, Job[]> = {
@@ -15,22 +17,25 @@ const stateMachine: StateMachine<Command, Job | null, void, Job[]> = {
   codec: 'json',
   validate: (command) => (command.op === 'finish' ? Number.isFinite(command.id) : ['add', 'take'].includes(command.op)),
   apply(txn, { payload: command, revision, timeMs }) {
-    const jobs = txn.table<Job>('jobs');
+    const [jobs, due] = [txn.table<Job>('jobs'), txn.table<number>('due')];
     const save = (job: Job) => {
       jobs.put(job.id, job);
+      due.put(dueKey(job), job.id);
       return job;
     };
-    if (command.op === 'add') return save({ id: revision, task: command.task, token: revision, takenUntilMs: 0 });
+    if (command.op === 'add') return save({ id: revision, task: command.task, token: revision, dueMs: timeMs });
     if (command.op === 'take') {
-      for (const [, job] of jobs.entries()) {
-        if (job.takenUntilMs <= timeMs) return save({ ...job, token: revision, takenUntilMs: timeMs + leaseMs });
-      }
-      return null;
+      const [first] = due.entries();
+      const job = first && jobs.get(first[1]);
+      if (job === undefined || job.dueMs > timeMs) return null;
+      due.delete(dueKey(job));
+      return save({ ...job, token: revision, dueMs: timeMs + leaseMs });
     }
     // A worker whose job went to another has an old token.
     const job = jobs.get(command.id);
     if (job === undefined || job.token !== command.token) return null;
     jobs.delete(job.id);
+    due.delete(dueKey(job));
     return job;
   },
   read: (view) => Array.from(view.table<Job>('jobs').entries(), ([, job]) => job),
@@ -42,7 +47,9 @@ const node = await startNode({ id: Number(id), dataDir: `jobs-${id}`, listen, jo
 
 createServer(async (request, response) => {
   try {
-    const call = request.method === 'POST' ? node.propose((await json(request)) as Command) : node.query();
+    const isPost = request.method === 'POST';
+    if (isPost && !(Number(request.headers['content-length']) <= 1e6)) throw new Error('give a length of at most 1 MB');
+    const call = isPost ? node.propose((await json(request)) as Command) : node.query();
     response.end(JSON.stringify(await call));
   } catch (error) {
     response.writeHead(500).end(String(error));

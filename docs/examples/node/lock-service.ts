@@ -42,7 +42,9 @@ const node = await startNode({ id: Number(id), dataDir: `locks-${id}`, listen, j
 
 createServer(async (request, response) => {
   try {
-    const call = request.method === 'POST' ? node.propose((await json(request)) as Command) : node.query();
+    const isPost = request.method === 'POST';
+    if (isPost && !(Number(request.headers['content-length']) <= 1e6)) throw new Error('give a length of at most 1 MB');
+    const call = isPost ? node.propose((await json(request)) as Command) : node.query();
     response.end(JSON.stringify(await call));
   } catch (error) {
     response.writeHead(500).end(String(error));
