@@ -9,6 +9,8 @@ export interface MissingVoter {
   readonly errorCode: string | undefined;
   /** The voter may be running, and refuse the certificate of this client. */
   readonly mayDistrust: boolean;
+  /** See `isZoneLost`. */
+  readonly isZoneLost: boolean;
   /** The voter runs in another incarnation of the same cluster. */
   readonly isOtherIncarnation: boolean;
 }
@@ -16,13 +18,25 @@ export interface MissingVoter {
 /**
  * Why a majority is missing. Only `stopped` allows the advice to recover.
  * @param shortfall the number of voters that the majority lacks
+ * @param needed the size of the majority
  * @returns `incarnations` if enough voters run, but only some have applied the plan of a recovery or restore;
  * `network` if a voter may be running out of reach; `certificates` if it may be running with another authority
  */
-export function causeOfShortage(missing: readonly MissingVoter[], shortfall: number) {
+export function causeOfShortage(missing: readonly MissingVoter[], shortfall: number, needed: number) {
   if (missing.filter(({ isOtherIncarnation }) => isOtherIncarnation).length >= shortfall) return 'incarnations';
   if (missing.some(({ errorCode }) => mayBeCutOff(errorCode))) return 'network';
-  return missing.some(({ mayDistrust }) => mayDistrust) ? 'certificates' : 'stopped';
+  if (missing.some(({ mayDistrust }) => mayDistrust)) return 'certificates';
+  // A firewall between zones can refuse a connection just as a stopped node does.
+  const refusing = missing.filter(({ errorCode, isZoneLost }) => isZoneLost && errorCode === 'E_CONN_REFUSED');
+  return refusing.length >= needed ? 'network' : 'stopped';
+}
+
+type Zoned = { readonly id: number; readonly zone?: string | undefined };
+
+/** Whether a member has a zone, and none of the nodes that answer is in it. */
+export function isZoneLost(id: number, members: readonly Zoned[], answering: readonly number[]): boolean {
+  const zone = members.find((member) => member.id === id)?.zone;
+  return !!zone && !members.some((member) => member.zone === zone && answering.includes(member.id));
 }
 
 type Identity = { readonly clusterId: string; readonly incarnation: number };

@@ -50,7 +50,11 @@ export function statusOf(thrown: unknown): StatusError {
 const causes: readonly { readonly pattern: RegExp; readonly code: ErrorCode; readonly text: string }[] = [
   { pattern: /ECONNREFUSED/, code: 'E_CONN_REFUSED', text: 'connection refused' },
   { pattern: /ENOTFOUND|EAI_AGAIN|Name resolution failed/, code: 'E_DNS', text: 'the host name has no address' },
-  { pattern: /EHOSTUNREACH|ENETUNREACH/, code: 'E_CONN_TIMEOUT', text: 'no route to the host' },
+  {
+    pattern: /EHOSTUNREACH|ENETUNREACH|connect (?:EINVAL|EACCES|EPERM)/,
+    code: 'E_CONN_TIMEOUT',
+    text: 'no route to the host',
+  },
   { pattern: /ETIMEDOUT|Keepalive|keepalive/, code: 'E_CONN_TIMEOUT', text: 'no answer' },
   { pattern: /certificate|altnames|CERT_|SSL|TLS|wrong version number/, code: 'E_TLS', text: notSecured },
   {

@@ -1,6 +1,7 @@
+import { Metadata, status } from '@grpc/grpc-js';
 import { expect, test } from 'vitest';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
-import { disconnectError, timeoutError } from '../../src/client/routing/status-error.js';
+import { disconnectError, fromStatus, timeoutError } from '../../src/client/routing/status-error.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
@@ -42,6 +43,14 @@ test('a recovery is not suggested if a majority closes its TLS connections', () 
   expect(explainAbsence([asked, ...closing], true).hint).toMatch(
     /another CA file: .* start n2 or n3; only if .* destroyed/,
   );
+});
+
+test.each(['EINVAL', 'EACCES'])('a route that fails with %s is a cut, and not a refused certificate', (errno) => {
+  const details = `No connection established. Last error: Error: connect ${errno} 10.0.0.2:7400 - Local (0.0.0.0:0)`;
+  const failure = Object.assign(new Error(details), { code: status.UNAVAILABLE, details, metadata: new Metadata() });
+  const error = fromStatus(failure, { address: '10.0.0.2:7400', path: '/', secured: true });
+  const cut = members.slice(1).map(({ address }) => ({ address, error }));
+  expect(explainAbsence([answer(1, 'ours', 1), ...cut], true).hint).toMatch(/^the network may be cut/);
 });
 
 test('a recovery is not suggested to a node that knows of a later incarnation', () => {

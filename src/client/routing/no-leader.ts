@@ -5,6 +5,7 @@ import {
   cutHint,
   destroyedHint,
   distrustHint,
+  isZoneLost,
   type MissingVoter,
   runsInOtherIncarnation,
   startAdvice,
@@ -136,7 +137,7 @@ function noLeader(
       certificates: `${distrustHint}; if not, ${start}; ${destroyedHint}`,
       stopped: `${start}; quorum lost? raftctl recover --help`,
     };
-    return error(hints[causeOfShortage(missingVoters, needed - up)]);
+    return error(hints[causeOfShortage(missingVoters, needed - up, needed)]);
   }
   const voters = statuses.filter(({ id }) => sets.flat().includes(id));
   const arePaused = everyVoterAsked && voters.every(({ electionsPaused }) => electionsPaused);
@@ -155,6 +156,11 @@ function toMissingVoter(id: number, known: NodeStatus, probes: readonly Probe[])
   return {
     errorCode: error?.code,
     mayDistrust: mayDistrust(error, known.certificateEndsMs !== undefined),
+    isZoneLost: isZoneLost(
+      id,
+      known.members,
+      statuses.map((status) => status.id),
+    ),
     isOtherIncarnation: runsInOtherIncarnation(id, known, statuses),
   };
 }

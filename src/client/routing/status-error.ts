@@ -142,6 +142,9 @@ function connectError(details: string, address: string, secured: boolean): Raftc
   if (/ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|EHOSTDOWN/.test(details)) {
     return transient('E_CONN_TIMEOUT', `${address} cannot be reached`);
   }
+  // Routes and firewalls of this machine cause these errors, and so does the mode of a Unix socket.
+  const local = /connect (EINVAL|EACCES|EPERM)/.exec(details)?.[1];
+  if (local !== undefined) return transient('E_CONN_TIMEOUT', `${address} cannot be reached (${local})`);
   if (/Protocol error/.test(details)) {
     const hint = address.endsWith(':2380') ? 'etcd serves peers on port 2380, and clients on 2379' : undefined;
     return new RaftctlError('E_NOT_RAFTNODE', `${address} is not a raftctl node: it does not speak gRPC`, { hint });
