@@ -34,6 +34,7 @@ export {
   brokenLinksOf,
   idsIn,
   isSplit,
+  isTooFar,
   isUndialable,
   lacksRoundTrips,
   reachesMajority,

@@ -44,6 +44,14 @@ test('status names a broken link that keeps the leader elsewhere', () => {
   expect(found(view)).toContain('n1 leads outside the preferred zone b: its voters have broken links');
 });
 
+test('status says that the preferred zone is too far away', () => {
+  const view = steady();
+  view.leader!.preferredZone = 'b';
+  const link = { ...view.leader!.links[0]!, baseRttMs: 1200 };
+  view.nodes[2]!.status!.links = [1, 2].map((id) => ({ ...link, id }));
+  expect(found(view).join('\n')).toContain('zone b: its voters are too far from a majority');
+});
+
 test('status reports an unfinished change of the tick', () => {
   const view = steady();
   Object.assign(view.nodes[0]!.status!, { tickMs: 300, electionTimeoutMs: 3000 });
@@ -88,14 +96,19 @@ test('without a leader, a voter that runs with an empty data directory is not li
   expect(toQuorumData({ ...view, nodes, strangers }).available).toBe(false);
 });
 
-test('the doctor does not point to a recovery if the other voters may be cut off', () => {
-  const view = leaderless();
-  const error = new RaftctlError('E_CONN_TIMEOUT', 'no answer');
-  const nodes = view.nodes.map((node) => (node.status ? node : { ...node, error }));
-  const next = assess({ ...view, nodes }).findings[0]?.next?.join('\n');
-  expect(next).toMatch(/^the network may be cut/);
-  expect(next).not.toContain('raftctl recover');
-});
+test.each(['E_CONN_TIMEOUT', 'E_CONN_REFUSED'] as const)(
+  'a zone that fails with %s may be cut off, says the doctor',
+  (code) => {
+    const view = leaderless();
+    const error = new RaftctlError(code, 'failed');
+    const nodes = view.nodes.map((node) =>
+      node.status ? node : { ...node, error, member: { ...node.member!, zone: 'b' } },
+    );
+    const next = assess({ ...view, nodes }).findings[0]?.next?.join('\n');
+    expect(next).toMatch(/^the network may be cut/);
+    expect(next).not.toContain('raftctl recover');
+  },
+);
 
 test('the advice says how many nodes a majority lacks', () => {
   expect(startAdvice(['n1', 'n2', 'n3', 'n4'], 2)).toBe('start 2 of n1, n2, n3, n4');
@@ -116,12 +129,13 @@ test('a distant client judges the clocks by the pings of the leader', () => {
 });
 
 test.each([
-  ['E_CONN_TIMEOUT', /^the network may be cut: .* start n2 or n3$/],
-  ['E_DNS', /^the network may be cut: .* start n2 or n3$/],
-  ['E_CONN_REFUSED', /^start n2 or n3; quorum lost/],
-] as const)('the hint for a majority that fails with %s', (code, hint) => {
+  ['E_CONN_TIMEOUT', 'a', /^the network may be cut: .* start n2 or n3$/],
+  ['E_DNS', 'a', /^the network may be cut: .* start n2 or n3$/],
+  ['E_CONN_REFUSED', 'a', /^start n2 or n3; quorum lost/],
+  ['E_CONN_REFUSED', 'b', /^the network may be cut: .* start n2 or n3$/],
+] as const)('the hint for a majority that fails with %s in zone %s, seen from zone a', (code, zone, hint) => {
   const { nodes } = leaderless();
-  const members = nodes.map(({ member }) => member!);
+  const members = nodes.map(({ id, member }) => ({ ...member!, zone: id === 1 ? 'a' : zone }));
   const probes = nodes.map(({ address, status }) =>
     status
       ? { address, status: { ...status, members }, rttMs: 1, clockAheadMs: 0, isForeign: false }

@@ -1,38 +1,15 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { reversal } from '../../src/cli/member/target.js';
-import { MessageType } from '../../src/gen/raft/v1/raft.js';
-import { ChangePhase, PromoteWhen, UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
+import { ChangePhase, PromoteWhen } from '../../src/gen/raftctl/v1/member.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import { get, put } from './calls.js';
 import { begin, change, ended, lead, peers, sets, shape } from './changes/changes.js';
-import { tickMs } from './cluster-clock.js';
-import { MemoryCluster } from './memory-cluster.js';
+import { bootstrap, cluster, inZones, leaderAfter, leads, node, prefer, update } from './zones.js';
 
-let cluster: MemoryCluster;
 afterEach(() => cluster.close());
 
-const node = (id: number) => cluster.at(id).node;
-const leads = (id: number) => cluster.until(() => node(id).isLeader() || undefined);
-const prefer = (zone: string) => cluster.onLeader((leader) => leader.node.preferZone(zone));
-const update = (fields: Partial<UpdateMemberRequest>) => node(1).updateMember(UpdateMemberRequest.create(fields));
 /** The test's tick is short for the distance between the remaining voters. */
 const demoteLeader = { voters: sets(2, 3), learners: sets(1), acceptRisks: ['election-timeout'] };
-
-/** One voter for each letter, which is its zone. Node 1 leads. */
-async function inZones(zones: string): Promise<void> {
-  cluster = await MemoryCluster.bootstrapped([...zones].map((_, at) => at + 1));
-  const trips: Record<string, number> = { ab: 10, ac: 80, bc: 240 };
-  cluster.network.rttMs = (from, to) => trips[[zones[from - 1], zones[to - 1]].sort().join('')] ?? 0;
-  await lead(cluster, 1);
-  for (const [at, zone] of [...zones].entries()) await update({ id: at + 1, zone });
-}
-
-/** The leader after this many election timeouts on the virtual clock. */
-async function leaderAfter(elections: number): Promise<number> {
-  const untilMs = cluster.clock.nowMs + elections * 10 * tickMs;
-  await cluster.until(() => cluster.clock.nowMs >= untilMs || undefined);
-  return (await cluster.leader()).id;
-}
 
 describe('a voter that cannot be dialled', () => {
   it.each([1, 3])('by node %i gets the leadership only after the repair', async (from) => {
@@ -172,109 +149,6 @@ describe('a voter that is cut off from a learner', () => {
   });
 });
 
-describe('the preferred zone', () => {
-  it.each([
-    ['has a broken link', 'cut'],
-    ['cannot be dialled', 'blockDialling'],
-  ] as const)('does not lead in a plan while its voter %s', async (_, fault) => {
-    await inZones('abcc');
-    cluster.network[fault](3, 2);
-    await prefer('b');
-    const [first] = await change(cluster.at(1), { voters: sets(1, 2, 3), dryRun: true });
-    expect(first?.plan?.latency?.leaderAfter).toBe(1);
-  });
-
-  it('gets the leadership back only after the members have dialled its voter', async () => {
-    await inZones('abc');
-    await cluster.crash(2);
-    await prefer('b');
-    cluster.network.untested.add(2);
-    await cluster.start(2);
-    expect(await leaderAfter(15)).toBe(1);
-    cluster.network.untested.clear();
-    await leads(2);
-  });
-
-  it('gets the leadership at once, and again after a failure, once it has stayed healthy', async () => {
-    await inZones('abc');
-    expect(await prefer('c')).toEqual({ previous: '', leader: 3, leaderZone: 'c' });
-    for (let flap = 0; flap < 3; flap++) {
-      await cluster.crash(3);
-      await leaderAfter(1);
-      await cluster.start(3);
-      expect(await leaderAfter(6)).not.toBe(3);
-    }
-    await leads(3);
-    expect(node(3).status().preferredZone).toBe('c');
-  });
-
-  it('waits longer after each return', async () => {
-    await inZones('abc');
-    await prefer('c');
-    await node(3).stepDown(0);
-    expect(await leaderAfter(13)).toBe(3);
-    await node(3).stepDown(0);
-    expect(await leaderAfter(13)).not.toBe(3);
-    await leads(3);
-  });
-
-  it('must have a member, and can be cleared', async () => {
-    await inZones('abc');
-    await expect(prefer('x')).rejects.toThrow('no member is in zone "x"; there are a, b, c');
-    await prefer('a');
-    expect(await prefer('')).toMatchObject({ previous: 'a' });
-    await node(1).stepDown(0);
-    expect(await leaderAfter(13)).not.toBe(1);
-  });
-
-  it('waits while its voter is drained', async () => {
-    await inZones('abc');
-    await prefer('a');
-    await node(1).drain();
-    expect(await leaderAfter(13)).not.toBe(1);
-    await node(1).undrain();
-    await leads(1);
-  });
-
-  it('waits while its voter reaches only the leader', async () => {
-    await inZones('aabbc');
-    for (const id of [2, 3, 4]) cluster.network.cut(5, id);
-    await prefer('c');
-    const { hardState } = node(1).status();
-    await leaderAfter(13);
-    expect(node(1).status()).toMatchObject({ leader: 1, hardState: { term: hardState?.term } });
-    cluster.network.heal();
-    await leads(5);
-  });
-
-  it('waits for a running change', async () => {
-    await inZones('abc');
-    const id = await begin(cluster.at(1), { voters: sets(1, 2, 3, 4), peers: peers(4) }, ChangePhase.CATCHING_UP);
-    await prefer('c');
-    expect(await leaderAfter(13)).toBe(1);
-    await node(1).abortChange({ id, by: '', reason: '' });
-    await leads(3);
-  });
-
-  it('yields to a named leader, even after a failed transfer, until it is set again', async () => {
-    await inZones('abc');
-    await prefer('a');
-    await node(1).transferLeader(2, undefined);
-    cluster.network.lose(MessageType.TIMEOUT_NOW, 3);
-    await expect(node(2).transferLeader(3, undefined)).rejects.toMatchObject({ code: 'E_TRANSFER_TIMEOUT' });
-    expect(await leaderAfter(13)).toBe(2);
-    expect(await prefer('a')).toMatchObject({ leader: 1 });
-  });
-
-  it('yields to the leader that a change names', async () => {
-    await inZones('aabc');
-    await prefer('a');
-    await begin(cluster.at(1), { voters: sets(1, 3, 4), leaderAfter: 4 });
-    await leads(4);
-    expect(await leaderAfter(15)).toBe(4);
-  });
-});
-
 describe('the successor', () => {
   it('is nearest to a majority of the new voters, as the plan says', async () => {
     await inZones('abcc');
@@ -315,7 +189,7 @@ describe('the successor', () => {
 });
 
 it('a leader with a longer timeout keeps its followers, and holds no lease beyond their timeout', async () => {
-  cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+  await bootstrap([1, 2, 3]);
   await cluster.crash(1);
   cluster.configs.set(1, { electionTicks: 200, heartbeatTicks: 40 });
   await cluster.start(1);
@@ -364,7 +238,7 @@ it('a change of zones names each one, warns if one zone gets a majority, and can
 describe('a new voter whose first ping is slow', () => {
   /** Adds node 2 as a voter. Its round trip becomes known after it has caught up. */
   async function addVoter(rttMs: number | undefined): Promise<string> {
-    cluster = await MemoryCluster.bootstrapped([1]);
+    await bootstrap([1]);
     await cluster.start(2);
     cluster.network.firstRttMs.set(2, 600);
     const id = await begin(await cluster.leader(), { voters: sets(1, 2), peers: peers(2) });

@@ -1,7 +1,9 @@
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
+import { isTooFar } from '../../membership/placement/distances.js';
 import { roundTripLimits, tickAdvice } from '../../membership/placement/election-timeout.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
+import { situationOf } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import { type Facts, type Finding, type Rules, votes } from './finding.js';
 import { dialFailures, isReachedByAll } from './network-rules.js';
@@ -40,6 +42,8 @@ export const regionRules: Rules = {
   },
 };
 
+const endPreference = 'to end the preference: raftctl leader prefer --none';
+
 function whyOutside(facts: Facts, zone: string): Pick<Finding, 'severity' | 'what' | 'next'> {
   const { view, members, data } = facts;
   const voters = members.filter((node) => node.zone === zone && data.config.voters.includes(node.id));
@@ -55,8 +59,19 @@ function whyOutside(facts: Facts, zone: string): Pick<Finding, 'severity' | 'wha
   if (!willing.some(({ id }) => isReachedByAll(id, view))) {
     return { severity: 'note', what: 'its voters have broken links', next: ['raftctl check net'] };
   }
+  if (willing.every(({ id }) => cannotTakeOver(id, facts))) {
+    const next = ['for a longer election timeout: raftctl check net', endPreference];
+    return { severity: 'warning', what: 'its voters are too far from a majority for the election timeout', next };
+  }
   if (data.changeState && data.changeState.phase !== 'ready') return { severity: 'note', what: 'a change is running' };
   return { severity: 'note', what: 'it hands over once a voter there has stayed healthy', next: now };
+}
+
+/** Judges by the leader's rule, from the links that the nodes report to this client. */
+function cannotTakeOver(id: number, { view, data }: Facts): boolean {
+  const distances = new Map(statusesOf(view).map((node) => [node.id, node.links.filter(({ connected }) => connected)]));
+  const topology = { members: view.leader?.members ?? [], live: situationOf(view).live, distances };
+  return isTooFar(topology, { leader: id, voters: data.config.voters }, view.leader?.electionTimeoutMs ?? Infinity);
 }
 
 /** The steps that give the preferred zone a voter. Ending the preference comes last. */
@@ -67,7 +82,7 @@ function addVoterSteps({ view, members, data }: Facts, zone: string): string[] {
   return [
     ...unplaced.map(({ id, name }) => `is ${name} there? raftctl member update ${id} --zone ${shellWord(zone)}`),
     ...(learner ? [`raftctl member promote ${learner.id}`] : []),
-    'to end the preference: raftctl leader prefer --none',
+    endPreference,
   ];
 }
 

@@ -71,6 +71,12 @@ export function commitMs(topology: Topology, { leader, voters }: Led): number {
   return trips.sort((a, b) => a - b)[majority(voters.length) - 1] ?? Infinity;
 }
 
+/** Whether a voter is known to be too far from a majority to take over. A hand-over has no pre-vote: one round trip. */
+export function isTooFar(topology: Topology, led: Led, electionTimeoutMs: number): boolean {
+  const ms = commitMs(topology, led);
+  return Number.isFinite(ms) && ms >= electionTimeoutMs;
+}
+
 /**
  * Whether the cluster spans regions, and a round trip between two live voters is unknown. A new link takes some seconds
  * to measure. Until then, the best leader and the time of a commit are unknown.

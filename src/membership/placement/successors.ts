@@ -7,6 +7,7 @@ import {
   commitMs,
   flappingLinksOf,
   idsIn,
+  isTooFar,
   reachesMajority,
   type Topology,
   unreached,
@@ -141,7 +142,9 @@ export function plannedLatency(input: CheckInput): PlanLatency {
   const next = successor(input) ?? facts.leader;
   const preferred = preferredVoters(input);
   const isPinned = request.leaderAfter !== undefined || (facts.isPinned && next === facts.leader);
-  const canReturn = (id: number) => preferred.includes(id) && countCutOff(expected(input), id) === 0;
+  const isNear = (leader: number) =>
+    !isTooFar(expected(input), { leader, voters: target.voters }, facts.electionTimeoutMs);
+  const canReturn = (id: number) => preferred.includes(id) && countCutOff(expected(input), id) === 0 && isNear(id);
   const returned = isPinned || preferred.includes(next) ? next : rankTarget(input).find(canReturn);
   const after = { leader: returned ?? next, voters: target.voters };
   return writeLatency(expected(input), { leader: facts.leader, voters: now.voters }, after);

@@ -1,6 +1,6 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { PreferZoneResponse } from '../../gen/raftctl/v1/leader.js';
-import { countCutOff, dialFailures, idsIn, isDialUntested } from '../../membership/index.js';
+import { countCutOff, dialFailures, idsIn, isDialUntested, isTooFar } from '../../membership/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { Control } from '../state/keyspace.js';
@@ -10,7 +10,7 @@ import { bestSuccessor, checkTarget, successionOf, transferLeadership, untilLink
 const healthyElections = 10;
 /** Each attempt doubles that time, up to this many times, so that an unstable zone interrupts few writes. */
 const doublingsMax = 5;
-/** Election timeouts after the last attempt at which the time is short again. */
+/** Election timeouts without an attempt or a failure of the zone, after which the time is short again. */
 const forgetElections = 600;
 /** The time that a named leader gets to connect to all members. */
 const connectWaitMs = 1000;
@@ -22,7 +22,7 @@ export class PreferredZone {
   /** The commit index at each tick of the last election timeout, oldest first. */
   private commits: number[] = [];
   private attempts = 0;
-  private attemptTick = 0;
+  private quietSinceTick = 0;
 
   constructor(
     private readonly context: NodeContext,
@@ -62,7 +62,10 @@ export class PreferredZone {
       const value = { node: target, term: context.core.raft.term + (stays ? 0 : 1) };
       await this.propose({ $case: 'pinLeader', value }, call);
       // The lag is checked already, and the pin itself must not count.
-      return transferLeadership(context, target, Infinity, call);
+      return transferLeadership(context, target, Infinity, call).catch((thrown: unknown) => {
+        this.unpin(value.term);
+        throw thrown;
+      });
     }
     return transferLeadership(context, target, maxLag, call);
   }
@@ -77,17 +80,27 @@ export class PreferredZone {
     // Lag is judged in time: under load, a distant voter always lacks the entries of one round trip.
     this.commits = [...this.commits, core.raft.raftLog.committed].slice(-electionTicks);
     const healthy = this.healthyVoters(this.commits[0]!);
+    if (ticks - this.quietSinceTick > forgetElections * electionTicks) this.attempts = 0;
+    if (healthy.length === 0 && this.healthySince.size > 0) this.quietSinceTick = ticks;
     this.healthySince = new Map(healthy.map((id) => [id, this.healthySince.get(id) ?? ticks]));
 
-    if (ticks - this.attemptTick > forgetElections * electionTicks) this.attempts = 0;
     const waitTicks = healthyElections * electionTicks * 2 ** Math.min(this.attempts, doublingsMax);
     const proven = healthy.filter(
       (id) => ticks - this.healthySince.get(id)! >= waitTicks && !isDialUntested(successionOf(this.context), id),
     );
     if (proven.length === 0) return;
     this.attempts++;
-    this.attemptTick = ticks;
+    this.quietSinceTick = ticks;
     void this.handOver(proven);
+  }
+
+  /** After a failed transfer, its target may still win that term by chance. No node has the id 0. */
+  private unpin(term: number): void {
+    const { isLeader, core, options } = this.context;
+    if (!isLeader || core.raft.term >= term || core.raft.leadTransferee !== 0) return;
+    this.propose({ $case: 'pinLeader', value: { node: 0, term } }).catch((thrown: unknown) =>
+      options.logger.warn('could not withdraw the choice of a leader', { error: messageOf(thrown) }),
+    );
   }
 
   private isOutside(id: number): boolean {
@@ -101,7 +114,7 @@ export class PreferredZone {
     return context.hasAppliedOwnTerm && context.core.raft.leadTransferee === 0 && !this.isChanging();
   }
 
-  /** The voters of the zone that answer, want to lead, reach all live voters, and have the log up to `index`. */
+  /** The voters of the zone that answer, want to lead, reach all live voters in time, and have the log up to `index`. */
   private healthyVoters(index: number): number[] {
     const { context } = this;
     const facts = successionOf(context);
@@ -110,6 +123,7 @@ export class PreferredZone {
       const { connected, declinesLeadership, lastSeenMs = 0 } = context.linkTo(id) ?? {};
       if (!voters.includes(id) || !connected || declinesLeadership || lastSeenMs > context.electionTimeoutMs)
         return false;
+      if (isTooFar(facts, { leader: id, voters }, context.electionTimeoutMs)) return false;
       return context.matchOf(id) >= index && countCutOff(facts, id) === 0;
     });
   }

@@ -1,0 +1,148 @@
+import { afterEach, describe, expect, it } from 'vitest';
+import { MessageType } from '../../src/gen/raft/v1/raft.js';
+import { ChangePhase } from '../../src/gen/raftctl/v1/member.js';
+import { begin, change, peers, sets } from './changes/changes.js';
+import { tickMs } from './cluster-clock.js';
+import { cluster, inZones, leaderAfter, leads, node, prefer } from './zones.js';
+
+afterEach(() => cluster.close());
+
+describe('the preferred zone', () => {
+  it.each([
+    ['has a broken link', 'cut'],
+    ['cannot be dialled', 'blockDialling'],
+  ] as const)('does not lead in a plan while its voter %s', async (_, fault) => {
+    await inZones('abcc');
+    cluster.network[fault](3, 2);
+    await prefer('b');
+    const [first] = await change(cluster.at(1), { voters: sets(1, 2, 3), dryRun: true });
+    expect(first?.plan?.latency?.leaderAfter).toBe(1);
+  });
+
+  it('gets the leadership back only after the members have dialled its voter', async () => {
+    await inZones('abc');
+    await cluster.crash(2);
+    await prefer('b');
+    cluster.network.untested.add(2);
+    await cluster.start(2);
+    expect(await leaderAfter(15)).toBe(1);
+    cluster.network.untested.clear();
+    await leads(2);
+  });
+
+  it('gets the leadership at once, and again after a failure, once it has stayed healthy', async () => {
+    await inZones('abc');
+    expect(await prefer('c')).toEqual({ previous: '', leader: 3, leaderZone: 'c' });
+    for (let flap = 0; flap < 3; flap++) {
+      await cluster.crash(3);
+      await leaderAfter(1);
+      await cluster.start(3);
+      expect(await leaderAfter(6)).not.toBe(3);
+    }
+    await leads(3);
+    expect(node(3).status().preferredZone).toBe('c');
+  });
+
+  it('waits longer after each return', async () => {
+    await inZones('abc');
+    await prefer('c');
+    await node(3).stepDown(0);
+    expect(await leaderAfter(13)).toBe(3);
+    await node(3).stepDown(0);
+    expect(await leaderAfter(13)).not.toBe(3);
+    await leads(3);
+  });
+
+  it('must have a member, and can be cleared', async () => {
+    await inZones('abc');
+    await expect(prefer('x')).rejects.toThrow('no member is in zone "x"; there are a, b, c');
+    await prefer('a');
+    expect(await prefer('')).toMatchObject({ previous: 'a' });
+    await node(1).stepDown(0);
+    expect(await leaderAfter(13)).not.toBe(1);
+  });
+
+  it('waits while its voter is drained', async () => {
+    await inZones('abc');
+    await prefer('a');
+    await node(1).drain();
+    expect(await leaderAfter(13)).not.toBe(1);
+    await node(1).undrain();
+    await leads(1);
+  });
+
+  it('waits while its voter reaches only the leader', async () => {
+    await inZones('aabbc');
+    for (const id of [2, 3, 4]) cluster.network.cut(5, id);
+    await prefer('c');
+    const { hardState } = node(1).status();
+    await leaderAfter(13);
+    expect(node(1).status()).toMatchObject({ leader: 1, hardState: { term: hardState?.term } });
+    cluster.network.heal();
+    await leads(5);
+  });
+
+  it('waits for a running change', async () => {
+    await inZones('abc');
+    const id = await begin(cluster.at(1), { voters: sets(1, 2, 3, 4), peers: peers(4) }, ChangePhase.CATCHING_UP);
+    await prefer('c');
+    expect(await leaderAfter(13)).toBe(1);
+    await node(1).abortChange({ id, by: '', reason: '' });
+    await leads(3);
+  });
+
+  it('yields to a named leader, even after a failed transfer, until it is set again', async () => {
+    await inZones('abc');
+    await prefer('a');
+    await node(1).transferLeader(2, undefined);
+    cluster.network.lose(MessageType.TIMEOUT_NOW, 3);
+    await expect(node(2).transferLeader(3, undefined)).rejects.toMatchObject({ code: 'E_TRANSFER_TIMEOUT' });
+    expect(await leaderAfter(13)).toBe(2);
+    expect(await prefer('a')).toMatchObject({ leader: 1 });
+  });
+
+  it('yields to the leader that a change names', async () => {
+    await inZones('aabc');
+    await prefer('a');
+    await begin(cluster.at(1), { voters: sets(1, 3, 4), leaderAfter: 4 });
+    await leads(4);
+    expect(await leaderAfter(15)).toBe(4);
+  });
+
+  it('is not overridden by a transfer that failed', async () => {
+    await inZones('abc');
+    await prefer('a');
+    cluster.network.lose(MessageType.TIMEOUT_NOW, 2);
+    await expect(node(1).transferLeader(2, undefined)).rejects.toMatchObject({ code: 'E_TRANSFER_TIMEOUT' });
+    cluster.network.heal();
+    await leaderAfter(1);
+    expect(await node(1).stepDown(0)).toMatchObject({ to: 2 });
+    expect(await leaderAfter(13)).toBe(1);
+  });
+
+  it('is left alone while its voter is too far from a majority', async () => {
+    await inZones('abc');
+    cluster.network.rttMs = (from, to) => ([from, to].includes(3) ? 20 * tickMs : 10);
+    expect(await prefer('c')).toMatchObject({ leader: 1 });
+    expect(await leaderAfter(13)).toBe(1);
+    cluster.network.rttMs = () => 10;
+    await leads(3);
+  });
+
+  it('keeps the longer wait for as long as it keeps failing', async () => {
+    await inZones('abc');
+    await prefer('c');
+    await node(3).stepDown(0);
+    await leads(3);
+    await node(3).stepDown(0);
+    // Together these last longer than the time after which attempts are forgotten.
+    for (let failure = 0; failure < 80; failure++) {
+      await node(3).drain();
+      await leaderAfter(1);
+      await node(3).undrain();
+      expect(await leaderAfter(7)).not.toBe(3);
+    }
+    expect(await leaderAfter(7)).not.toBe(3);
+    await leads(3);
+  });
+});
