@@ -44,7 +44,7 @@ const long = [
   'test/embedding/file-storage.test.ts',
   'test/maelstrom/router-run.test.ts',
   'test/etcd-api/{one-way-link,streams}.test.ts',
-  'test/node/regions.test.ts',
+  'test/node/{preferred-zone,regions}.test.ts',
   'test/client/{long-lived,store}.test.ts',
   'test/cli/{bad-arguments,bad-files}.test.ts',
   'test/storage/{damage,kill}.test.ts',
