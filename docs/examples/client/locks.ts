@@ -4,10 +4,9 @@ const client = createClient({ endpoints: process.argv.slice(2) });
 const { kv, leases } = client;
 
 // A lock
-async function nextChange(prefix = '', revision = 0, signal = AbortSignal.any([])) {
+async function nextChange(changes = kv.watch({ prefix: '' })) {
   try {
-    const options = { fromRevision: revision + 1, signal };
-    for await (const _ of kv.watch({ prefix }, options)) return;
+    for await (const _ of changes) return;
   } catch (error) {
     const isGone = error instanceof RaftctlError && error.code === 'E_NO_REVISION';
     if (!isGone) throw error;
@@ -23,7 +22,7 @@ async function lock(key = '', owner = '') {
         success: [{ op: 'put', key, value: owner, lease }],
       });
       if (succeeded) return { fence: { key, version: revision }, signal, release };
-      await nextChange(key, revision, signal);
+      await nextChange(kv.watch({ key }, { fromRevision: revision + 1, signal }));
     }
   } catch (error) {
     await release().catch(() => {});
@@ -87,7 +86,8 @@ async function work(worker = '') {
           ],
         });
       }
-      await nextChange('queue/', revision, signal);
+      const options = { fromRevision: revision + 1, signal };
+      await nextChange(kv.watch({ prefix: 'queue/' }, options));
     }
   } finally {
     await release().catch(() => {});
