@@ -93,6 +93,8 @@ export interface ClusterWatchOptions {
 
 /** The interval between probes of a node that is down. */
 const retryMs = 500;
+/** How long a fresh view waits for a node, in addition to a few of its round trips. */
+const confirmMs = 500;
 /** The maximum number of views while the leader changes. */
 const handOverLooksMax = 4;
 /** A smaller difference may only be the delay of a status. */
@@ -149,6 +151,17 @@ export async function* watchCluster(
   const watchNewNodes = () => {
     for (const address of context.directory.addresses()) if (!watched.has(address)) void watch(address);
   };
+  const confirm = async (old: Probe) => {
+    if (!isAnswer(old)) return old;
+    const { address, rttMs } = old;
+    const result = await probe(context, address, context.dialDeadline(performance.now() + confirmMs + 4 * rttMs), stop);
+    if (!isAnswer(result) && !stop.aborted && probes.has(address)) {
+      // The node counts as down. Its stream ends, so that `watchNode` asks until it answers again.
+      probes.set(address, result);
+      context.interrupt(address);
+    }
+    return result;
+  };
 
   stop.addEventListener('abort', () => changed.resolve(), { once: true });
   try {
@@ -159,10 +172,7 @@ export async function* watchCluster(
       await changed.promise;
       if (fresh) await sleep(electionPollMs);
       changed = deferred();
-      const streamed = [...probes.values()];
-      const seen = fresh ? await askAgain(context, streamed, stop) : streamed;
-      // A node that was only slow may not report another change.
-      if (seen.filter(isAnswer).length < streamed.filter(isAnswer).length) changed.resolve();
+      const seen = fresh ? await Promise.all([...probes.values()].map(confirm)) : [...probes.values()];
       if (!stop.aborted) yield sightOf(seen, context);
     }
   } finally {
@@ -177,9 +187,8 @@ async function freshSurvey(context: ClientContext): Promise<readonly Probe[]> {
   return hasWaited ? askAgain(context, probes) : probes;
 }
 
-function askAgain(context: ClientContext, probes: readonly Probe[], signal?: AbortSignal): Promise<readonly Probe[]> {
-  const ask = (address: string) => probe(context, address, context.dialDeadline(), signal);
-  return Promise.all(probes.map((old) => (isAnswer(old) ? ask(old.address) : old)));
+function askAgain(context: ClientContext, probes: readonly Probe[]): Promise<readonly Probe[]> {
+  return Promise.all(probes.map((old) => (isAnswer(old) ? probe(context, old.address, context.dialDeadline()) : old)));
 }
 
 /** Streams the status of a node while it is up, and polls it while it is down. */

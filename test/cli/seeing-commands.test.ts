@@ -291,6 +291,23 @@ describe('wait', () => {
     expect(run).toMatchObject({ exitCode: 8 });
   });
 
+  test('asks again a node that missed one question, although its status does not change', async () => {
+    nodes[2].status.version = '1.1.0';
+    for (const node of nodes) {
+      node.onStream('watchStatus', async function* () {
+        if (node === nodes[2] && node.status.version === '1.1.0') {
+          for (const { status } of nodes) status.version = '1.2.0';
+          const missed = node.requests('getStatus').length + 1;
+          const never = new Promise<never>(() => {});
+          node.on('getStatus', () => (node.requests('getStatus').length === missed ? never : { status: node.status }));
+          yield { status: node.status };
+        }
+        await new Promise(() => {});
+      });
+    }
+    expect(await runCommand(Wait, 'wait', ['version=1.2.0', ...e])).toMatchObject({ exitCode: 0 });
+  });
+
   test('for several conditions at once', async () => {
     for (const node of nodes) node.status.version = '1.2.0';
     expect((await waitFor('version=1.2.0', 'node=2:reachable', 'leader')).exitCode).toBe(0);
