@@ -34,9 +34,9 @@ export function causeOfShortage(missing: readonly MissingVoter[], shortfall: num
 type Zoned = { readonly id: number; readonly zone?: string | undefined };
 
 /** Whether a member has a zone, and none of the nodes that answer is in it. */
-export function isZoneLost(id: number, members: readonly Zoned[], answering: readonly number[]): boolean {
+export function isZoneLost(id: number, members: readonly Zoned[], answering: readonly { id: number }[]): boolean {
   const zone = members.find((member) => member.id === id)?.zone;
-  return !!zone && !members.some((member) => member.zone === zone && answering.includes(member.id));
+  return !!zone && !members.some((member) => member.zone === zone && answering.some((node) => node.id === member.id));
 }
 
 type Identity = { readonly clusterId: string; readonly incarnation: number };

@@ -129,10 +129,10 @@ test('a distant client judges the clocks by the pings of the leader', () => {
 });
 
 test.each([
-  ['E_CONN_TIMEOUT', 'a', /^the network may be cut: .* start n2 or n3$/],
-  ['E_DNS', 'a', /^the network may be cut: .* start n2 or n3$/],
+  ['E_CONN_TIMEOUT', 'a', /^the network may be cut: .* start n2 or n3; only if/],
+  ['E_DNS', 'a', /^the network may be cut: .* start n2 or n3; only if/],
   ['E_CONN_REFUSED', 'a', /^start n2 or n3; quorum lost/],
-  ['E_CONN_REFUSED', 'b', /^the network may be cut: .* start n2 or n3$/],
+  ['E_CONN_REFUSED', 'b', /^the network may be cut: .* start n2 or n3; only if/],
 ] as const)('the hint for a majority that fails with %s in zone %s, seen from zone a', (code, zone, hint) => {
   const { nodes } = leaderless();
   const members = nodes.map(({ id, member }) => ({ ...member!, zone: id === 1 ? 'a' : zone }));

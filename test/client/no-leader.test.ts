@@ -69,7 +69,9 @@ test('the warning of a cut network stays if the only node that answers has lost 
   const damaged = answer(1, 'ours', 1);
   damaged.status.lost = { first: 7, last: 9, byOthers: false };
   const silent = members.slice(1).map(({ address }) => ({ address, error: timeoutError(address, 'no') }));
-  expect(explainAbsence([damaged, ...silent], true).hint).toMatch(/^the network may be cut: .* raftctl doctor$/);
+  expect(explainAbsence([damaged, ...silent], true).hint).toMatch(
+    /^the network may be cut: .* raftctl doctor; only if/,
+  );
 });
 
 test('waiting is the advice only if a running voter may campaign', () => {

@@ -98,7 +98,7 @@ export function shortageOf(view: ClusterView) {
   const missing = view.nodes.filter(({ id }) => !live.has(id) && short.some(({ voters }) => voters.includes(id)));
   const shortfall = Math.max(...short.map((set) => set.needed - set.live));
   const members = view.nodes.flatMap(({ member }) => member ?? []);
-  const answering = [...view.nodes.filter(({ status }) => status), ...view.strangers].map(({ id }) => id);
+  const answering = [...view.nodes.filter(({ status }) => status), ...view.strangers];
   const missingVoters = missing.map(({ id, error }) => ({
     errorCode: error?.code,
     mayDistrust: mayDistrust(error, usesTls(view)),

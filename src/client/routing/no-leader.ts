@@ -133,7 +133,7 @@ function noLeader(
     if (moved.length > 0) return error(`${start}; ${destroyedHint}`);
     const hints = {
       incarnations: 'enough voters run, but in different incarnations: raftctl doctor',
-      network: `${cutHint}; if not, ${start}`,
+      network: `${cutHint}; if not, ${start}; ${destroyedHint}`,
       certificates: `${distrustHint}; if not, ${start}; ${destroyedHint}`,
       stopped: `${start}; quorum lost? raftctl recover --help`,
     };
@@ -156,11 +156,7 @@ function toMissingVoter(id: number, known: NodeStatus, probes: readonly Probe[])
   return {
     errorCode: error?.code,
     mayDistrust: mayDistrust(error, known.certificateEndsMs !== undefined),
-    isZoneLost: isZoneLost(
-      id,
-      known.members,
-      statuses.map((status) => status.id),
-    ),
+    isZoneLost: isZoneLost(id, known.members, statuses),
     isOtherIncarnation: runsInOtherIncarnation(id, known, statuses),
   };
 }
