@@ -17,7 +17,7 @@ import { LineWriter } from '../src/cli/terminal/interrupted.js';
 export default class Watch extends ClusterCommand<typeof Watch> {
   static override summary = 'print events as they happen';
   static override description =
-    'Runs until Ctrl-C. If the node that sends the events fails, another one continues without a gap. --exec runs a shell command for one event at a time. Its environment has RAFTCTL_EVENT_SEQ, _TS, _TYPE, _TERM, _NODE, _CAUSE, _TEXT, _CHANGE, _BY, _REASON and _JSON, and the variables that select this cluster. Commands are shown only with --type audit.';
+    'Runs until Ctrl-C. If the node that sends the events fails, another one continues without a gap. If all nodes are down, it waits. It ends if they seem to refuse its certificate. --exec runs a shell command for one event at a time. Its environment has RAFTCTL_EVENT_SEQ, _TS, _TYPE, _TERM, _NODE, _CAUSE, _TEXT, _CHANGE, _BY, _REASON and _JSON, and the variables that select this cluster. Commands are shown only with --type audit.';
   static override examples = [
     'raftctl watch --type leader,config',
     'raftctl watch -o ndjson --since 48210',

@@ -9,7 +9,7 @@ import { LineWriter } from '../../src/cli/terminal/interrupted.js';
 export default class AuditTail extends ClusterCommand<typeof AuditTail> {
   static override summary = 'stream audit records, one JSON document per line';
   static override description =
-    'Runs until Ctrl-C, and switches to another node if one fails. Pass the last seq you saw to --since to miss nothing. --since 0 starts with the oldest record.';
+    'Runs until Ctrl-C, and switches to another node if one fails. If all nodes are down, it waits. It ends if they seem to refuse its certificate. Pass the last seq you saw to --since to miss nothing. --since 0 starts with the oldest record.';
   static override examples = [
     'raftctl audit tail',
     'raftctl audit tail --since 48210 --verb member',

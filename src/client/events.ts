@@ -94,6 +94,7 @@ function requireOutage({ settings }: ClientContext, probes: readonly Probe[]): R
   // A node of the client's own cluster would have been found.
   const others = probes.filter(hasCluster);
   const reason = explainAbsence(others.length > 0 ? others : probes, settings.discover);
+  // A proxy without its node looks the same. Even so, a feed whose certificate is refused must not wait for ever.
   const isRefused = probes.some(({ address }) => mayDistrust(errorAt(address, probes), settings.tls !== undefined));
   if (isRefused || !mayPassAfterStart(reason)) throw reason;
   return reason;
