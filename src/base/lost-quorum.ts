@@ -9,7 +9,7 @@ export interface MissingVoter {
   readonly errorCode: string | undefined;
   /** The voter may be running, and refuse the certificate of this client. */
   readonly mayDistrust: boolean;
-  /** See `isZoneLost`. */
+  /** No node in the voter's zone answers. */
   readonly isZoneLost: boolean;
   /** The voter runs in another incarnation of the same cluster. */
   readonly isOtherIncarnation: boolean;

@@ -91,10 +91,10 @@ async function nextNode(context: ClientContext, lost: Loss, { onMove, onOutage }
 
 /** Returns why no node was found. @throws RaftctlError unless all nodes are just down or empty */
 function requireOutage({ settings }: ClientContext, probes: readonly Probe[]): RaftctlError {
-  // A node of the client's own cluster would have been found.
+  // `findNode` has found no node of the client's cluster, so these belong to another one.
   const others = probes.filter(hasCluster);
   const reason = explainAbsence(others.length > 0 ? others : probes, settings.discover);
-  // A proxy without its node looks the same. Even so, a feed whose certificate is refused must not wait for ever.
+  // A refused certificate must end the watch. A proxy whose node is down gives the same error, and ends it too.
   const isRefused = probes.some(({ address }) => mayDistrust(errorAt(address, probes), settings.tls !== undefined));
   if (isRefused || !mayPassAfterStart(reason)) throw reason;
   return reason;

@@ -67,7 +67,7 @@ function whyOutside(facts: Facts, zone: string): Pick<Finding, 'severity' | 'wha
   return { severity: 'note', what: 'it hands over once a voter there has stayed healthy', next: now };
 }
 
-/** Judges by the leader's rule, from the links that the nodes report to this client. */
+/** Applies the leader's check to the links that the nodes report to this client. */
 function cannotTakeOver(id: number, { view, data }: Facts): boolean {
   const distances = new Map(statusesOf(view).map((node) => [node.id, node.links.filter(({ connected }) => connected)]));
   const topology = { members: view.leader?.members ?? [], live: situationOf(view).live, distances };

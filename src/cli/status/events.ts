@@ -12,7 +12,7 @@ import { formatTime, isoTime, orUnknown } from '../terminal/units.js';
 /** An event in `history` and `watch`. Fields that are unknown or do not apply are null. */
 export type EventData = ReturnType<typeof toEventData>;
 
-/** The options of a watch that report its changes of node. */
+/** Callbacks that print a line when a watch moves to another node, or waits for one. */
 export function watchNotices(print: (line: string) => void) {
   return {
     onMove: (address: string, { message }: Error) => print(escapeControl(`${message}; continuing at ${address}`)),

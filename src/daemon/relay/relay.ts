@@ -100,7 +100,7 @@ export class Relay {
       const pending: Pending = { payload, settle, openAttempts: 0, spaceRefusals: 0 };
       const giveUp = (error: RaftctlError) => {
         settle(error);
-        // The other timers that are due fire first. Otherwise an overdue proposal would take the free slot.
+        // Refill the window after all due timers have fired, so that no overdue proposal is sent.
         setImmediate(() => this.#schedule());
       };
       const release = limitCall(options, () => pending.lastError ?? this.#refusal(), giveUp);

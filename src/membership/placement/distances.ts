@@ -71,10 +71,13 @@ export function commitMs(topology: Topology, { leader, voters }: Led): number {
   return trips.sort((a, b) => a - b)[majority(voters.length) - 1] ?? Infinity;
 }
 
-/** Whether a voter is known to be too far from a majority to take over. A hand-over has no pre-vote: one round trip. */
-export function isTooFar(topology: Topology, led: Led, electionTimeoutMs: number): boolean {
+/**
+ * Whether a voter is known to be more than `limitMs` from a majority. For a hand-over the limit is the whole election
+ * timeout, because there is no pre-vote.
+ */
+export function isTooFar(topology: Topology, led: Led, limitMs: number): boolean {
   const ms = commitMs(topology, led);
-  return Number.isFinite(ms) && ms >= electionTimeoutMs;
+  return Number.isFinite(ms) && ms > limitMs;
 }
 
 /**

@@ -7,7 +7,7 @@ import { watchedVoters } from '../promotion.js';
 import { combinations, liveOf, type VoterSets } from '../tolerance.js';
 import { without } from '../what-if.js';
 import { nodeName } from '../words.js';
-import { commitMs, roundTripMs, type Topology } from './distances.js';
+import { isTooFar, roundTripMs, type Topology } from './distances.js';
 import { expected } from './successors.js';
 
 /** Paper §5.6: a round trip should be an order of magnitude shorter than the election timeout. */
@@ -102,9 +102,8 @@ function longestLink(topology: Topology, voters: readonly number[]) {
 
 /** Whether every live voter is known to be more than `limitMs` from a majority of one of the sets. */
 function isQuorumBeyond(limitMs: number, topology: Topology, sets: VoterSets): boolean {
-  const isBeyond = (ms: number) => Number.isFinite(ms) && ms > limitMs;
   const live = liveOf(sets.flat(), topology.live);
   return (
-    live.length > 0 && live.every((leader) => sets.some((voters) => isBeyond(commitMs(topology, { leader, voters }))))
+    live.length > 0 && live.every((leader) => sets.some((voters) => isTooFar(topology, { leader, voters }, limitMs)))
   );
 }

@@ -94,7 +94,7 @@ export class PreferredZone {
     void this.handOver(proven);
   }
 
-  /** After a failed transfer, its target may still win that term by chance. No node has the id 0. */
+  /** Withdraws the pin of a failed transfer, whose target could still win that term. Node 0 stands for no node. */
   private unpin(term: number): void {
     const { isLeader, core, options } = this.context;
     if (!isLeader || core.raft.term >= term || core.raft.leadTransferee !== 0) return;
