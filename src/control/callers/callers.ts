@@ -34,6 +34,8 @@ interface CallersOptions {
   readonly etcdRole?: ClientRole | undefined;
   /** Whether a node is a member of the cluster now. */
   readonly isMember?: (nodeId: number) => boolean;
+  /** The open TLS connection from a HOST:PORT. Without it, each call reads the certificate. */
+  readonly connectionOf?: (from: string) => object | undefined;
   /** Unix milliseconds. */
   readonly wallClock: () => number;
 }
@@ -42,6 +44,8 @@ interface CallersOptions {
 export class Callers {
   readonly clusterId: string | undefined;
   readonly #wrongTokens: WrongTokens;
+  /** By connection. A connection cannot change its certificate, and reading it takes a third of the time of a call. */
+  readonly #certificateHolders = new WeakMap<object, Caller>();
 
   constructor(private readonly options: CallersOptions) {
     this.clusterId = options.clusterId;
@@ -57,7 +61,7 @@ export class Callers {
     if (authorizations.length + tokens.length > 0) {
       return this.ofToken([...authorizations.map((text) => String(text).replace(/^Bearer /, '')), ...tokens], from);
     }
-    if (this.clusterId !== undefined) return this.#ofCertificate(certificateOf(call), from);
+    if (this.clusterId !== undefined) return this.#ofCertificate(call, from);
     if (this.takesTokens) return unauthenticated(from);
     return { name: 'anybody', role: 'breakglass', via: 'nothing', identity: 'plain text without a token', from };
   }
@@ -90,9 +94,15 @@ export class Callers {
     return { name, role, via: 'token', identity: `token of ${role} ${name}`, from };
   }
 
-  #ofCertificate(certificate: PeerCertificate | undefined, from: string): Caller {
-    if (certificate === undefined) return unauthenticated(from);
-    const caller = this.#parse(certificate, from);
+  #ofCertificate(call: IncomingCall, from: string): Caller {
+    const connection = this.options.connectionOf?.(from);
+    let caller = connection && this.#certificateHolders.get(connection);
+    if (caller === undefined) {
+      const certificate = certificateOf(call);
+      if (certificate === undefined) return unauthenticated(from);
+      caller = this.#parse(certificate, from);
+      if (connection !== undefined) this.#certificateHolders.set(connection, caller);
+    }
     // A connection can outlive its certificate. Nodes stay connected, so that expiry does not stop the cluster at once.
     if (caller.role !== 'node' && (caller.expiresMs ?? 0) < this.options.wallClock())
       throw Object.assign(refused(`the certificate of ${caller.name} has expired`), { disconnects: true });

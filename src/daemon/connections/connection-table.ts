@@ -86,6 +86,10 @@ export class ConnectionTable {
     return Array.from(this.#connections.values(), ({ socket }) => socket);
   }
 
+  has(name: string): boolean {
+    return this.#connections.has(name);
+  }
+
   add(socket: Socket): void {
     const [name, address] = [nameOf(socket), socket.remoteAddress ?? ''];
     const connection: Connection = {

@@ -111,6 +111,7 @@ export class GrpcServer {
       etcdRole,
       tokens: () => credentials.tokens,
       isMember,
+      connectionOf: (from) => this.listener.securedFrom(from),
       wallClock: Date.now,
     });
     this.admission = admission;

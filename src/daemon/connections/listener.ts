@@ -66,6 +66,8 @@ export class Listener {
   readonly #silent = new Set<Socket>();
   /** Connections with a client certificate. Node gives its chain only to the first call that asks for it. */
   readonly #certified = new Map<TLSSocket, X509Certificate>();
+  /** Connections that have finished their handshake, by HOST:PORT. */
+  readonly #secured = new Map<string, TLSSocket>();
   #authorities: readonly X509Certificate[] = [];
   readonly connections: ConnectionTable;
   #isClosed = false;
@@ -104,6 +106,12 @@ export class Listener {
     this.#authorities = authoritiesOf(tls);
   }
 
+  /** The open TLS connection from a HOST:PORT, if there is one. */
+  securedFrom(name: string): TLSSocket | undefined {
+    const socket = this.#secured.get(name);
+    return socket?.destroyed ? undefined : socket;
+  }
+
   /** Closes the connections whose certificates are no longer valid. @param nowMs Unix milliseconds */
   closeRevoked(nowMs: number): void {
     for (const [socket, certificate] of this.#certified) {
@@ -130,6 +138,14 @@ export class Listener {
   #admit(socket: Socket): void {
     // An error without a listener would end the process. `close` follows it.
     socket.on('error', () => {});
+    // Limits and identities belong to the remote HOST:PORT, but one port can connect to two addresses of this node.
+    const from = nameOf(socket);
+    if (this.connections.has(from)) {
+      // Sockets that were reset all have the same name.
+      if (socket.remotePort !== undefined) this.onRefused(from, 'its port is connected already', 'E_OVERLOADED');
+      socket.destroy();
+      return;
+    }
     this.connections.add(socket);
     socket.setNoDelay(true);
     if (this.#secure === undefined) this.#detectProtocol(socket);
@@ -181,6 +197,15 @@ export class Listener {
     this.onRefused(from, 'it hung up in the handshake: it may not trust the certificate of this node', 'E_TLS');
   }
 
+  #addSecured(socket: TLSSocket): void {
+    const name = nameOf(socket);
+    this.#handshaking.delete(name);
+    this.#secured.set(name, socket);
+    socket.once('close', () => {
+      if (this.#secured.get(name) === socket) this.#secured.delete(name);
+    });
+  }
+
   #contextOf({ ca, cert, key }: Pems): SecureContextOptions {
     return { ca, cert, key, ciphers, secureOptions, minVersion: this.security?.allowTls12 ? 'TLSv1.2' : 'TLSv1.3' };
   }
@@ -197,7 +222,7 @@ export class Listener {
     });
     server.on('secureConnection', (socket) => {
       socket.on('error', () => {});
-      this.#handshaking.delete(nameOf(socket));
+      this.#addSecured(socket);
       const certificate = socket.getPeerX509Certificate();
       const isBare = certificate === undefined;
       const identity = socket.authorized ? identityIn(certificate?.subjectAltName) : undefined;
