@@ -22,6 +22,9 @@ export const SETTLE_DELAY_MS = 500;
 /** Journal size at which writes are settled at once. Handing a transaction to LMDB blocks the event loop. */
 export const SETTLE_BYTES = 1024 * 1024;
 
+/** The buffer for the values of a database transaction is reused up to this size. */
+export const VALUE_BUFFER_BYTES_MAX = 8 * 1024 * 1024;
+
 /** Size of the cache of recently settled keys and values. */
 export const RECENT_STATE_BYTES = 1024 * 1024;
 

@@ -27,7 +27,7 @@ import {
   hardStateRecord,
   type StoredState,
 } from './database/meta-records.js';
-import { keyBytes, sealRecord } from './database/sealed-record.js';
+import { keyBytes } from './database/sealed-record.js';
 import type { Table } from './database/table.js';
 import type { DiskSpace } from './directory/disk-space.js';
 import { checkSameCluster, type StoredIdentity, writeIdentity, writeSettings } from './directory/identity.js';
@@ -293,8 +293,8 @@ export class LmdbStore implements LogStore {
   #append(batch: WriteBatch, entries: readonly Entry[], write: number): Leftover {
     const { environment } = this.parts;
     const { records, leftover } = this.#log.append(entries, write);
-    for (const { index, bytes } of records) {
-      batch.put(environment.log, logKey(index), bytes);
+    for (const { index, bytes, checksum } of records) {
+      batch.put(environment.log, logKey(index), bytes, checksum);
       this.parts.space.onQueued(bytes.length);
     }
     boundsRecord.write(batch, environment, this.#log.bounds);
@@ -319,7 +319,7 @@ export class LmdbStore implements LogStore {
     for (const [text, { value }] of this.#overlay.seal()) {
       const key = keyBytes(text);
       if (value === undefined) batch.remove(this.#liveTable, key);
-      else batch.put(this.#liveTable, key, sealRecord(key, value));
+      else batch.putSealed(this.#liveTable, key, value);
     }
     appliedRecord.write(batch, environment, { keyspace: this.keyspace, ...this.applied });
     return () => {
@@ -335,7 +335,7 @@ export class LmdbStore implements LogStore {
     await this.parts.commits.commit((batch) => {
       // A node that was adopted earlier may have voted. Its term and vote must stay.
       this.#setHardState(batch, { ...this.#hardState, term: Math.max(this.#hardState.term, term), commit: index });
-      for (const { key, value } of state) batch.put(this.#liveTable, key, sealRecord(key, value));
+      for (const { key, value } of state) batch.putSealed(this.#liveTable, key, value);
       this.#restartAt(batch, { index, term, confState, configIndex: index }, spec);
     });
     // These records bypass the overlay, so they can be read only once the database has them.

@@ -14,7 +14,7 @@ import { UNKNOWN_DIGEST } from '../node/state/sessions.js';
 import { diskError } from '../storage/damage.js';
 import { type Environment, idleKeyspace, openEnvironment, WriteBatch } from '../storage/database/environment.js';
 import { appliedRecord, boundsRecord, readStoredState } from '../storage/database/meta-records.js';
-import { keyBytes, sealRecord } from '../storage/database/sealed-record.js';
+import { keyBytes } from '../storage/database/sealed-record.js';
 import type { Table } from '../storage/database/table.js';
 import { writeIdentity } from '../storage/directory/identity.js';
 import { removeAll, syncPath } from '../storage/directory/small-files.js';
@@ -146,7 +146,7 @@ class Target {
     const batch = new WriteBatch();
     for (const [text, { value }] of overlay.seal()) {
       const key = keyBytes(text);
-      if (value !== undefined) batch.put(this.table, key, sealRecord(key, value));
+      if (value !== undefined) batch.putSealed(this.table, key, value);
     }
     return this.write(batch);
   }

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { NO_LIMIT } from '../../src/raft/counts.js';
 import { DATA_FILE, openEnvironment, WriteBatch } from '../../src/storage/database/environment.js';
-import { sealRecord } from '../../src/storage/database/sealed-record.js';
 import { logKey } from '../../src/storage/log/log-record.js';
 import { checkDataFile } from '../../src/storage/page-check/page-check.js';
 import { bootstrappedStore, copyOf, openTestStore, run } from './store-fixture.js';
@@ -19,7 +18,7 @@ async function directoryWithShortFile(): Promise<string> {
   const [, idle] = environment.states;
   const keys = Array.from({ length: 200 }, (_, index) => logKey(index));
   const put = (batch: WriteBatch, length: number) => {
-    for (const key of keys) batch.put(idle, key, sealRecord(key, Buffer.alloc(length)));
+    for (const key of keys) batch.putSealed(idle, key, Buffer.alloc(length));
   };
   try {
     const [filled, emptied] = [new WriteBatch(), new WriteBatch()];

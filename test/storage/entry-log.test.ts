@@ -1,9 +1,16 @@
 import { expect, test } from 'vitest';
 import { LogBounds } from '../../src/gen/raftctl/v1/storage.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
+import { CHECKSUM_BYTES, copyStored } from '../../src/storage/database/sealed-record.js';
 import { EntryLog } from '../../src/storage/log/entry-log.js';
-import { encodeLogRecord } from '../../src/storage/log/log-record.js';
+import { encodeLogRecord, type LogRecord } from '../../src/storage/log/log-record.js';
 import { entry, run, shown } from './store-fixture.js';
+
+function stored({ bytes, checksum }: LogRecord): Buffer {
+  const record = Buffer.alloc(CHECKSUM_BYTES + bytes.length);
+  copyStored({ value: bytes, checksum }, record, 0);
+  return record;
+}
 
 /** A log on a map instead of a disk. It counts the reads. */
 class LogOnMap {
@@ -18,7 +25,7 @@ class LogOnMap {
 
   append(from: number, to: number, term: number): void {
     const { records } = this.log.append(run(from, to, term), ++this.#writes);
-    for (const { index, bytes } of records) this.disk.set(index, bytes);
+    for (const record of records) this.disk.set(record.index, stored(record));
   }
 
   flush(): void {
@@ -85,7 +92,7 @@ test('leftovers after a truncation are not in the log, even after a restart', ()
 });
 
 test('a flipped bit anywhere in any record is noticed, and the entry named', () => {
-  const { length } = encodeLogRecord(0, entry(5, 1)).bytes;
+  const { length } = stored(encodeLogRecord(0, entry(5, 1)));
   for (let at = 0; at < length; at++) {
     const subject = new LogOnMap();
     subject.append(1, 10, 1);

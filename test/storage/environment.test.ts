@@ -1,10 +1,16 @@
 import { existsSync, mkdirSync, openSync, readFileSync, readSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { DATA_FILE, type Environment, openEnvironment, READERS_FILE } from '../../src/storage/database/environment.js';
-import { sealRecord } from '../../src/storage/database/sealed-record.js';
+import {
+  DATA_FILE,
+  type Environment,
+  openEnvironment,
+  READERS_FILE,
+  WriteBatch,
+} from '../../src/storage/database/environment.js';
+import { recordChecksum } from '../../src/storage/database/sealed-record.js';
 import type { Write } from '../../src/storage/database/table.js';
-import { HOLD_MS_MAX } from '../../src/storage/limits.js';
+import { HOLD_MS_MAX, VALUE_BUFFER_BYTES_MAX } from '../../src/storage/limits.js';
 import { KeyspaceReader } from '../../src/storage/state/keyspace-reader.js';
 import { afterThisTest } from '../clean-up.js';
 import { temporaryFolder } from './store-fixture.js';
@@ -108,9 +114,33 @@ test('a large record is verified once, however many missing keys are next to it'
   const { environment } = openedEnvironment();
   const [table] = environment.states;
   const large = Buffer.of(9);
-  await environment.write([{ table, key: large, value: sealRecord(large, Buffer.alloc(MIB)) }]);
+  const value = Buffer.alloc(MIB);
+  await environment.write([{ table, key: large, value, checksum: recordChecksum(large, value) }]);
   const reader = new KeyspaceReader(() => table);
   const valueReads = vi.spyOn(table, 'range');
   for (const key of [1, 2, 3]) expect(reader.get(Buffer.of(key))).toBeUndefined();
   expect(valueReads.mock.calls.filter(([range]) => !range?.reverse)).toHaveLength(1);
+});
+
+test('sealed values stay intact while transactions reuse, outgrow and replace their buffer', async () => {
+  const { environment } = openedEnvironment();
+  const [table] = environment.states;
+  const values: Buffer[] = [];
+  for (const sizes of [[100, 0, 7], [50, 50], [MIB], [VALUE_BUFFER_BYTES_MAX, 1], [3]]) {
+    const batch = new WriteBatch();
+    for (const size of sizes) {
+      const value = Buffer.alloc(size, values.length);
+      batch.putSealed(table, Buffer.of(values.length), value);
+      values.push(value);
+    }
+    await environment.write(batch.writes);
+  }
+  const reader = new KeyspaceReader(() => table);
+  for (const [key, value] of values.entries()) expect(value.equals(reader.get(Buffer.of(key))!)).toBe(true);
+});
+
+test('a checksum of 0 is stored like any other', async () => {
+  const { environment } = openedEnvironment();
+  await environment.write([{ ...put(environment, 1, Buffer.of(9)), checksum: 0 }]);
+  expect([...environment.states[0].get(Buffer.of(1))!]).toEqual([0, 0, 0, 0, 9]);
 });

@@ -5,7 +5,8 @@ import { open, type RootDatabase } from 'lmdb';
 import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
 import type { StorageStatus } from '../../gen/raftctl/v1/cluster.js';
 import { damagedData, diskError } from '../damage.js';
-import { HOLD_MS_MAX } from '../limits.js';
+import { HOLD_MS_MAX, VALUE_BUFFER_BYTES_MAX } from '../limits.js';
+import { copyStored, recordChecksum, storedBytes } from './sealed-record.js';
 import { binary, HeldTransaction, statsOf, Table, type Write } from './table.js';
 
 /** Name of the database file within the data directory. */
@@ -83,6 +84,8 @@ export class Environment {
   readonly tables: readonly Table[];
   #lastWrite: Promise<void> = Promise.resolve();
   #held: HeldTransaction[] = [];
+  /** Reused for the values of each transaction, which saves garbage collections. Absent while LMDB may read it. */
+  #spareBuffer: Buffer | undefined;
 
   constructor(private readonly database: RootDatabase<Uint8Array, Uint8Array>) {
     this.log = new Table('log', database);
@@ -144,14 +147,26 @@ export class Environment {
     return [...records, ...metaRecords.values()];
   }
 
+  /** A buffer for `storedValues`. A new one has room to spare, because transactions differ in size. */
+  #takeBuffer(writes: readonly Write[]): Buffer {
+    const bytes = writes.reduce((sum, write) => sum + (write.checksum === undefined ? 0 : storedBytes(write)), 0);
+    const spare = this.#spareBuffer;
+    this.#spareBuffer = undefined;
+    if (spare !== undefined && spare.length >= bytes) return spare;
+    return Buffer.allocUnsafeSlow(Math.max(bytes, Math.min(2 * bytes, VALUE_BUFFER_BYTES_MAX)));
+  }
+
   async #commit(writes: readonly Write[]): Promise<void> {
     // All guards run before the first write, so that one that throws leaves no partial transaction.
     for (const { table, key } of writes) table.guard?.(key);
     const before = statsOf(this.database).lastTxnId;
+    const buffer = this.#takeBuffer(writes);
+    const values = storedValues(writes, buffer);
     const queueAll = () => {
-      for (const { table, key, value } of writes) table.queue(key, value);
+      for (const [at, { table, key }] of writes.entries()) table.queue(key, values[at]);
     };
     await this.database.batch(queueAll).catch(throwCommitError);
+    if (buffer.length <= VALUE_BUFFER_BYTES_MAX) this.#spareBuffer = buffer;
     // If the number did not grow, LMDB has overwritten an earlier commit (ITS#9496). Only removals may commit nothing.
     const after = statsOf(this.database).lastTxnId;
     if (after <= before && writes.some(({ value }) => value !== undefined)) {
@@ -160,6 +175,17 @@ export class Environment {
     // lmdb's shared read transaction may be older than this commit.
     this.database.resetReadTxn();
   }
+}
+
+/** The values as LMDB takes them. Those with a separate checksum are joined with it in `buffer`. */
+function storedValues(writes: readonly Write[], buffer: Buffer): Write['value'][] {
+  let end = 0;
+  return writes.map((write) => {
+    if (write.checksum === undefined) return write.value;
+    const start = end;
+    end = copyStored(write, buffer, start);
+    return buffer.subarray(start, end);
+  });
 }
 
 /** lmdb reports why a commit failed in a second promise. If its rejection is not handled, the process ends. */
@@ -173,8 +199,14 @@ async function throwCommitError(thrown: unknown): Promise<never> {
 export class WriteBatch {
   readonly writes: Write[] = [];
 
-  put(table: Table, key: Uint8Array, value: Uint8Array): void {
-    this.writes.push({ table, key, value });
+  /** @param checksum see `Write` */
+  put(table: Table, key: Uint8Array, value: Uint8Array, checksum?: number): void {
+    this.writes.push({ table, key, value, checksum });
+  }
+
+  /** Puts a record that `unsealRecord` reads. */
+  putSealed(table: Table, key: Uint8Array, value: Uint8Array): void {
+    this.put(table, key, value, recordChecksum(key, value));
   }
 
   remove(table: Table, key: Uint8Array): void {

@@ -6,7 +6,7 @@ import type { AppliedMark } from '../../node/ports.js';
 import { encode, type MessageCodec } from '../../wire/index.js';
 import { damagedRecord, inconsistent } from '../damage.js';
 import type { Environment, KeyspaceNumber, WriteBatch } from './environment.js';
-import { sealRecord, unsealRecord } from './sealed-record.js';
+import { unsealRecord } from './sealed-record.js';
 import type { HeldTransaction } from './table.js';
 
 /** One record of the meta table. */
@@ -34,7 +34,7 @@ class MetaRecord<T> {
   }
 
   write(batch: WriteBatch, { meta }: Environment, value: T): void {
-    batch.put(meta, this.#key, sealRecord(this.#key, encode(this.codec, value)));
+    batch.putSealed(meta, this.#key, encode(this.codec, value));
   }
 }
 

@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib';
 import type { StateRecord } from '../../node/ports.js';
+import type { Write } from './table.js';
 
 /** Bytes of the checksum in front of every value. */
 export const CHECKSUM_BYTES = 4;
@@ -11,25 +12,35 @@ export interface CarriedRecord extends StateRecord {
 }
 
 /**
- * Returns a value as it is stored: a checksum over key and value, then the value. Because the checksum covers the key,
- * a value under the wrong key is detected as damage.
+ * The checksum that *seals* a record: it is stored in front of the value. Because it also covers the key, a value under
+ * the wrong key is detected as damage.
  */
-export function sealRecord(key: Uint8Array, value: Uint8Array): Uint8Array {
-  return sealInto(Buffer.allocUnsafe(CHECKSUM_BYTES + value.length), { key, value });
+export function recordChecksum(key: Uint8Array, value: Uint8Array): number {
+  return crc32(value, crc32(key));
 }
 
-/** Like `sealRecord`, into a buffer of exactly the right length. Keeps a carried checksum. */
-export function sealInto(sealed: Buffer, { key, value, checksum }: CarriedRecord): Buffer {
-  sealed.writeUInt32BE(checksum || crc32(value, crc32(key)), 0);
-  sealed.set(value, CHECKSUM_BYTES);
-  return sealed;
+/** The size of a write's value as it is stored; 0 for a removal. */
+export function storedBytes({ value, checksum }: Write): number {
+  return (value?.length ?? 0) + (checksum === undefined ? 0 : CHECKSUM_BYTES);
+}
+
+/** Copies a write's value as it is stored. Returns the offset after it. */
+export function copyStored(
+  { value, checksum }: Pick<Write, 'value' | 'checksum'>,
+  target: Buffer,
+  offset: number,
+): number {
+  if (value === undefined) return offset;
+  const start = checksum === undefined ? offset : target.writeUInt32BE(checksum, offset);
+  target.set(value, start);
+  return start + value.length;
 }
 
 /** The value of a sealed record, or undefined if the checksum does not match. */
 export function unsealRecord(key: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
   if (sealed.length < CHECKSUM_BYTES) return undefined;
   const value = sealed.subarray(CHECKSUM_BYTES);
-  return checksumOf(sealed) === crc32(value, crc32(key)) ? value : undefined;
+  return checksumOf(sealed) === recordChecksum(key, value) ? value : undefined;
 }
 
 /** The checksum that a record carries. */

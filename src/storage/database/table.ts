@@ -8,6 +8,8 @@ export interface Write {
   readonly table: Table;
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;
+  /** If present, it is stored in front of the value. Keeping the two apart saves a buffer for each record. */
+  readonly checksum?: number | undefined;
 }
 
 /** A range of keys, in lmdb's terms. */

@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { assert } from '../../base/assert.js';
+import { copyStored, storedBytes } from '../database/sealed-record.js';
 import type { Table, Write } from '../database/table.js';
 
 /** Records are aligned to this size, so that writing one never touches a disk page of another. */
@@ -27,7 +28,7 @@ const WRITE_HEADER_BYTES = 7;
 const REMOVED = 0xffffffff;
 
 const alignToPage = (bytes: number) => Math.ceil(bytes / JOURNAL_PAGE_BYTES) * JOURNAL_PAGE_BYTES;
-const sizeOf = ({ key, value }: Write) => WRITE_HEADER_BYTES + key.length + (value?.length ?? 0);
+const sizeOf = (write: Write) => WRITE_HEADER_BYTES + write.key.length + storedBytes(write);
 
 /** Encodes writes as one record, with its padding. Uses `buffer` if it is large enough. */
 export function encodeRecord(
@@ -49,10 +50,9 @@ export function encodeRecord(
     const { table, key, value } = write;
     record.writeUInt8(tables.indexOf(table), at);
     record.writeUInt16BE(key.length, at + 1);
-    record.writeUInt32BE(value?.length ?? REMOVED, at + 3);
+    record.writeUInt32BE(value === undefined ? REMOVED : storedBytes(write), at + 3);
     record.set(key, at + WRITE_HEADER_BYTES);
-    if (value !== undefined) record.set(value, at + WRITE_HEADER_BYTES + key.length);
-    at += sizeOf(write);
+    at = copyStored(write, record, at + WRITE_HEADER_BYTES + key.length);
   }
   record.writeUInt32BE(crc32(record.subarray(8, at)), 4);
   return record.fill(0, at);

@@ -121,7 +121,7 @@ export class EntryLog {
       assert(entry.index === from + records.length, `entry ${entry.index} follows entry ${from + records.length - 1}`);
       const record = encodeLogRecord(checksum, entry);
       checksum = record.checksum;
-      const bytes = record.bytes.length - CHECKSUM_BYTES;
+      const bytes = record.bytes.length;
       this.#tail.push({ entry, bytes, checksum, write });
       this.#tailBytes += bytes + ENTRY_OVERHEAD_BYTES;
       this.#bytes += bytes;

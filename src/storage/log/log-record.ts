@@ -4,10 +4,10 @@ import { entryBytes } from '../../wire/index.js';
 import { damagedEntry } from '../damage.js';
 import { CHECKSUM_BYTES, checksumOf } from '../database/sealed-record.js';
 
-/** A log entry as it is stored. */
+/** A log entry as it is stored: the checksum, then the bytes. */
 export interface LogRecord {
   readonly index: number;
-  /** Checksum, then the encoded entry. */
+  /** The encoded entry. */
   readonly bytes: Uint8Array;
   readonly checksum: number;
 }
@@ -29,12 +29,8 @@ export function indexOfKey(key: Uint8Array): number {
  * chain just like a flipped bit.
  */
 export function encodeLogRecord(previous: number, entry: Entry): LogRecord {
-  const encoded = entryBytes(entry);
-  const checksum = chainChecksum(previous, entry.index, encoded);
-  const bytes = Buffer.allocUnsafe(CHECKSUM_BYTES + encoded.length);
-  bytes.writeUInt32BE(checksum, 0);
-  bytes.set(encoded, CHECKSUM_BYTES);
-  return { index: entry.index, bytes, checksum };
+  const bytes = entryBytes(entry);
+  return { index: entry.index, bytes, checksum: chainChecksum(previous, entry.index, bytes) };
 }
 
 /** Whether a record was written at `index`, after an entry with the checksum `previous`. */

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { SnapshotFileHeader, SnapshotRecord } from '../../gen/raftctl/v1/storage.js';
 import type { SnapshotSink, StateRecord } from '../../node/ports.js';
-import { CHECKSUM_BYTES, sealInto } from '../database/sealed-record.js';
+import { CHECKSUM_BYTES, copyStored, recordChecksum } from '../database/sealed-record.js';
 import type { Table } from '../database/table.js';
 import type { CommitQueue } from '../journal/commit-queue.js';
 import { STAGED_BYTES } from '../limits.js';
@@ -87,7 +87,9 @@ export class IncomingSnapshot implements SnapshotSink {
     const records = chunk.map((record) => {
       const key = take(record.key.length);
       key.set(record.key);
-      return { key, value: sealInto(take(CHECKSUM_BYTES + record.value.length), record) };
+      const value = take(CHECKSUM_BYTES + record.value.length);
+      copyStored({ value: record.value, checksum: record.checksum || recordChecksum(key, record.value) }, value, 0);
+      return { key, value };
     });
     this.#pending.push({ records, buffer });
     this.#pendingBytes += bytes;

@@ -109,8 +109,9 @@ class Environment {
   /** A batch that reached the disk although its flush failed. */
   #lost: Gathered | undefined;
 
+  /** Like LMDB, it copies the values as late as the commit. The caller may reuse them afterwards. */
   #keep({ changes }: Gathered): void {
-    for (const { table, key, value } of changes) this.machine.commit(table, key, value);
+    for (const { table, key, value } of changes) this.machine.commit(table, key, value && Buffer.from(value));
     this.machine.transaction++;
   }
 
