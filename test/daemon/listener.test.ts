@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { defaultListenerLimits, Listener, type ListenerSecurity } from '../../src/daemon/connections/listener.js';
@@ -150,4 +151,29 @@ test('an address of another machine cannot be listened on', async () => {
       () => {},
     ).listen('192.0.2.1:7400'),
   ).rejects.toMatchObject({ code: 'E_USAGE' });
+});
+
+test('a connection that is reset at the end of its handshake has no name, and is not served', async () => {
+  const authority = new TestAuthority();
+  const { cert, key } = authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 1 });
+  const { dial, listener, taken } = await start(
+    {},
+    { tls: { cert, key, ca: authority.cert }, withoutCertificate: true },
+  );
+  const socket = await dial();
+  const resetting = new Duplex({
+    read() {},
+    write(chunk, _, done) {
+      socket.write(chunk);
+      // The first write after the server's hello ends the handshake.
+      if (socket.bytesRead > 0) socket.resetAndDestroy();
+      else done();
+    },
+  });
+  socket.on('data', (chunk) => resetting.push(chunk));
+  const client = connectTls({ socket: resetting, rejectUnauthorized: false });
+  onTestFinished(() => void client.destroy());
+  await once(socket, 'close');
+  await expect.poll(() => listener.connections.sockets().length).toBe(0);
+  expect(taken.filter(({ remoteAddress }) => remoteAddress === undefined)).toHaveLength(0);
 });

@@ -3,6 +3,7 @@ import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect as connectTls, TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { ClientRole } from '../../src/base/permissions.js';
@@ -52,16 +53,15 @@ test.runIf(process.platform === 'linux')('a port cannot connect to a second addr
 });
 
 test('the next connection from a port does not inherit the role of the last', async () => {
-  let socket = await dial('127.0.0.1');
-  const { localPort } = socket;
-  expect(await roleOf(logIn(socket, 'admin'))).toBe('admin');
-  // The node refuses the port until it has noticed the reset.
-  const role = await vi.waitFor(async () => {
-    socket.resetAndDestroy();
-    socket = await dial('127.0.0.1', localPort);
-    return roleOf(logIn(socket, 'viewer'));
-  }, 45_000);
-  expect(role).toBe('viewer');
+  const first = await dial('127.0.0.1');
+  const { localPort } = first;
+  const admin = logIn(first, 'admin');
+  expect(await roleOf(admin)).toBe('admin');
+  // After a GOAWAY the node stops reading, so it does not notice the reset.
+  admin.goaway();
+  await nextTurn();
+  first.resetAndDestroy();
+  expect(await roleOf(logIn(await dial('127.0.0.1', localPort), 'viewer'))).toBe('viewer');
 });
 
 test('only the first call of a connection reads the certificate', async () => {

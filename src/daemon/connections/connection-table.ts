@@ -39,6 +39,7 @@ interface Connection {
   readonly name: string;
   readonly socket: Socket;
   readonly address: string;
+  readonly localAddress: string | undefined;
   isAuthenticated: boolean;
   /** Whether it has made a call while it had no slot. */
   hasAsked?: boolean;
@@ -86,8 +87,17 @@ export class ConnectionTable {
     return Array.from(this.#connections.values(), ({ socket }) => socket);
   }
 
-  has(name: string): boolean {
-    return this.#connections.has(name);
+  /**
+   * Frees the name of a new socket. Names must be unique, because a call finds its limits and its identity by them.
+   * @returns false if the same remote port is connected to another address of this node
+   */
+  freeName(socket: Socket): boolean {
+    const old = this.#connections.get(nameOf(socket));
+    if (old === undefined) return true;
+    if (old.localAddress !== socket.localAddress) return false;
+    // TCP allows one connection between two ports, so the old one has ended.
+    this.#close(old);
+    return true;
   }
 
   add(socket: Socket): void {
@@ -96,6 +106,7 @@ export class ConnectionTable {
       name,
       socket,
       address,
+      localAddress: socket.localAddress,
       isAuthenticated: false,
       bytes: 0,
       activeAtMs: this.clock(),

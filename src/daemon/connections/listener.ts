@@ -138,11 +138,9 @@ export class Listener {
   #admit(socket: Socket): void {
     // An error without a listener would end the process. `close` follows it.
     socket.on('error', () => {});
-    // Limits and identities belong to the remote HOST:PORT, but one port can connect to two addresses of this node.
-    const from = nameOf(socket);
-    if (this.connections.has(from)) {
-      // Sockets that were reset all have the same name.
-      if (socket.remotePort !== undefined) this.onRefused(from, 'its port is connected already', 'E_OVERLOADED');
+    if (dropIfReset(socket)) return;
+    if (!this.connections.freeName(socket)) {
+      this.onRefused(nameOf(socket), 'its port is connected to another address of this node', 'E_OVERLOADED');
       socket.destroy();
       return;
     }
@@ -200,6 +198,8 @@ export class Listener {
   #addSecured(socket: TLSSocket): void {
     const name = nameOf(socket);
     this.#handshaking.delete(name);
+    // A replaced connection must begin no call under the identity of this one.
+    this.#secured.get(name)?.destroy();
     this.#secured.set(name, socket);
     socket.once('close', () => {
       if (this.#secured.get(name) === socket) this.#secured.delete(name);
@@ -222,6 +222,7 @@ export class Listener {
     });
     server.on('secureConnection', (socket) => {
       socket.on('error', () => {});
+      if (dropIfReset(socket)) return;
       this.#addSecured(socket);
       const certificate = socket.getPeerX509Certificate();
       const isBare = certificate === undefined;
@@ -251,6 +252,15 @@ export class Listener {
     });
     return server;
   }
+}
+
+/**
+ * Destroys a socket that was reset before its address was read. It may still deliver a request, but it would share its
+ * name, and so its identity, with all other such sockets. Once Node has read an address, it keeps it.
+ */
+function dropIfReset(socket: Socket): boolean {
+  if (socket.remoteAddress === undefined) socket.destroy();
+  return socket.destroyed;
 }
 
 /** Explains the code of a failed certificate verification. */
