@@ -106,7 +106,10 @@ export class Listener {
     this.#authorities = authoritiesOf(tls);
   }
 
-  /** The open TLS connection from a HOST:PORT, if there is one. */
+  /**
+   * The open TLS connection from a HOST:PORT, if there is one. It identifies a call only as that call begins.
+   * `#admit` closes an older connection of the same name, whose last calls begin before the new handshake can finish.
+   */
   securedFrom(name: string): TLSSocket | undefined {
     const socket = this.#secured.get(name);
     return socket?.destroyed ? undefined : socket;
@@ -198,8 +201,6 @@ export class Listener {
   #addSecured(socket: TLSSocket): void {
     const name = nameOf(socket);
     this.#handshaking.delete(name);
-    // A replaced connection must begin no call under the identity of this one.
-    this.#secured.get(name)?.destroy();
     this.#secured.set(name, socket);
     socket.once('close', () => {
       if (this.#secured.get(name) === socket) this.#secured.delete(name);
