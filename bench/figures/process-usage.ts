@@ -22,6 +22,21 @@ function timesOf(processId: number, first: number): number {
   return (Number(fields[first]) + Number(fields[first + 1])) * millisecondsPerTick;
 }
 
+/**
+ * Starts to watch all processors of the machine. Linux only; see proc_stat(5).
+ * @returns a function that gives the shares of their time since then. *Stolen* time went to other virtual machines.
+ */
+export function watchProcessors(): () => { idlePercent: number; stolenPercent: number } {
+  const read = () => readFileSync('/proc/stat', 'utf8').split(/\s+/).slice(1, 9).map(Number);
+  const before = read();
+  return () => {
+    const ticks = read().map((count, at) => count - (before[at] ?? 0));
+    const total = ticks.reduce((sum, count) => sum + count);
+    const [, , , idle = 0, ioWait = 0, , , stolen = 0] = ticks;
+    return { idlePercent: (100 * (idle + ioWait)) / total, stolenPercent: (100 * stolen) / total };
+  };
+}
+
 /** The memory of a process, in bytes. */
 export interface ProcessMemory {
   readonly residentBytes: number;

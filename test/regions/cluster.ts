@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { System } from '../../bench/clusters/measured-cluster.js';
+import { processorMs } from '../../bench/figures/process-usage.js';
 import { callForms } from '../../bench/generator/calls.js';
 import { assert } from '../../src/base/assert.js';
 import { type Client, createClient, type TlsOptions } from '../../src/client/index.js';
@@ -20,7 +21,8 @@ export const networkScript = join(checkout, 'test/regions/network.sh');
 const ids = [1, 2, 3, 4, 5];
 const regionOf = (id: number) => 'aabbc'.charAt(id - 1);
 const hostOf = (id: number) => `10.0.${'abc'.indexOf(regionOf(id)) + 1}.${id}`;
-const addressOf = (id: number) => `${hostOf(id)}:7400`;
+const clientPorts = { raftctl: 7400, etcd: 2379 };
+const addressOf = (id: number, system: System) => `${hostOf(id)}:${clientPorts[system]}`;
 const timeoutMs = 60_000;
 
 /** Changes the network, as in `network('cut', 'a')`. See `network.sh`. */
@@ -55,14 +57,15 @@ export class RegionCluster {
     }
     await Promise.all(ids.map((id) => retry(() => this.status(id))));
     if (this.system === 'etcd') return;
-    const [client, voters] = [this.client(), ids.map((id) => ({ id, address: addressOf(id) }))];
+    const [client, voters] = [this.client(), ids.map((id) => ({ id, address: addressOf(id, 'raftctl') }))];
     await client.bootstrap({ name: 'regions', voters });
     client.close();
   }
 
   /** A client of raftctl with these nodes as endpoints. It is closed with the cluster. */
-  client(endpoints = ids): Client {
-    const client = createClient({ endpoints: endpoints.map(addressOf), tls: this.#tls, timeoutMs });
+  client(nodes = ids): Client {
+    const endpoints = nodes.map((id) => addressOf(id, 'raftctl'));
+    const client = createClient({ endpoints, tls: this.#tls, timeoutMs });
     this.#clients.push(client);
     return client;
   }
@@ -70,7 +73,7 @@ export class RegionCluster {
   /** The open connection to one node. Both systems get the same gRPC client. */
   channel(id: number): Channel {
     const options = { endpoints: [], timeoutMs, dialTimeoutMs: timeoutMs, discover: false, tls: this.#tls };
-    const channel = this.#channels.get(id) ?? new Channel(`https://${addressOf(id)}`, options);
+    const channel = this.#channels.get(id) ?? new Channel(`https://${addressOf(id, this.system)}`, options);
     this.#channels.set(id, channel);
     return channel;
   }
@@ -113,6 +116,11 @@ export class RegionCluster {
     });
   }
 
+  /** The processor time that the running nodes have used together. */
+  get processorMs(): number {
+    return [...this.#running.values()].reduce((sum, { pid }) => sum + (pid === undefined ? 0 : processorMs(pid)), 0);
+  }
+
   async kill(...victims: number[]): Promise<void> {
     for (const id of victims) {
       const child = this.#running.get(id);
@@ -128,19 +136,23 @@ export class RegionCluster {
 }
 
 function raftctlCommand(id: number): string[] {
+  const address = addressOf(id, 'raftctl');
   return [
-    ...[process.execPath, program, 'node', 'start', `--id=${id}`, `--listen=${addressOf(id)}`, `--data-dir=n${id}`],
+    ...[process.execPath, program, 'node', 'start', `--id=${id}`, `--listen=${address}`, `--data-dir=n${id}`],
     ...['--tls-ca=ca.pem', `--tls-cert=node-${id}.pem`, `--tls-key=node-${id}-key.pem`],
   ];
 }
 
 function etcdCommand(id: number): string[] {
-  const peerUrl = (peer: number) => `https://${hostOf(peer)}:7401`;
+  const peerUrl = (peer: number) => `https://${hostOf(peer)}:2380`;
+  const clientUrl = `https://${addressOf(id, 'etcd')}`;
   return [
     ...['etcd', `--name=n${id}`, `--initial-cluster=${ids.map((peer) => `n${peer}=${peerUrl(peer)}`).join(',')}`],
-    ...[`--listen-client-urls=https://${addressOf(id)}`, `--advertise-client-urls=https://${addressOf(id)}`],
+    ...[`--listen-client-urls=${clientUrl}`, `--advertise-client-urls=${clientUrl}`],
     ...[`--listen-peer-urls=${peerUrl(id)}`, `--initial-advertise-peer-urls=${peerUrl(id)}`, '--peer-auto-tls'],
     ...['--trusted-ca-file=ca.pem', `--cert-file=node-${id}.pem`, `--key-file=node-${id}-key.pem`],
+    // etcd keeps every revision, so five runs with values of 64 kB can exceed its default quota of 2 GiB.
+    `--quota-backend-bytes=${64 * 1024 ** 3}`,
   ];
 }
 
@@ -158,7 +170,7 @@ async function retry<T>(attempt: () => Promise<T>): Promise<T> {
 /** One situation to measure. Its code runs in region b. */
 export interface Scenario {
   readonly summary: string;
-  /** Runs once, on a new cluster in a healthy network. */
+  /** Runs once for each new cluster. The clusters share the network. */
   prepare(cluster: RegionCluster): Promise<void>;
   /** One run. Returns figures by their titles, which include the unit. */
   measure(cluster: RegionCluster): Promise<Record<string, number>>;

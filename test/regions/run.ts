@@ -15,8 +15,9 @@ const bothSystems = ['raftctl', 'etcd'] as const;
 
 const USAGE = `npm run regions -- [SCENARIO] [--runs 5] [--only raftctl|etcd]
 
-Measures raftctl and the etcd on the path in three simulated regions, and prints
-medians and ranges. Needs root, iproute2, nftables and vde-wirefilter.
+Measures raftctl and the etcd on the path in three simulated regions, in turns,
+and prints medians and ranges. Needs root, iproute2, nftables and
+vde-wirefilter.
 
 ${scenarios.map(([name, { summary }]) => `  ${name.padEnd(16)}${summary}`).join('\n')}
 `;
@@ -37,8 +38,7 @@ await runCommand(async () => {
     return;
   }
   for (const [name, scenario] of chosen) {
-    const columns: Map<string, number[]>[] = [];
-    for (const system of systems) columns.push(await measure(scenario, system, runs));
+    const columns = await measure(scenario, systems, runs);
     const titles = new Set(columns.flatMap((column) => [...column.keys()]));
     const rows = [...titles].map((title) => [title, ...columns.map((column) => summarize(column.get(title)))]);
     process.stdout.write(`${markdownTable([name, ...systems], rows)}\n`);
@@ -57,26 +57,43 @@ function restartInNetwork(): number {
   return status ?? 1;
 }
 
-/** The figures of all runs on one new cluster, by title. After a failure, its folder is kept. */
-async function measure(scenario: Scenario, system: System, runs: number): Promise<Map<string, number[]>> {
-  const cluster = new RegionCluster(system, mkdtempSync(join(tmpdir(), `${system}-`)));
-  const figures = new Map<string, number[]>();
+/** The figures of all runs of one system, by title. */
+type Column = Map<string, number[]>;
+
+/**
+ * Measures a new cluster of each system. They take turns in a changing order, because the speed of a shared machine
+ * changes within minutes. After a failure, their folders are kept.
+ */
+async function measure(scenario: Scenario, systems: readonly System[], runs: number): Promise<Column[]> {
+  const sides = systems.map((system) => ({
+    cluster: new RegionCluster(system, mkdtempSync(join(tmpdir(), `${system}-`))),
+    column: new Map<string, number[]>(),
+  }));
   try {
-    await cluster.start();
-    await scenario.prepare(cluster);
-    for (let run = 1; run <= runs; run++) {
-      const measured = Object.entries(await scenario.measure(cluster));
-      for (const [title, figure] of measured) figures.set(title, [...(figures.get(title) ?? []), figure]);
-      process.stderr.write(`${system}, run ${run}: ${measured.map(([, figure]) => rounded(figure)).join('  ')}\n`);
+    for (const { cluster } of sides) {
+      await cluster.start().catch(failureOf(cluster));
+      await scenario.prepare(cluster).catch(failureOf(cluster));
     }
-  } catch (cause) {
-    throw new Error(`${system} has failed; its logs are in ${cluster.dir}`, { cause });
+    for (let run = 1; run <= runs; run++) {
+      for (const { cluster, column } of run % 2 === 1 ? sides : sides.toReversed()) {
+        const figures = await scenario.measure(cluster).catch(failureOf(cluster));
+        for (const [title, figure] of Object.entries(figures))
+          column.set(title, [...(column.get(title) ?? []), figure]);
+        process.stderr.write(`${cluster.system}, run ${run}: ${Object.values(figures).map(rounded).join('  ')}\n`);
+      }
+    }
   } finally {
-    await cluster.stop();
+    for (const { cluster } of sides) await cluster.stop();
     network('heal');
   }
-  rmSync(cluster.dir, { recursive: true });
-  return figures;
+  for (const { cluster } of sides) rmSync(cluster.dir, { recursive: true });
+  return sides.map(({ column }) => column);
+}
+
+function failureOf({ system, dir }: RegionCluster): (cause: unknown) => never {
+  return (cause) => {
+    throw new Error(`${system} has failed; its logs are in ${dir}`, { cause });
+  };
 }
 
 function summarize(figures: readonly number[] | undefined): string {

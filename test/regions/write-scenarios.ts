@@ -1,3 +1,4 @@
+import { watchProcessors } from '../../bench/figures/process-usage.js';
 import { keyOf, valueText } from '../../bench/generator/calls.js';
 import { closedLoop } from '../../src/load/index.js';
 import { network, type RegionCluster, type Scenario } from './cluster.js';
@@ -53,12 +54,19 @@ async function measureWrites(cluster: RegionCluster, valueBytes: number, measure
   await cluster.moveLeader(leader);
   const before = await cluster.status(leader);
   const value = valueText(valueBytes);
-  const write = (writer: number) => cluster.call(leader, 'write', keyOf(writer), value);
+  let writes = 0;
+  const write = (writer: number) => cluster.call(leader, 'write', keyOf(writer), value).then(() => writes++);
+  const processorMsBefore = cluster.processorMs;
+  const processors = watchProcessors();
   const { perSecond, errors } = await closedLoop(write, { inFlight: writers, warmUpMs: 3000, measureMs });
+  const { idlePercent, stolenPercent } = processors();
   const failed = Object.values(errors).reduce((sum, count) => sum + count, 0);
   return {
     'writes/s': perSecond,
     'failed writes': failed,
     elections: (await cluster.status(leader)).term - before.term,
+    'processor ms per write': (cluster.processorMs - processorMsBefore) / writes,
+    'machine idle, %': idlePercent,
+    'machine stolen, %': stolenPercent,
   };
 }
