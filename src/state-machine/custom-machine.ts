@@ -23,7 +23,7 @@ function isDeeper(value: unknown, levels: number): boolean {
 
 const bytesCodec: Codec = { encode: (value) => value as Uint8Array, decode: (bytes) => bytes };
 
-/** The codec of a machine. It copies encoded bytes, because the node keeps them and a program may reuse its buffer. */
+/** The codec of a machine. It copies bytes in both directions: the node keeps them, and a program may change them. */
 export function codecOf({ name, codec = bytesCodec }: UnknownMachine): Codec {
   if (codec === 'json') return jsonCodec;
   const remedy = codec === bytesCodec ? "add codec: 'json' for other values" : 'its codec must return one';
@@ -33,7 +33,7 @@ export function codecOf({ name, codec = bytesCodec }: UnknownMachine): Codec {
       if (bytes instanceof Uint8Array) return Buffer.from(bytes);
       throw new TypeError(`the state machine ${name} needs a Uint8Array: ${remedy}`);
     },
-    decode: (bytes) => codec.decode(bytes),
+    decode: (bytes) => codec.decode(Buffer.from(bytes)),
   };
 }
 

@@ -76,3 +76,25 @@ test('a program can neither store a string as bytes, nor change a stored value i
     bytes?.fill(9);
   expect(txn.get(key)).toEqual(Buffer.of(1));
 });
+
+test('a program that changes its input in place changes neither the log entry nor the stored result', () => {
+  const clear = (bytes: unknown) => (bytes as Uint8Array).fill(0);
+  const machine = new CustomMachine({
+    name: 'eraser',
+    validate: (payload) => clear(payload).length > 0,
+    apply: (_, { payload }) => clear(payload),
+    shorten: clear,
+    read: (_, query) => clear(query),
+    describe: (_, payload) => clear(payload).join(),
+  });
+  const payload = Buffer.from('kept');
+  const position = { index: 2, term: 1, revision: 1, timeMs: 0 };
+
+  machine.problemOf('machine', payload);
+  machine.apply(new MemoryKeyspace(), { ...position, kind: 'machine', payload, resultBytesMax: 100 });
+  machine.shorten(payload);
+  machine.read(new MemoryKeyspace(), payload);
+  machine.describe('machine', payload);
+
+  expect(payload.toString()).toBe('kept');
+});
