@@ -3,6 +3,7 @@ import type { BootstrapSpec, LostEntries, PeerLink, SnapshotInfo, StorageStatus 
 import type { Member, NodeAbilities, PeerMembers, SpaceLevel } from '../gen/raftctl/v1/member.js';
 import type { EntryId, PeerDistance } from '../gen/raftctl/v1/transport.js';
 import type { Storage } from '../raft/storage.js';
+import type { Bytes } from '../wire/index.js';
 
 // The ports of the node: time, state machine, disk, network and metrics. `src/daemon` supplies the real ones, and the
 // simulator its own. A `Uint8Array` passed through a port belongs to the receiver and is never modified again.
@@ -43,7 +44,7 @@ export interface StateView {
 /** Read and write access while entries are applied. Reads see all earlier writes, flushed or not. */
 export interface StateTxn extends StateView {
   /** Creates or replaces a record. */
-  put(key: Uint8Array, value: Uint8Array): void;
+  put(key: Uint8Array, value: Bytes): void;
   /** Deletes a record if it exists. */
   delete(key: Uint8Array): void;
 }

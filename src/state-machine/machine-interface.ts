@@ -41,6 +41,8 @@ export interface View extends StateView {
 
 /** Read and write access to the state. It is valid only during `apply`. */
 export interface Transaction extends StateTxn {
+  /** Creates or replaces a record. */
+  put(key: Uint8Array, value: Uint8Array): void;
   /** The table with this name. It need not be created first. */
   table<Value, Key extends string | number = string | number>(name: string): Table<Value, Key>;
 }

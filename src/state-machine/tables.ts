@@ -16,7 +16,7 @@ export function viewWithTables(keyspace: StateView, codec: Codec): View {
 
 /** Like `viewWithTables`, with write access. */
 export function txnWithTables(keyspace: StateTxn, codec: Codec): Transaction {
-  const txn: StateTxn = {
+  const txn: Omit<Transaction, 'table'> = {
     ...guardedView(keyspace),
     put: (key, value) => keyspace.put(checked('key', key), Buffer.from(checked('value', value))),
     delete(key) {

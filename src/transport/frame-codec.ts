@@ -30,10 +30,10 @@ export const transportService = {
 };
 
 /** Encodes a frame, including the gRPC prefix. */
-export function encodeFrame(frame: Frame): Buffer {
+export function encodeFrame(frame: Frame): wire.Bytes {
   if (frame.$case !== 'batch') return wire.withMessagePrefix(ConnectRequest.encode({ frame: { frame } }).finish());
   const message = wire.encodeBatch(frame.value.messages, BATCH_ENVELOPES, wire.messagePrefixBytes);
-  wire.writeMessagePrefix(message);
+  wire.writeMessagePrefix(wire.buffersOf(message)[0] as Buffer, message.length - wire.messagePrefixBytes);
   return message;
 }
 

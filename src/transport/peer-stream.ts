@@ -4,7 +4,7 @@ import { deferred } from '../base/deferred.js';
 import { messageOf } from '../base/errors.js';
 import { linkRefusal } from '../base/peer-facts.js';
 import type { PeerHello, PeerLane } from '../gen/raftctl/v1/transport.js';
-import { MessageReader } from '../wire/index.js';
+import { buffersOf, joined, MessageReader } from '../wire/index.js';
 import type { PeerTls, TransportContext } from './context.js';
 import { DialledCall } from './dialled-call.js';
 import { decodeFrame, encodeFrame, type Frame, transportService } from './frame-codec.js';
@@ -123,12 +123,18 @@ export class PeerStream {
     if (!this.open) return;
     const bytes = encodeFrame(frame);
     this.unsentBytes += bytes.length;
-    this.stream.write(bytes, () => {
+    const onWritten = () => {
       this.unsentBytes -= bytes.length;
       if (!this.isBlocked || !this.canWrite()) return;
       this.isBlocked = false;
       this.listener?.onWritable?.();
-    });
+    };
+    // grpc-js takes each write for a whole message.
+    const buffers = this.dialled ? buffersOf(bytes) : [joined(bytes)];
+    this.stream.cork();
+    for (const buffer of buffers.slice(0, -1)) this.stream.write(buffer);
+    this.stream.write(buffers.at(-1), onWritten);
+    this.stream.uncork();
   }
 
   /** Ends the stream gracefully. Cancels it if that takes longer than `closeMs`. */

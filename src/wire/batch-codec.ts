@@ -1,46 +1,61 @@
 import { Entry, Message } from '../gen/raft/v1/raft.js';
 import { decode, LightReader } from './decode.js';
 import { encode, entryMemory, fieldBytes, writeFieldHead } from './encode.js';
+import { type Bytes, buffersOf, copyBytes, encodeSharing, Pieces, SHARED_BYTES_MIN } from './pieces.js';
 
 /** The tags of `PeerBatch.messages` and `Message.entries`: field number and wire type. */
 const MESSAGES_TAG = (1 << 3) | 2;
 const ENTRIES_TAG = (7 << 3) | 2;
 
+const isShared = ({ length }: Uint8Array) => length >= SHARED_BYTES_MIN;
+
 /**
- * Encodes a PeerBatch, and copies each entry only once.
+ * Encodes a PeerBatch. It shares the large buffers of the entries, and copies the small ones once.
  * @param envelopes the tags of the fields that enclose the batch, outermost first
- * @param prefixBytes space to leave free at the start
+ * @param prefixBytes space to leave free at the start of the first buffer
  */
-export function encodeBatch(messages: readonly Message[], envelopes: readonly number[] = [], prefixBytes = 0): Buffer {
+export function encodeBatch(messages: readonly Message[], envelopes: readonly number[] = [], prefixBytes = 0): Bytes {
   const parts = messages.map(partsOf);
   let total = 0;
   for (const { bytes } of parts) total += fieldBytes(bytes);
   const lengths: number[] = [];
   for (; lengths.length < envelopes.length; total = fieldBytes(total)) lengths.push(total);
+  for (const { sharedBytes } of parts) total -= sharedBytes;
 
-  const target = Buffer.allocUnsafe(prefixBytes + total);
+  const finished: Uint8Array[] = [];
+  let rest = Buffer.allocUnsafe(prefixBytes + total);
   let at = prefixBytes;
-  for (const tag of envelopes) at = writeFieldHead(target, at, tag, lengths.pop() ?? 0);
+  const append = (buffer: Uint8Array) => {
+    if (isShared(buffer)) {
+      finished.push(rest.subarray(0, at), buffer);
+      rest = rest.subarray(at);
+      at = 0;
+    } else {
+      at = copyBytes(buffer, rest, at);
+    }
+  };
+  for (const tag of envelopes) at = writeFieldHead(rest, at, tag, lengths.pop() ?? 0);
   for (const { head, entries, bytes } of parts) {
-    at = writeFieldHead(target, at, MESSAGES_TAG, bytes);
-    target.set(head, at);
-    at += head.length;
+    at = copyBytes(head, rest, writeFieldHead(rest, at, MESSAGES_TAG, bytes));
     for (const entry of entries) {
-      at = writeFieldHead(target, at, ENTRIES_TAG, entry.length);
-      target.set(entry, at);
-      at += entry.length;
+      at = writeFieldHead(rest, at, ENTRIES_TAG, entry.length);
+      buffersOf(entry).forEach(append);
     }
   }
-  return target;
+  return finished.length === 0 ? rest : new Pieces([...finished, rest]);
 }
 
-/** The encoded entries of a message, its other fields (`head`), and the total length. */
+/** The encoded entries of a message, its other fields (`head`), the total length, and how much of it is not copied. */
 function partsOf(message: Message) {
   const head = encode(Message, message.entries.length === 0 ? message : { ...message, entries: [] });
   const entries = message.entries.map(entryBytes);
   let bytes = head.length;
-  for (const entry of entries) bytes += fieldBytes(entry.length);
-  return { head, entries, bytes };
+  let sharedBytes = 0;
+  for (const entry of entries) {
+    bytes += fieldBytes(entry.length);
+    for (const buffer of buffersOf(entry)) if (isShared(buffer)) sharedBytes += buffer.length;
+  }
+  return { head, entries, bytes, sharedBytes };
 }
 
 /** Decodes a PeerBatch. The entries are views of the input, not copies. @throws Error for malformed bytes */
@@ -88,13 +103,13 @@ function endOfHead(reader: LightReader, end: number): number {
   return end;
 }
 
-const encodings = new WeakMap<Entry, Uint8Array>();
+const encodings = new WeakMap<Entry, Bytes>();
 
 /** The cached encoding of an entry. The entry must have its index and term, and must not change afterwards. */
-export function entryBytes(entry: Entry): Uint8Array {
+export function entryBytes(entry: Entry): Bytes {
   const found = encodings.get(entry);
   if (found !== undefined) return found;
-  const bytes = encode(Entry, entry, entryMemory);
+  const bytes = encodeSharing(Entry, entry, entry.data, entryMemory);
   encodings.set(entry, bytes);
   return bytes;
 }

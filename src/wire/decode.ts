@@ -1,4 +1,6 @@
+import { isUtf8 } from 'node:buffer';
 import { BinaryReader, getTextEncoding } from '@bufbuild/protobuf/wire';
+import { SHARED_BYTES_MIN } from './pieces.js';
 
 /** An encoded message, or a reader of it. */
 export type MessageInput = BinaryReader | Uint8Array;
@@ -28,9 +30,9 @@ export function limitedReader(bytes: Uint8Array, numbersMax: number): BinaryRead
 }
 
 /** Like `decode`, but returns undefined for invalid bytes. */
-export function tryDecode<T>(codec: MessageDecoder<T>, bytes: Uint8Array): T | undefined {
+export function tryDecode<T>(codec: MessageDecoder<T>, input: MessageInput): T | undefined {
   try {
-    return decode(codec, bytes);
+    return decode(codec, input);
   } catch {
     return undefined;
   }
@@ -102,5 +104,26 @@ export class LightReader extends (ReaderState as object as new (bytes: Uint8Arra
     const number = this.uint32();
     if (type === Wire.lengthDelimited) this.pos += number;
     if (this.pos > this.len) throw new RangeError('premature EOF');
+  }
+}
+
+/** Remembers the bytes of the last large string that it has read, so that the string need not be encoded again. */
+export class SharingReader extends LightReader {
+  #last: { readonly text: string; readonly bytes: Uint8Array } | undefined;
+
+  override string(): string {
+    const start = this.pos;
+    const text = super.string();
+    if (this.pos - start < SHARED_BYTES_MIN) return text;
+    this.pos = start;
+    const bytes = this.bytes();
+    // Decoding replaces invalid sequences, so their text has other bytes.
+    if (isUtf8(bytes)) this.#last = { text, bytes };
+    return text;
+  }
+
+  /** The UTF-8 of a text. It may be a view of the input. */
+  bytesOf(text: string): Uint8Array {
+    return text === this.#last?.text ? this.#last.bytes : Buffer.from(text);
   }
 }

@@ -1,7 +1,7 @@
 import { BinaryWriter } from '@bufbuild/protobuf/wire';
 
 /** Allocates uninitialized buffers. */
-interface Memory {
+export interface Memory {
   take(bytes: number): Buffer<ArrayBuffer>;
 }
 

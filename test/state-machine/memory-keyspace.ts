@@ -1,4 +1,5 @@
 import type { StateRange, StateRecord, StateTxn } from '../../src/node/ports.js';
+import { type Bytes, joined } from '../../src/wire/index.js';
 
 /** An in-memory keyspace in byte order. It copies keys and values, so that code cannot rely on shared buffers. */
 export class MemoryKeyspace implements StateTxn {
@@ -16,9 +17,9 @@ export class MemoryKeyspace implements StateTxn {
     return this.#records.get(hex(key))?.slice();
   }
 
-  put(key: Uint8Array, value: Uint8Array): void {
+  put(key: Uint8Array, value: Bytes): void {
     if (key.length < 1 || key.length > 1900) throw new RangeError(`a key of ${key.length} bytes`);
-    this.#records.set(hex(key), value.slice());
+    this.#records.set(hex(key), joined(value).slice());
   }
 
   delete(key: Uint8Array): void {

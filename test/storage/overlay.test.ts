@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { StateRange, StateRecord } from '../../src/node/ports.js';
 import type { LmdbStore } from '../../src/storage/index.js';
+import { Pieces } from '../../src/wire/index.js';
 import { bootstrappedStore, bytes, mark, record, text } from './store-fixture.js';
 
 /** Few keys, so that they collide often. They differ in length and include the lowest and highest byte. */
@@ -128,3 +129,18 @@ function select(model: ReadonlyMap<string, string>, { start, end, limit, reverse
     .sort(([a], [b]) => (a < b ? -1 : 1));
   return (reverse === true ? within.reverse() : within).slice(0, limit);
 }
+
+test.each([true, false])('a value in pieces replaces a cached one (read before it settles: %s)', async (isRead) => {
+  const store = await bootstrappedStore();
+  const txn = store.beginApply();
+  const settle = () => store.write({ entries: [], applied: mark(store, 1, 1) }).then(() => store.settled());
+  txn.put(bytes('k'), bytes('old'));
+  await settle();
+
+  txn.put(bytes('k'), new Pieces([bytes('in '), bytes('pieces')]));
+  if (isRead) expect(text(txn.get(bytes('k')))).toBe('in pieces');
+  await settle();
+
+  expect(text(txn.get(bytes('k')))).toBe('in pieces');
+  expect(read(txn.range({ start: bytes('k'), limit: 1 }))).toEqual([pair(record('k', 'in pieces'))]);
+});

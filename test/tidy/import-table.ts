@@ -72,7 +72,7 @@ export const areas: readonly Area[] = [
   {
     path: 'src/wire',
     areas: { 'src/gen': any },
-    packages: ['@bufbuild/protobuf'],
+    packages: ['@bufbuild/protobuf', 'node:buffer', 'node:zlib'],
     forbiddenGlobals: [...timeAndChance, ...outside, 'Promise'],
     synchronous: true,
   },

@@ -1,6 +1,7 @@
+import { randomFillSync } from 'node:crypto';
 import { type AddressInfo, createServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { MessageType } from '../../src/gen/raft/v1/raft.js';
+import { type Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { append, cluster, introduce, message, Nodes, RecordingLogger, type TestNode } from './network.js';
 
 const nodes = new Nodes();
@@ -59,6 +60,21 @@ describe('nodes that know each other', () => {
     await two.until(() => two.received.length === sent.length);
     expect(two.received.map(({ index }) => index)).toEqual(sent.map(({ index }) => index));
     expect(Buffer.from(two.received[9]?.entries[0]?.data ?? [])).toEqual(Buffer.alloc(100));
+  });
+
+  it('receive large entries between small ones unchanged, whichever node has dialled', async () => {
+    const [one, two] = [nodes.make(1), nodes.make(2)];
+    await cluster(one, two);
+    const dataOf = (messages: readonly Message[]) => messages.flatMap(({ entries }) => entries.map(({ data }) => data));
+    const exchange = async (from: TestNode, to: TestNode) => {
+      const sent = [10, 64_000, 10, 300_000, 9000].map((bytes, at) => append(from.id, to.id, 2 * at, bytes, 2));
+      for (const data of dataOf(sent)) randomFillSync(data);
+      from.transport.send(sent);
+      await to.until(() => to.received.length === sent.length);
+      expect(Buffer.concat(dataOf(to.received)).equals(Buffer.concat(dataOf(sent)))).toBe(true);
+    };
+    await exchange(one, two);
+    await exchange(two, one);
   });
 
   it('measure the round trip and the time since the last frame', async () => {

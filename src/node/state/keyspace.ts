@@ -1,6 +1,7 @@
 import { AssertionError, assert } from '../../base/assert.js';
 import type { ErrorCode } from '../../base/error-codes.js';
 import type { ControlCommand } from '../../gen/raftctl/v1/control.js';
+import type { Bytes } from '../../wire/index.js';
 import type { StateRange, StateRecord, StateTxn, StateView } from '../ports.js';
 
 /**
@@ -55,7 +56,7 @@ export class ScopedTxn extends ScopedView implements StateTxn {
     super(txn, prefix);
   }
 
-  put(key: Uint8Array, value: Uint8Array): void {
+  put(key: Uint8Array, value: Bytes): void {
     this.txn.put(prefixed(this.prefix, key), value);
   }
 

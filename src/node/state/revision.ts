@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import type { Bytes } from '../../wire/index.js';
 import type { StateTxn, StateView } from '../ports.js';
 import { KeyspacePrefix, readU64, ScopedTxn, u64Bytes } from './keyspace.js';
 
@@ -64,7 +65,7 @@ export class MachineTxn extends ScopedTxn {
     this.timeMs = Math.max(timeMs, stampMs ?? 0);
   }
 
-  override put(key: Uint8Array, value: Uint8Array): void {
+  override put(key: Uint8Array, value: Bytes): void {
     this.#revision = this.#commandRevision;
     super.put(key, value);
   }

@@ -3,7 +3,7 @@ import { type RequestOp, TxnRequest } from '../../gen/etcdserverpb/etcd.js';
 import { KvAnswer, KvCommand, type KvExpectation, KvRefusal, KvResult } from '../../gen/raftctl/v1/kv.js';
 import type { KvVersion } from '../../gen/raftctl/v1/store.js';
 import type { AppliedCommand, StateMachine, StateTxn, StateView } from '../../node/ports.js';
-import { decode, encode, tryDecode } from '../../wire/index.js';
+import { decode, encode, SharingReader, tryDecode } from '../../wire/index.js';
 import { describeBytes, oneLine, quoted } from '../describe-bytes.js';
 import { compact, sweep } from './compaction.js';
 import { answerQuery, readPair, withoutValue } from './pairs.js';
@@ -30,7 +30,7 @@ export class KvMachine implements StateMachine {
     if (kind === 'raw') return NO_BYTES;
     const writer = new Writer(txn, index);
     try {
-      const result = run(writer, tryDecode(KvCommand, payload)?.op, resultBytesMax);
+      const result = run(writer, new SharingReader(payload), resultBytesMax);
       writer.finish();
       return encode(KvResult, result);
     } catch (thrown) {
@@ -61,7 +61,8 @@ export class KvMachine implements StateMachine {
   }
 }
 
-function run(writer: Writer, op: Operation, resultBytesMax: number): KvResult {
+function run(writer: Writer, command: SharingReader, resultBytesMax: number): KvResult {
+  const op = tryDecode(KvCommand, command)?.op;
   if (op === undefined) throw new KvError(KvRefusal.MALFORMED);
   switch (op.$case) {
     case 'txn':
@@ -82,7 +83,7 @@ function run(writer: Writer, op: Operation, resultBytesMax: number): KvResult {
       sweep(writer.txn, op.value);
       break;
     default:
-      return runOnKey(writer, op, resultBytesMax);
+      return runOnKey(writer, op, command, resultBytesMax);
   }
   return { applied: true, version: 0, revision: writer.revision };
 }
@@ -106,7 +107,7 @@ function validTxn(bytes: Uint8Array): TxnRequest | undefined {
   }
 }
 
-function runOnKey(writer: Writer, op: KeyOperation, resultBytesMax: number): KvResult {
+function runOnKey(writer: Writer, op: KeyOperation, command: SharingReader, resultBytesMax: number): KvResult {
   if (keyProblem(op.value.key) !== undefined) throw new KvError(KvRefusal.MALFORMED);
   const key = Buffer.from(op.value.key);
   const at = readVersion(writer.txn, key);
@@ -120,7 +121,7 @@ function runOnKey(writer: Writer, op: KeyOperation, resultBytesMax: number): KvR
     return { applied: false, prev, version: at?.revision ?? 0 };
   }
   const { value, rawValue, ttlSeconds } = op.value;
-  writer.put(key, rawValue ?? Buffer.from(value), ttlSeconds ? writer.grantUnused(ttlSeconds) : NO_LEASE, at);
+  writer.put(key, rawValue ?? command.bytesOf(value), ttlSeconds ? writer.grantUnused(ttlSeconds) : NO_LEASE, at);
   return { applied: true, prev, version: writer.revision };
 }
 

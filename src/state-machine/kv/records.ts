@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.js';
 import { KvChange, KvLease, type KvPosition, KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
 import type { StateRange, StateTxn, StateView } from '../../node/ports.js';
-import { decode, encode, stateMemory } from '../../wire/index.js';
+import { decode, encode, encodeSharing, stateMemory } from '../../wire/index.js';
 
 /**
  * The first byte of each record of the store. A value is stored once, in its change. A put adds one change, and replaces
@@ -92,7 +92,7 @@ export function readVersion(view: StateView, key: Uint8Array): KvVersion | undef
 
 /** Stores a change, and makes it the key's current one. Version 0 is a deletion. */
 export function writeVersion(txn: StateTxn, key: Uint8Array, value: Uint8Array, at: KvVersion, prev?: KvPosition) {
-  txn.put(changeKey(at), encode(KvChange, { key, value, at, prev }, stateMemory));
+  txn.put(changeKey(at), encodeSharing(KvChange, { key, value, at, prev }, value, stateMemory));
   if (at.version === 0) txn.delete(recordKey(Table.live, key));
   else txn.put(recordKey(Table.live, key), encode(KvVersion, at, stateMemory));
 }

@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { open, type RootDatabase } from 'lmdb';
 import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
 import type { StorageStatus } from '../../gen/raftctl/v1/cluster.js';
+import { type Bytes, joined } from '../../wire/index.js';
 import { damagedData, diskError } from '../damage.js';
 import { HOLD_MS_MAX, VALUE_BUFFER_BYTES_MAX } from '../limits.js';
 import { copyStored, recordChecksum, storedBytes } from './sealed-record.js';
@@ -178,10 +179,10 @@ export class Environment {
 }
 
 /** The values as LMDB takes them. Those with a separate checksum are joined with it in `buffer`. */
-function storedValues(writes: readonly Write[], buffer: Buffer): Write['value'][] {
+function storedValues(writes: readonly Write[], buffer: Buffer): (Uint8Array | undefined)[] {
   let end = 0;
   return writes.map((write) => {
-    if (write.checksum === undefined) return write.value;
+    if (write.checksum === undefined) return write.value && joined(write.value);
     const start = end;
     end = copyStored(write, buffer, start);
     return buffer.subarray(start, end);
@@ -200,12 +201,12 @@ export class WriteBatch {
   readonly writes: Write[] = [];
 
   /** @param checksum see `Write` */
-  put(table: Table, key: Uint8Array, value: Uint8Array, checksum?: number): void {
+  put(table: Table, key: Uint8Array, value: Bytes, checksum?: number): void {
     this.writes.push({ table, key, value, checksum });
   }
 
   /** Puts a record that `unsealRecord` reads. */
-  putSealed(table: Table, key: Uint8Array, value: Uint8Array): void {
+  putSealed(table: Table, key: Uint8Array, value: Bytes): void {
     this.put(table, key, value, recordChecksum(key, value));
   }
 

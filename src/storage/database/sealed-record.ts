@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib';
 import type { StateRecord } from '../../node/ports.js';
+import { type Bytes, copyBytes, crc32Of } from '../../wire/index.js';
 import type { Write } from './table.js';
 
 /** Bytes of the checksum in front of every value. */
@@ -15,8 +16,8 @@ export interface CarriedRecord extends StateRecord {
  * The checksum that *seals* a record: it is stored in front of the value. Because it also covers the key, a value under
  * the wrong key is detected as damage.
  */
-export function recordChecksum(key: Uint8Array, value: Uint8Array): number {
-  return crc32(value, crc32(key));
+export function recordChecksum(key: Uint8Array, value: Bytes): number {
+  return crc32Of(value, crc32(key));
 }
 
 /** The size of a write's value as it is stored; 0 for a removal. */
@@ -32,8 +33,7 @@ export function copyStored(
 ): number {
   if (value === undefined) return offset;
   const start = checksum === undefined ? offset : target.writeUInt32BE(checksum, offset);
-  target.set(value, start);
-  return start + value.length;
+  return copyBytes(value, target, start);
 }
 
 /** The value of a sealed record, or undefined if the checksum does not match. */

@@ -1,13 +1,14 @@
 import type { Database, RangeOptions, RootDatabase, Transaction } from 'lmdb';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { StateRecord } from '../../node/ports.js';
+import type { Bytes } from '../../wire/index.js';
 import { damagedData, storeClosed } from '../damage.js';
 
 /** Puts one record, or removes it if `value` is undefined. */
 export interface Write {
   readonly table: Table;
   readonly key: Uint8Array;
-  readonly value: Uint8Array | undefined;
+  readonly value: Bytes | undefined;
   /** If present, it is stored in front of the value. Keeping the two apart saves a buffer for each record. */
   readonly checksum?: number | undefined;
 }

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { Entry } from '../../gen/raft/v1/raft.js';
-import { entryBytes } from '../../wire/index.js';
+import { type Bytes, crc32Of, entryBytes } from '../../wire/index.js';
 import { damagedEntry } from '../damage.js';
 import { CHECKSUM_BYTES, checksumOf } from '../database/sealed-record.js';
 
@@ -8,7 +8,7 @@ import { CHECKSUM_BYTES, checksumOf } from '../database/sealed-record.js';
 export interface LogRecord {
   readonly index: number;
   /** The encoded entry. */
-  readonly bytes: Uint8Array;
+  readonly bytes: Bytes;
   readonly checksum: number;
 }
 
@@ -52,10 +52,10 @@ export function decodeLogRecord(index: number, record: Uint8Array): Entry {
 
 const head = Buffer.alloc(12);
 
-function chainChecksum(previous: number, index: number, entryBytes: Uint8Array): number {
+function chainChecksum(previous: number, index: number, entryBytes: Bytes): number {
   head.writeUInt32BE(previous, 0);
   writeIndex(head, index, 4);
-  return crc32(entryBytes, crc32(head));
+  return crc32Of(entryBytes, crc32(head));
 }
 
 function writeIndex(target: Buffer, index: number, at: number): void {

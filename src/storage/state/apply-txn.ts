@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.js';
 import type { StateRange, StateRecord, StateTxn, StateView } from '../../node/ports.js';
+import type { Bytes } from '../../wire/index.js';
 import { keyBytes, keyText } from '../database/sealed-record.js';
 import { STATE_KEY_BYTES_MAX } from '../limits.js';
 import type { Overlay, OverlayEntry } from './overlay.js';
@@ -27,7 +28,7 @@ export class ApplyTxn implements StateTxn {
     }
   }
 
-  put(key: Uint8Array, value: Uint8Array): void {
+  put(key: Uint8Array, value: Bytes): void {
     assertKey(key);
     this.overlay.set(key, value);
   }

@@ -1,10 +1,16 @@
 import { RenewedMap } from '../../base/renewed-map.js';
+import { type Bytes, joined, Pieces } from '../../wire/index.js';
 import { countWhile, keyText } from '../database/sealed-record.js';
 import { RECENT_STATE_BYTES } from '../limits.js';
 
 /** The newest value of a key; undefined if the key is deleted. */
 export interface OverlayEntry {
   readonly value: Uint8Array | undefined;
+}
+
+/** A value stays in pieces until it is read. */
+interface Held {
+  value: Bytes | undefined;
 }
 
 /**
@@ -14,14 +20,14 @@ export interface OverlayEntry {
  * A write is *open* until `mark`, *due* until `seal`, and *settling* until `onSettled`.
  */
 export class Overlay {
-  readonly #held = new RenewedMap<string, OverlayEntry>();
+  readonly #held = new RenewedMap<string, Held>();
   /** The keys of `#held`, sorted on demand. Most keys are settled before a range read needs them. */
   #order: SortedKeys | undefined;
-  #open = new Map<string, OverlayEntry>();
-  #due = new Map<string, OverlayEntry>();
-  #settling: ReadonlyMap<string, OverlayEntry> = new Map();
+  #open = new Map<string, Held>();
+  #due = new Map<string, Held>();
+  #settling: ReadonlyMap<string, Held> = new Map();
   /** Cache of recently settled values. Most writes read the old value first, which is slow in LMDB. */
-  readonly #settled = new RecentMap<OverlayEntry>(RECENT_STATE_BYTES);
+  readonly #settled = new RecentMap<Held>(RECENT_STATE_BYTES);
 
   /** Whether something was set since the last `mark`. */
   get hasOpenWrites(): boolean {
@@ -37,13 +43,17 @@ export class Overlay {
   /** Returns undefined if the caller must ask the database. */
   get(key: Uint8Array): OverlayEntry | undefined {
     const text = keyText(key);
-    return this.#held.get(text) ?? this.#settled.get(text);
+    const held = this.#held.get(text) ?? this.#settled.get(text);
+    if (held === undefined) return undefined;
+    const value = held.value && joined(held.value);
+    held.value = value;
+    return { value };
   }
 
   /** @param value undefined deletes the key */
-  set(key: Uint8Array, value: Uint8Array | undefined): void {
+  set(key: Uint8Array, value: Bytes | undefined): void {
     const text = keyText(key);
-    const held: OverlayEntry = { value };
+    const held: Held = { value };
     if (!this.#held.has(text)) this.#order?.add(text);
     this.#held.set(text, held);
     this.#open.set(text, held);
@@ -61,7 +71,7 @@ export class Overlay {
   }
 
   /** Returns the writes for the next transaction: all up to the last `mark`. */
-  seal(): ReadonlyMap<string, OverlayEntry> {
+  seal(): ReadonlyMap<string, Held> {
     this.#settling = this.#due;
     this.#due = new Map();
     return this.#settling;
@@ -72,7 +82,9 @@ export class Overlay {
     for (const [text, held] of this.#settling) {
       if (this.#held.get(text) !== held) continue;
       this.#held.delete(text);
-      this.#settled.set(text, held, bytesOf(text, held));
+      // Pieces would keep the whole message in memory that they arrived in.
+      if (held.value instanceof Pieces) this.#settled.delete(text);
+      else this.#settled.set(text, held, bytesOf(text, held));
     }
     this.#settling = new Map();
     this.#order = undefined;
@@ -95,14 +107,14 @@ export class Overlay {
   }
 }
 
-function bytesOf(text: string, { value }: OverlayEntry): number {
+function bytesOf(text: string, { value }: Held): number {
   return text.length + (value?.length ?? 0);
 }
 
 /** A cache in two generations. It keeps at least the last `bytesMin` bytes, and at most about twice as many. */
 export class RecentMap<V> {
   #young = new Map<string, V>();
-  #old: ReadonlyMap<string, V> = new Map();
+  #old = new Map<string, V>();
   #youngBytes = 0;
 
   constructor(private readonly bytesMin: number) {}
@@ -115,6 +127,11 @@ export class RecentMap<V> {
     if (this.#youngBytes >= this.bytesMin) this.#rotate();
     this.#young.set(key, value);
     this.#youngBytes += bytes;
+  }
+
+  delete(key: string): void {
+    this.#young.delete(key);
+    this.#old.delete(key);
   }
 
   clear(): void {

@@ -3,7 +3,7 @@ import type { Message } from '../../../src/gen/raft/v1/raft.js';
 import type { Member } from '../../../src/gen/raftctl/v1/member.js';
 import type { LinkStatus, PeerIdentity, SnapshotSource, Transport, TransportEvents } from '../../../src/node/index.js';
 import { whyDropped } from '../../../src/transport/live-stream.js';
-import { decodeBatch, encodeBatch } from '../../../src/wire/index.js';
+import { decodeBatch, encodeBatch, joined } from '../../../src/wire/index.js';
 import type { Calls } from './calls.js';
 import { type LinkOptions, Links } from './links.js';
 import { Code, type Envelope, RequestError } from './protocol.js';
@@ -59,7 +59,7 @@ export class MaelstromTransport implements Transport {
         this.#events?.onUnreachable(to);
         continue;
       }
-      const encoded = encodeBatch(batch).toString('base64');
+      const encoded = Buffer.from(joined(encodeBatch(batch))).toString('base64');
       this.options.send(dest, { type: 'raft_batch', ...this.#links?.lives(to), batch: encoded });
     }
   }
