@@ -129,7 +129,7 @@ export class PeerStream {
       this.isBlocked = false;
       this.listener?.onWritable?.();
     };
-    // grpc-js takes each write for a whole message.
+    // An accepted stream goes through grpc-js, which sends each write as one message.
     const buffers = this.dialled ? buffersOf(bytes) : [joined(bytes)];
     this.stream.cork();
     for (const buffer of buffers.slice(0, -1)) this.stream.write(buffer);

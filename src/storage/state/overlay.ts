@@ -82,7 +82,7 @@ export class Overlay {
     for (const [text, held] of this.#settling) {
       if (this.#held.get(text) !== held) continue;
       this.#held.delete(text);
-      // Pieces would keep the whole message in memory that they arrived in.
+      // A piece is a view of a larger message. Caching it would keep that message in memory.
       if (held.value instanceof Pieces) this.#settled.delete(text);
       else this.#settled.set(text, held, bytesOf(text, held));
     }
