@@ -17,6 +17,32 @@ function mayAnyLead(traits: Record<number, Traits>, preferredZone = ''): boolean
   }).mayAnyLead;
 }
 
+/** The view of voter 1 of five, with these round trips to the others. `null` is a peer that is down. */
+function isDistant(rttsMs: readonly (number | undefined | null)[]): boolean {
+  const links = rttsMs.map((rttMs, at) => ({ id: at + 2, connected: rttMs !== null, baseRttMs: rttMs ?? undefined }));
+  return new QuorumWatch({
+    options: { id: 1, transport: { links: () => links as LinkStatus[] } },
+    applied: { confState: ConfState.create({ voters: [1, 2, 3, 4, 5] }) },
+    members: [],
+    preference: { zone: '' },
+  }).isDistant;
+}
+
+it.each([
+  ['the next region is lost', [1, null, null, 240]],
+  ['all other regions are far', [1, 80, 80, 240]],
+])('the quorum is distant if %s', (_, rttsMs) => {
+  expect(isDistant(rttsMs)).toBe(true);
+});
+
+it.each([
+  ['the next region is near', [1, 10, 10, 240]],
+  ['a peer that is back has no round trip yet', [1, undefined, null, 240]],
+  ['too few voters are up', [1, null, null, null]],
+])('the quorum is not distant if %s', (_, rttsMs) => {
+  expect(isDistant(rttsMs)).toBe(false);
+});
+
 it('the next leader matters if a voter declines to lead', () => {
   expect(mayAnyLead({})).toBe(true);
   expect(mayAnyLead({ 2: { declinesLeadership: true } })).toBe(false);

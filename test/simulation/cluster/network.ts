@@ -37,6 +37,10 @@ export const GOOD_NETWORK: NetworkQuality = {
 const REPLAYABLE_MAX = 300;
 /** The maximum of a long delay. */
 const LATE_MS_MAX = 5000;
+/** See `reportedRttMs`. */
+const SLOW_LATENCY_MS = 10;
+const BETWEEN_REGIONS_MS = 60;
+
 /** A link in one direction, as a number. */
 export function linkOf(from: number, to: number): number {
   return from * LINKS_FROM_ONE + to;
@@ -99,6 +103,15 @@ export class SimulatedNetwork {
     const late = this.random() < delay ? this.random() * LATE_MS_MAX : 0;
     const clogged = Math.max(0, (this.#clogs.get(linkOf(from, to)) ?? 0) - this.time.nowMs);
     return latencyMs + this.random() * jitterMs + late + clogged;
+  }
+
+  /**
+   * A slow network reports two regions, of the odd and the even ids, so that leaders treat their quorum as distant.
+   * The real latencies do not match this, and safety must not depend on it.
+   */
+  reportedRttMs(from: number, to: number): number | undefined {
+    if (this.quality.latencyMs < SLOW_LATENCY_MS) return undefined;
+    return from % 2 === to % 2 ? 1 : BETWEEN_REGIONS_MS;
   }
 
   passes(from: number, to: number): boolean {

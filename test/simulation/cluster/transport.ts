@@ -191,6 +191,7 @@ export class SimulatedTransport implements Transport {
           connected,
           lastSeenMs: undefined,
           rttMs: undefined,
+          baseRttMs: connected ? this.network.reportedRttMs(this.machine.id, id) : undefined,
           error: connected ? '' : 'not connected',
           instance: other?.instance,
           declinesLeadership: other?.declinesLeadership,
