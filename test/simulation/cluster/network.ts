@@ -37,8 +37,9 @@ export const GOOD_NETWORK: NetworkQuality = {
 const REPLAYABLE_MAX = 300;
 /** The maximum of a long delay. */
 const LATE_MS_MAX = 5000;
-/** See `reportedRttMs`. */
+/** From this latency on, the network reports two regions. */
 const SLOW_LATENCY_MS = 10;
+/** Long enough for a leader to treat its quorum as distant. */
 const BETWEEN_REGIONS_MS = 60;
 
 /** A link in one direction, as a number. */
@@ -106,8 +107,8 @@ export class SimulatedNetwork {
   }
 
   /**
-   * A slow network reports two regions, of the odd and the even ids, so that leaders treat their quorum as distant.
-   * The real latencies do not match this, and safety must not depend on it.
+   * On a slow network, the odd ids are one region and the even ids another. Messages do not really take this long:
+   * safety must not depend on the reported time.
    */
   reportedRttMs(from: number, to: number): number | undefined {
     if (this.quality.latencyMs < SLOW_LATENCY_MS) return undefined;
