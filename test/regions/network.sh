@@ -16,7 +16,8 @@ COMMAND can call this script again:
   cut REGION [in|out]         drop packets to it, from it, or both
   loss PERCENT                drop a share of the packets between regions
   limit REGION REGION RATE    limit a line, for example: limit b c 10mbit
-  heal                        undo cut, loss and limit'
+  heal                        undo cut, loss and limit
+  congestion NAME             set congestion control for new TCP connections'
 
 declare -A subnet=([a]=10.0.1 [b]=10.0.2 [c]=10.0.3)
 
@@ -126,6 +127,14 @@ heal:1)
   check_regions
   for region in a b c; do on_router $region nft flush chain ip faults drops; done
   for line in a-b b-a a-c c-a b-c c-b; do on_router "${line%-*}" tc qdisc delete dev $line root 2>/dev/null || true; done
+  ;;
+congestion:2)
+  check_regions
+  # A route may name any algorithm. The sysctl of a namespace accepts only those that the host allows.
+  for region in a b c; do
+    ip -n $region route change default via "${subnet[$region]}.254" congctl "$2" 2>/dev/null ||
+      fail "there is no congestion control '$2': see sysctl net.ipv4.tcp_available_congestion_control"
+  done
   ;;
 -h:1 | --help:1) echo "$usage" ;;
 *) fail "$usage" ;;

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { System } from '../../bench/clusters/measured-cluster.js';
@@ -14,10 +14,12 @@ const scenarios = Object.entries({ ...writeScenarios, ...clientScenarios });
 const bothSystems = ['raftctl', 'etcd'] as const;
 
 const USAGE = `npm run regions -- [SCENARIO] [--runs 5] [--only raftctl|etcd]
+                   [--congestion NAME]
 
 Measures raftctl and the etcd on the path in three simulated regions, in turns,
 and prints medians and ranges. Needs root, iproute2, nftables and
-vde-wirefilter.
+vde-wirefilter. TCP uses the congestion control of this machine, unless you
+name another one, such as cubic.
 
 ${scenarios.map(([name, { summary }]) => `  ${name.padEnd(16)}${summary}`).join('\n')}
 `;
@@ -25,9 +27,10 @@ ${scenarios.map(([name, { summary }]) => `  ${name.padEnd(16)}${summary}`).join(
 await runCommand(async () => {
   const args = process.argv.slice(2);
   const wanted = args[0]?.startsWith('-') ? undefined : args.shift();
-  const values = readOptions(USAGE, { runs: text, only: text }, args);
+  const values = readOptions(USAGE, { runs: text, only: text, congestion: text }, args);
   const runs = wholeNumber('runs', values.runs ?? '5', 1);
   const systems = values.only === undefined ? bothSystems : [oneOf('only', values.only, bothSystems)];
+  const congestion = values.congestion === undefined ? undefined : availableCongestionControl(values.congestion);
   const chosen = scenarios.filter(([name]) => name === (wanted ?? name));
   if (chosen.length === 0) throw new UsageError(`there is no scenario "${wanted}"\n${USAGE}`);
   if (systems.includes('etcd') && spawnSync('etcd', ['--version']).status !== 0) {
@@ -37,6 +40,7 @@ await runCommand(async () => {
     process.exitCode = restartInNetwork();
     return;
   }
+  if (congestion !== undefined) network('congestion', congestion);
   for (const [name, scenario] of chosen) {
     const columns = await measure(scenario, systems, runs);
     const titles = new Set(columns.flatMap((column) => [...column.keys()]));
@@ -44,6 +48,12 @@ await runCommand(async () => {
     process.stdout.write(`${markdownTable([name, ...systems], rows)}\n`);
   }
 });
+
+/** @throws UsageError if the kernel does not offer it */
+function availableCongestionControl(name: string): string {
+  const available = readFileSync('/proc/sys/net/ipv4/tcp_available_congestion_control', 'utf8');
+  return oneOf('congestion', name, available.trim().split(' '));
+}
 
 /** Runs this script again, in region b. Returns its exit code. */
 function restartInNetwork(): number {
