@@ -53,11 +53,12 @@ export class Channel {
   }
 
   unary<Request, Response>(method: Method<Request, Response>, request: Request, timeoutMs: number, token?: string) {
+    const deadlineMs = performance.now() + timeoutMs;
     const options = { deadline: Date.now() + timeoutMs };
     return new Promise<Response>((resolve, reject) => {
       this.#client.makeUnaryRequest(...codecOf(method), request, metadataOf(token), options, (error, response) => {
         if (error === null) resolve(response as Response);
-        else reject(fromEtcdStatus(error, this.url, method.path));
+        else reject(fromEtcdStatus(error, this.url, method.path, deadlineMs));
       });
     });
   }

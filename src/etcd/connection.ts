@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../base/errors.js';
 import type { Method } from '../client/routing/connection.js';
+import { seemsDown } from '../client/routing/status-error.js';
 import { AuthService, KVService, RangeRequest } from '../gen/etcdserverpb/etcd.js';
 import { Channel, type EtcdOptions } from './channel.js';
 import { isEndedByElection, orError } from './errors.js';
@@ -102,7 +103,7 @@ export class EtcdConnection {
     const request = RangeRequest.create({ key: Buffer.of(0), countOnly: true });
     const read = this.#channel(url).unary(KVService.range, request, this.options.dialTimeoutMs);
     const result = await orError(read);
-    if (!(result instanceof RaftctlError) || result.code !== 'E_CONN_TIMEOUT') return true;
+    if (!(result instanceof RaftctlError) || !seemsDown(result)) return true;
     return isEndedByElection(result);
   }
 

@@ -33,14 +33,14 @@ export function isFromEtcd(error: unknown): boolean {
 }
 
 /** Converts a gRPC error. The message contains etcd's own words, because people search for them. */
-export function fromEtcdStatus(error: ServiceError, url: string, path: string): RaftctlError {
+export function fromEtcdStatus(error: ServiceError, url: string, path: string, deadlineMs?: number): RaftctlError {
   const text = (error.details ?? '').slice(0, 500);
   // If etcd notices the deadline before this client does, it sends Go's bare error.
   if (isFromEtcd(error) || /^context (deadline exceeded|canceled)$/.test(text)) {
     const [, code = 'E_REFUSED', details] = known.find(([pattern]) => pattern.test(text)) ?? [];
     return new RaftctlError(code, `${url} answers "${text}"`, { ...details, cause: error });
   }
-  const failure = fromStatus(error, { address: url, path, secured: url.startsWith('https:') });
+  const failure = fromStatus(error, { address: url, path, secured: url.startsWith('https:'), deadlineMs });
   if (failure.code === 'E_NOT_RAFTNODE') {
     const hint = 'give a client URL of etcd (usually port 2379), not a peer URL (2380)';
     return new RaftctlError(failure.code, `${url} does not serve etcd clients`, { hint });

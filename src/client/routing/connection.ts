@@ -180,7 +180,7 @@ export class Connection {
         (error, response) => {
           this.#calls.delete(call);
           signal?.removeEventListener('abort', cancel);
-          if (error !== null) reject(this.failure(error, method.path));
+          if (error !== null) reject(this.failure(error, method.path, deadlineMs));
           else resolve(response as Response);
         },
       );
@@ -201,7 +201,7 @@ export class Connection {
     if (signal?.aborted) return;
     const options = { deadline: toWallClock(deadlineMs) };
     const call = this.#current().makeServerStreamRequest(...codecOf(method), request, this.#headers, options);
-    yield* this.#responses(this.#track(call), method.path, signal);
+    yield* this.#responses(this.#track(call), method.path, deadlineMs, signal);
   }
 
   /** As `serverStream`, for much data. It has no deadline, and its own connection, so that it delays no other call. */
@@ -217,7 +217,7 @@ export class Connection {
       if (signal?.aborted) return;
       const call = client.makeServerStreamRequest(...codecOf(method), request, this.#headers);
       const messages = whileServerAnswers<Response>(call, () => this.#dial());
-      yield* this.#responses(call, method.path, signal, messages);
+      yield* this.#responses(call, method.path, Infinity, signal, messages);
     } finally {
       client.close();
     }
@@ -232,6 +232,7 @@ export class Connection {
   async *#responses<Response>(
     call: ClientReadableStream<Response>,
     path: string,
+    deadlineMs: number,
     signal?: AbortSignal,
     messages: AsyncIterable<Response> = call,
   ) {
@@ -240,7 +241,7 @@ export class Connection {
     try {
       yield* messages;
     } catch (error) {
-      if (!signal?.aborted) throw this.failure(error as ServiceError, path);
+      if (!signal?.aborted) throw this.failure(error as ServiceError, path, deadlineMs);
     } finally {
       signal?.removeEventListener('abort', cancel);
       call.cancel();
@@ -257,8 +258,8 @@ export class Connection {
     return this.#track(this.#current().makeBidiStreamRequest(...codecOf(method), metadata, {}));
   }
 
-  failure(error: ServiceError, path: string): RaftctlError {
-    return fromStatus(error, { address: this.address, path, secured: this.#secured });
+  failure(error: ServiceError, path: string, deadlineMs?: number): RaftctlError {
+    return fromStatus(error, { address: this.address, path, secured: this.#secured, deadlineMs });
   }
 
   /** Fails all calls and streams except downloads, as if the connection had broken. */

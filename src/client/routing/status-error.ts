@@ -16,12 +16,16 @@ const orFullHint = 'or the node has too many connections: see its log';
 /** Limits on the error text that is accepted from an untrusted server. */
 const factsMax = 64;
 const textCharsMax = 2000;
+/** A server gets the timeout in whole milliseconds and has its own clock, so its deadline can be a little earlier. */
+const deadlineSlackMs = 10;
 
 interface FailedCall {
   readonly address: string;
   /** `/package.Service/Method`. */
   readonly path: string;
   readonly secured: boolean;
+  /** On the clock of `performance.now()`. Undefined if the call has no deadline. */
+  readonly deadlineMs?: number | undefined;
 }
 
 /** Converts a gRPC error. `changed` is `unknown` if the request may have reached the node and no response came. */
@@ -78,7 +82,8 @@ const refusalCodes: Partial<Record<status, ErrorCode>> = {
 };
 
 /** A status without an `ErrorDetail` comes from grpc-js, a proxy or another kind of server. */
-function fromBareStatus(code: status, details: string, { address, path, secured }: FailedCall): RaftctlError {
+function fromBareStatus(code: status, details: string, call: FailedCall): RaftctlError {
+  const { address, path, secured, deadlineMs = Infinity } = call;
   const isFromHttp = details.includes('HTTP status code');
   // A proxy answers 502 or 504 also after the node has received the request.
   if (isFromHttp && code === status.UNAVAILABLE) return disconnectError(`${address} reaches no node: ${details}`);
@@ -89,6 +94,10 @@ function fromBareStatus(code: status, details: string, { address, path, secured 
     // The request is known to be unsent only if grpc-js was still waiting for a connection.
     const isUnsent = /waiting for (?:name resolution|metadata filters)|Waiting for LB pick/.test(details);
     return timeoutError(address, isUnsent ? 'no' : 'unknown');
+  }
+  // grpc-go, and so etcd, resets the stream at the deadline. That can arrive before the timer of grpc-js fires.
+  if (code === status.CANCELLED && performance.now() >= deadlineMs - deadlineSlackMs) {
+    return timeoutError(address, 'unknown');
   }
   if (code === status.RESOURCE_EXHAUSTED && details.includes('larger than max')) {
     return details.startsWith('Sent message larger')

@@ -1,0 +1,82 @@
+import { once } from 'node:events';
+import { constants, createServer, type ServerHttp2Stream } from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { Connection } from '../../src/client/routing/connection.js';
+import { Directory } from '../../src/client/routing/directory.js';
+import { toSettings } from '../../src/client/routing/options.js';
+import { EtcdConnection } from '../../src/etcd/connection.js';
+import { MaintenanceService } from '../../src/gen/etcdserverpb/etcd.js';
+import { HealthService } from '../../src/gen/grpc/health/v1/health.js';
+
+/** Only the faked clock reaches this timeout, so the server always acts before the real timer of grpc-js. */
+const timeoutMs = 600_000;
+const timedOut = { code: 'E_CONN_TIMEOUT', changed: 'unknown' };
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  return () => vi.useRealTimers();
+});
+
+/** Starts a server, and returns its address. */
+async function serve(onCall: (stream: ServerHttp2Stream) => void): Promise<string> {
+  const server = createServer().on('stream', (stream: ServerHttp2Stream) => onCall(stream.on('error', () => {})));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** Ends a call without a status. Servers and proxies that use grpc-go do this at the deadline. */
+function resetAfter(elapsedMs: number) {
+  return (stream: ServerHttp2Stream) => {
+    vi.advanceTimersByTime(elapsedMs);
+    stream.close(constants.NGHTTP2_CANCEL);
+  };
+}
+
+async function etcdThat(onCall: (stream: ServerHttp2Stream) => void) {
+  const url = `http://${await serve(onCall)}`;
+  const connection = new EtcdConnection({ endpoints: [url], timeoutMs, dialTimeoutMs: timeoutMs, discover: false });
+  onTestFinished(() => connection.close());
+  return {
+    status: () => connection.callAt(url, MaintenanceService.status, {}, timeoutMs),
+    servesReads: () => connection.servesReads(url),
+  };
+}
+
+test.each([-1, 0, 5])('a call that etcd resets %i ms after its deadline has timed out', async (lateMs) => {
+  const etcd = await etcdThat(resetAfter(timeoutMs + lateMs));
+  await expect(etcd.status()).rejects.toMatchObject(timedOut);
+});
+
+test('a call that etcd resets well before its deadline has lost its connection', async () => {
+  const etcd = await etcdThat(resetAfter(timeoutMs - 1000));
+  await expect(etcd.status()).rejects.toMatchObject({ code: 'E_CONN_REFUSED', changed: 'unknown' });
+});
+
+test("a call or a stream that a node's proxy resets at its deadline has timed out", async () => {
+  const address = await serve(resetAfter(timeoutMs));
+  const settings = toSettings({ endpoints: [address] });
+  const node = new Connection(address, settings, new Directory(settings));
+  onTestFinished(() => node.close());
+  const call = node.unary(HealthService.check, { service: '' }, performance.now() + timeoutMs);
+  await expect(call).rejects.toMatchObject(timedOut);
+  const stream = node.serverStream(HealthService.watch, { service: '' }, performance.now() + timeoutMs);
+  await expect(stream.next()).rejects.toMatchObject(timedOut);
+});
+
+test.each([
+  ['at the deadline', timeoutMs],
+  ['early', 0],
+])('a member whose read is reset %s does not count as serving', async (_, elapsedMs) => {
+  const etcd = await etcdThat(resetAfter(elapsedMs));
+  expect(await etcd.servesReads()).toBe(false);
+});
+
+test('a member that refuses a read for lack of a login counts as serving', async () => {
+  const refusal = { 'grpc-status': '3', 'grpc-message': 'etcdserver: user name is empty' };
+  const etcd = await etcdThat((stream) =>
+    stream.respond({ 'content-type': 'application/grpc', ...refusal }, { endStream: true }),
+  );
+  expect(await etcd.servesReads()).toBe(true);
+});
