@@ -13,13 +13,15 @@ interface Fault {
   readonly leaderMetrics?: Metrics;
   readonly endpoints?: string[];
   readonly isStalled?: boolean;
+  readonly isLeader?: boolean;
 }
 
 /** The findings about three members, of which infra3 has the fault. The ids differ only in their lowest bits. */
 function findingsWith(fault: Fault): string[] {
   const idOf = (n: number) => `1844674407370955161${n}`;
+  const leader = fault.isLeader ? 3 : 1;
   const healthy = {
-    leader: idOf(1),
+    leader: idOf(leader),
     raftTerm: 2,
     raftIndex: 5000,
     raftAppliedIndex: 5000,
@@ -38,7 +40,7 @@ function findingsWith(fault: Fault): string[] {
     ...(n === 3 && fault.member),
   }));
   const metrics = [fault.leaderMetrics, undefined, { ...parseMetrics(''), ...fault.metrics }];
-  const survey = { clusterId: 'c', members, leader: members[0], strangers: [], hasTwin: false };
+  const survey = { clusterId: 'c', members, leader: members[leader - 1], strangers: [], hasTwin: false };
   const view = toView(survey, metrics, { endpoints: fault.endpoints ?? [] }, fault.isStalled ? [members[2]!.id] : []);
   return assess(view).causes.flatMap(({ severity, what, next }) =>
     severity === 'note' ? [] : `${what} -> ${next?.[0]}`,
@@ -81,6 +83,10 @@ test.each<[string, Fault]>([
   ['is the peer URL of infra3 -> use http://h3:2379', { endpoints: ['http://h3:2380'] }],
 ])('the only finding is: %s', (text, fault) => {
   expect(findingsWith(fault)).toEqual([expect.stringContaining(text)]);
+});
+
+test('a stalled leader is not called a follower', () => {
+  expect(findingsWith({ isStalled: true, isLeader: true })).toEqual([expect.stringContaining('infra3 leads, but')]);
 });
 
 test('a voter that serves no read is stalled, and a learner that makes no progress is not ready', () => {

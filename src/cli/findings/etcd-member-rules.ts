@@ -157,13 +157,13 @@ export const etcdMemberRules: Rules = {
   },
 
   *stalled({ view }) {
-    for (const { id, name, applyStalled } of statusesOf(view)) {
+    for (const { id, name, leader, applyStalled } of statusesOf(view)) {
       if (!applyStalled || !votes(id, view)) continue;
       yield {
         id: 'stalled-node',
         code: 'W_STALLED',
         severity: 'acts-now',
-        what: `${name} follows the leader, but completes no linearizable read`,
+        what: `${name} ${leader === id ? 'leads' : 'follows the leader'}, but completes no linearizable read`,
         next: [`check the disk of ${name}, and that the network to it passes large packets and is not full`],
         nodes: [id],
         explains: ['W_LAG'],
