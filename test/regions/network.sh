@@ -132,8 +132,8 @@ congestion:2)
   check_regions
   # A route may name any algorithm. The sysctl of a namespace accepts only those that the host allows.
   for region in a b c; do
-    ip -n $region route change default via "${subnet[$region]}.254" congctl "$2" 2>/dev/null ||
-      fail "there is no congestion control '$2': see sysctl net.ipv4.tcp_available_congestion_control"
+    ip -n $region route change default via "${subnet[$region]}.254" congctl "$2" ||
+      fail "cannot set the congestion control '$2'; for the names, see sysctl net.ipv4.tcp_available_congestion_control"
   done
   ;;
 -h:1 | --help:1) echo "$usage" ;;
