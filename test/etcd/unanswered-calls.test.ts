@@ -9,7 +9,7 @@ import { EtcdConnection } from '../../src/etcd/connection.js';
 import { MaintenanceService } from '../../src/gen/etcdserverpb/etcd.js';
 import { HealthService } from '../../src/gen/grpc/health/v1/health.js';
 
-/** Only the faked clock reaches this timeout, so the server always acts before the real timer of grpc-js. */
+/** The real timer of grpc-js never fires with this timeout. The tests advance a fake clock instead. */
 const timeoutMs = 600_000;
 const timedOut = { code: 'E_CONN_TIMEOUT', changed: 'unknown' };
 
@@ -44,17 +44,21 @@ async function etcdThat(onCall: (stream: ServerHttp2Stream) => void) {
   };
 }
 
-test.each([-1, 0, 5])('a call that etcd resets %i ms after its deadline has timed out', async (lateMs) => {
+test.each([
+  ['just before', -1],
+  ['at', 0],
+  ['after', 5],
+])('a reset %s the deadline is a timeout', async (_, lateMs) => {
   const etcd = await etcdThat(resetAfter(timeoutMs + lateMs));
   await expect(etcd.status()).rejects.toMatchObject(timedOut);
 });
 
-test('a call that etcd resets well before its deadline has lost its connection', async () => {
+test('a reset long before the deadline is a lost connection', async () => {
   const etcd = await etcdThat(resetAfter(timeoutMs - 1000));
   await expect(etcd.status()).rejects.toMatchObject({ code: 'E_CONN_REFUSED', changed: 'unknown' });
 });
 
-test("a call or a stream that a node's proxy resets at its deadline has timed out", async () => {
+test("a reset at the deadline is also a timeout for raftctl's own calls and streams", async () => {
   const address = await serve(resetAfter(timeoutMs));
   const settings = toSettings({ endpoints: [address] });
   const node = new Connection(address, settings, new Directory(settings));
