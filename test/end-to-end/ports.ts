@@ -1,18 +1,32 @@
+import { once } from 'node:events';
 import { createServer } from 'node:net';
 
 /**
- * Each test worker has its own range, below the ephemeral ports. So the port of a stopped node stays free for its
- * restart.
+ * Each process has its own range, below the ephemeral ports. So the port of a stopped node stays free for its restart.
  */
-const portsOfWorker = 5000;
-const first = 10_000 + portsOfWorker * (Number(process.env['VITEST_POOL_ID'] ?? 0) % 4);
+const portsOfRange = 2000;
+let range: Promise<number> | undefined;
 /** Start of the next search. Random, because the sockets of an earlier run may still exist. */
-let next = Math.floor(Math.random() * portsOfWorker);
+let next = Math.floor(Math.random() * portsOfRange);
+
+/**
+ * Locks a range until this process exits, by listening on its first port. Returns that port.
+ * VITEST_POOL_ID cannot choose the range: vitest 4 sometimes gives two workers the same id.
+ */
+async function claimRange(): Promise<number> {
+  for (let first = 10_000; first < 30_000; first += portsOfRange) {
+    const lock = createServer((socket) => socket.destroy()).unref();
+    if (await once(lock.listen(first, '127.0.0.1'), 'listening').catch(() => false)) return first;
+  }
+  throw new Error('other test processes have locked all ranges of ports');
+}
 
 /** Finds consecutive free ports on the loopback interface. */
 export async function freePorts(count: number): Promise<number[]> {
+  range ??= claimRange();
+  const first = await range;
   for (;;) {
-    if (next + count > portsOfWorker) next = 0;
+    if (next + count > portsOfRange) next = 0;
     const from = first + next;
     next += count;
     const ports = Array.from({ length: count }, (_, at) => from + at);
