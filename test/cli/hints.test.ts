@@ -6,6 +6,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { messageOf } from '../../src/base/errors.js';
 import { withConnection } from '../../src/cli/command/hints.js';
 import type { Context } from '../../src/cli/files/contexts.js';
+import { shellWord } from '../../src/cli/terminal/shell.js';
 import { commandPattern, fitSentence } from '../../src/cli/terminal/table.js';
 import { allCommands } from './all-commands.js';
 
@@ -97,6 +98,13 @@ test.each([
   ['raftctl node ready -e h:2', 'raftctl node ready -e h:2'],
 ])('only commands that need a cluster get the typed one: %s', (hint, expected) => {
   expect(withConnection(hint, [{ type: 'flag', flag: 'endpoints', input: 'h:1' }])).toBe(expected);
+});
+
+test.each(['Paris, FR', 'Frankfurt (FRA)', "l'est: 1", 'a | b'])('a hint keeps the quoted value %s whole', (zone) => {
+  const command = `raftctl leader prefer ${shellWord(zone)}`;
+  const typed = [{ type: 'flag', flag: 'endpoints', input: 'h:1' } as const];
+  expect(withConnection(`${command}, or: raftctl status`, typed)).toBe(`${command} -e h:1, or: raftctl status -e h:1`);
+  expect(fitSentence(command, 10, '  ')).toBe(command);
 });
 
 test('a command for another node gets the typed credentials, but never --insecure', () => {

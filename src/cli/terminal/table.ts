@@ -96,8 +96,8 @@ export function fitParts(parts: readonly string[], width: number | undefined, ga
   return lines.join('\n');
 }
 
-/** A command in a sentence. It ends at punctuation, at a shell operator, or at two spaces. */
-export const commandPattern = /\braftctl [a-z].*?(?=[,;:.](?: |$)| [ &|>(]|\)|$)/gm;
+/** A command in a sentence. It ends at punctuation, at a shell operator, or at two spaces, unless they are quoted. */
+export const commandPattern = /\braftctl [a-z](?: '[^'\n]*'(?:\\''[^'\n]*')*|.)*?(?=[,;:.](?: |$)| [ &|>(]|\)|$)/gm;
 
 /** A word, a command, or a flag with its value. The first one includes the indentation and a label such as `hint:`. */
 const unbreakable = new RegExp(
