@@ -16,6 +16,10 @@ test('an address may end with a zone', () => {
   expect(() => parseZonedAddress('1=n1:7400@')).toThrow('has no zone');
 });
 
+test('a new zone must not look like a flag', () => {
+  expect(() => parseZonedAddress('1=n1:7400@-west')).toThrow('the zone "-west" must not begin with a dash');
+});
+
 test.each([
   [{ preferredZone: 'b' }, 'b: it hands over once a voter there has stayed healthy'],
   [{ preferredZone: 'b', pinned: true }, 'b: an operator chose this leader'],

@@ -152,12 +152,18 @@ export function parseMemberAddress(text: string, idOf: IdOf = parseId): MemberAd
   return { id: idOf(text.slice(0, equals)), address: normalizeAddress(text.slice(equals + 1)) };
 }
 
+/** Parses a new zone. With a leading dash, commands that take the zone would read it as a flag. */
+export function parseZone(text: string): string {
+  if (text.startsWith('-')) throw usageError(`the zone "${text}" must not begin with a dash`);
+  return text;
+}
+
 /** Parses `ID=HOST:PORT` or `ID=HOST:PORT@ZONE`. The URL of an etcd member has no zone. */
 export function parseZonedAddress(text: string, idOf?: IdOf): MemberAddress & { readonly zone?: string } {
   const at = text.indexOf('@', text.indexOf('='));
   if (at === -1 || text.includes('://')) return parseMemberAddress(text, idOf);
   if (at === text.length - 1) throw usageError(`"${text}" has no zone after the @`);
-  return { ...parseMemberAddress(text.slice(0, at), idOf), zone: text.slice(at + 1) };
+  return { ...parseMemberAddress(text.slice(0, at), idOf), zone: parseZone(text.slice(at + 1)) };
 }
 
 /** Parses `HOST:PORT` or `ID=HOST:PORT`. */

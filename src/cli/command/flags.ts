@@ -20,6 +20,7 @@ import {
   parseSize,
   parseWholeNumber,
   parseWithin,
+  parseZone,
   parseZonedAddress,
   sizeUnits,
 } from './flag-values.js';
@@ -75,6 +76,7 @@ export const shareFlag = flagType('PERCENT', parseShare);
 export const fileFlag = flagType('FILE', String);
 export const dirFlag = flagType('DIR', String);
 export const nameFlag = flagType('NAME', String);
+export const zoneFlag = flagType('ZONE', parseZone);
 /** The value is in milliseconds. */
 export const durationFlag = amountType('DURATION', parseDuration, durationUnits);
 /** The value is in bytes. */

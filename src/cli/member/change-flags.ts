@@ -12,6 +12,7 @@ import {
   numberFlag,
   requestIdFlag,
   riskFlag,
+  zoneFlag,
 } from '../command/flags.js';
 
 /** How long a command waits for a change. */
@@ -70,7 +71,7 @@ export const spareFlag = inGroup('CHANGE', {
 export const joinerFlags = {
   id: idFlag({ description: 'id of the new node' }),
   name: nameFlag({ description: 'name of the new node' }),
-  zone: Flags.string({ description: 'failure zone of the new node', helpValue: 'ZONE' }),
+  zone: zoneFlag({ description: 'failure zone of the new node' }),
 };
 
 /** Values of the flags that become part of a plan. */
