@@ -68,8 +68,10 @@ export interface CollectedNode {
   readonly log: LogFacts;
   /** The applied configuration, then one for each later change in the log. */
   readonly configurations: readonly ConfigurationAt[];
-  /** Members of the applied configuration, for names and addresses. */
+  /** Members of the applied configuration, for names, addresses and zones. */
   readonly members: readonly NamedNode[];
+  /** The zone to which the leadership returns, as of the applied state. */
+  readonly preferredZone?: string | undefined;
   /** The newest entries that this node did not know to be committed. */
   readonly tail: readonly EntryFacts[];
   /** SHA-256 of the log, and of the applied state. */

@@ -23,6 +23,7 @@ export type {
   Plan,
   PlannedSurvivor,
   RecoveryPlan,
+  RestoredMember,
   RestoredNode,
   RestorePlan,
   RestoreResult,

@@ -44,10 +44,7 @@ export function planRecovery(collected: readonly CollectedNode[], request: Recov
   const contents = survivors.map(contentDigest);
   const after = laterIncarnation(first.incarnation, { base: base.nodeId, contents, start });
   const known = new Map([...survivors, base].flatMap(({ members }) => members.map((member) => [member.id, member])));
-  const naming = (id: number) => ({
-    name: nameOrDefault(id, known.get(id)?.name),
-    address: known.get(id)?.address ?? '',
-  });
+  const naming = (id: number) => ({ address: '', ...known.get(id), name: nameOrDefault(id, known.get(id)?.name) });
   return {
     clusterId: first.clusterId,
     clusterName: first.clusterName,
@@ -67,6 +64,7 @@ export function planRecovery(collected: readonly CollectedNode[], request: Recov
     willCommitEntries: base.tail.filter(({ index }) => index > commit),
     fromJoint: request.fromJoint ?? null,
     acceptedRisks: [...(request.acceptedRisks ?? [])],
+    preferredZone: base.preferredZone,
     start,
   };
 }

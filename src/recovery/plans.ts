@@ -42,6 +42,8 @@ export interface RecoveryPlan extends Plan {
   /** Set if the last configuration was joint. Even committed membership changes may then be undone. */
   readonly fromJoint: JointChoice | null;
   readonly acceptedRisks: readonly string[];
+  /** As on the base. The recovered cluster keeps it. */
+  readonly preferredZone?: string | undefined;
 }
 
 /** Which voters of a joint configuration stay voters. */

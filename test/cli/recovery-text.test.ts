@@ -22,6 +22,20 @@ test('a recovery plan is coloured, escaped and wrapped for the terminal', async 
   expect(text).not.toMatch(/\bn\d\b/);
 });
 
+test.each([
+  { voters: [1, 2], says: 'zone paris stays preferred' },
+  { voters: [1], says: 'zone paris stays preferred, but has no voter' },
+])('a recovery plan with the voters $voters says: $says', async ({ voters, says }) => {
+  const survivors = [1, 2].map((id) => {
+    const node = collected({ id, terms: [1] });
+    const members = node.members.map((member) => ({ ...member, zone: member.id === 1 ? 'ohio' : 'paris' }));
+    return { ...node, members, preferredZone: 'paris' };
+  });
+  const plan = planRecovery(survivors, request([3, 4, 5], { voters }));
+  const text = recoveryPlanText(plan, null, await loadStyle(false), { headers: true, width: 80 });
+  expect(text).toContain(`\n  leader            ${says}\n`);
+});
+
 test('a recovery is not verified while an old node dials a survivor, and hides its status', () => {
   const plan = planRecovery([collected({ id: 1, terms: [1] })], request([2, 3, 4, 5]));
   const address = '10.0.0.5:7400';

@@ -10,6 +10,7 @@ import { escapeControl, factsText, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, type TableOptions, usualWidth } from '../terminal/table.js';
 import { formatIds } from '../terminal/units.js';
 import { type Probed, unknownAddresses } from './old-members.js';
+import { preferenceText } from './restore.js';
 
 /** The summary of `recover collect`, and the next step. */
 export function collectedText({ nodeId, log, hardState, incarnation, configurations }: CollectedNode, file: string) {
@@ -55,6 +56,7 @@ function planFacts(plan: RecoveryPlan): [string, string][] {
     ['new voters', formatIds(start.confState.voters)],
   ];
   if (start.confState.learners.length > 0) facts.push(['learners', formatIds(start.confState.learners)]);
+  if (plan.preferredZone) facts.push(['leader', preferenceText(plan.preferredZone, survivors)]);
   for (const { id, isBase } of survivors) {
     if (!isBase) facts.push(['rebuilt', `node ${id} from the snapshot of node ${base}`]);
   }

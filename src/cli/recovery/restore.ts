@@ -1,7 +1,13 @@
 import { hostOf } from '../../base/address.js';
 import { nameOrDefault } from '../../base/words.js';
 import { fatalZone } from '../../membership/placement/distances.js';
-import { type RestoredNode, type RestorePlan, replacesCluster, type SnapshotFacts } from '../../recovery/index.js';
+import {
+  type RestoredMember,
+  type RestoredNode,
+  type RestorePlan,
+  replacesCluster,
+  type SnapshotFacts,
+} from '../../recovery/index.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
@@ -76,7 +82,7 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
     ...(dropped.length === 0
       ? []
       : [['  dropped', dropped.map(({ id, name }) => nameOrDefault(id, name)).join(', ')] as const]),
-    ...(data.preferredZone ? [['  leader', preferenceText(data)] as const] : []),
+    ...(data.preferredZone ? [['  leader', preferenceText(data.preferredZone, members)] as const] : []),
     ['  log resumes', `after index ${start.index}, term ${start.term}`],
     ['  lost', 'all that was written after the snapshot was taken'],
     ['  old cluster', oldCluster],
@@ -97,7 +103,8 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
   return [wrap(title), ...facts.split('\n').map(wrap), '', table, ...warnings].join('\n');
 }
 
-function preferenceText({ preferredZone, members }: RestorePlanData): string {
+/** Says that the resulting cluster keeps its preferred zone, and whether a leader can be there. */
+export function preferenceText(preferredZone: string, members: readonly RestoredMember[]): string {
   const hasVoter = members.some(({ role, zone }) => role === 'voter' && zone === preferredZone);
   return `zone ${preferredZone} stays preferred${hasVoter ? '' : ', but has no voter'}`;
 }

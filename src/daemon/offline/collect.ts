@@ -1,7 +1,15 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { type Entry, EntryType } from '../../gen/raft/v1/raft.js';
+import type { Member } from '../../gen/raftctl/v1/member.js';
+import { readPreference } from '../../node/state/leader-preference.js';
 import { readMembers } from '../../node/state/member-records.js';
-import { type CollectedNode, configurationsAlong, type EntryFacts, type TermRange } from '../../recovery/index.js';
+import {
+  type CollectedNode,
+  configurationsAlong,
+  type EntryFacts,
+  type NamedNode,
+  type TermRange,
+} from '../../recovery/index.js';
 import { OfflineDirectory, type OfflineReading } from '../../storage/offline/index.js';
 
 /** How many of the newest uncommitted entries are described individually. */
@@ -32,11 +40,17 @@ export function collectFrom(directory: OfflineDirectory, now: Date): Promise<Col
       hardState,
       applied: { index: applied.index, term: applied.term },
       ...readLog(reading),
-      members: readMembers(reading.view).map(({ id, name, address }) => ({ id, name, address })),
+      members: readMembers(reading.view).map(namedNode),
+      preferredZone: readPreference(reading.view).zone || undefined,
       logDigest: reading.logDigest(),
       stateDigest: reading.stateDigest(),
     };
   });
+}
+
+/** The fields of a member that a plan needs. */
+export function namedNode({ id, name, address, zone }: Member): NamedNode {
+  return { id, name, address, ...(zone && { zone }) };
 }
 
 /** Reads the log once, for its term ranges, its uncommitted entries and its configurations. */

@@ -19,6 +19,7 @@ import { skipKvRevisions } from '../../state-machine/index.js';
 import { Table } from '../../state-machine/kv/records.js';
 import { readSnapshotFile, rewrittenChunks, verifySnapshotFile } from '../../storage/offline/snapshot-file.js';
 import { SnapshotDecoder, writeSnapshot } from '../../storage/snapshots/snapshot-file.js';
+import { namedNode } from './collect.js';
 
 /** A restore changes only these two ranges. The data and the sessions lie between them. */
 const KV_REVISIONS = {
@@ -57,8 +58,7 @@ export async function readRestorable(path: string): Promise<SnapshotFacts> {
     }
     if (stored.type !== 'member')
       throw new RaftctlError('E_CORRUPT', `${path} has an invalid record about its members`);
-    const { id, name, address, zone } = stored.member;
-    members.push({ id, name, address, ...(zone && { zone }) });
+    members.push(namedNode(stored.member));
   });
   const hash = createHash('sha256');
   for await (const bytes of createReadStream(path)) hash.update(bytes);
