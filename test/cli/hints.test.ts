@@ -100,11 +100,16 @@ test.each([
   expect(withConnection(hint, [{ type: 'flag', flag: 'endpoints', input: 'h:1' }])).toBe(expected);
 });
 
-test.each(['Paris, FR', 'Frankfurt (FRA)', "l'est: 1", 'a | b'])('a hint keeps the quoted value %s whole', (zone) => {
+test.each(['Paris, FR', 'Frankfurt (FRA)', "l'est: 1", 'a -e b'])('a hint keeps the quoted value %s whole', (zone) => {
   const command = `raftctl leader prefer ${shellWord(zone)}`;
   const typed = [{ type: 'flag', flag: 'endpoints', input: 'h:1' } as const];
   expect(withConnection(`${command}, or: raftctl status`, typed)).toBe(`${command} -e h:1, or: raftctl status -e h:1`);
   expect(fitSentence(command, 10, '  ')).toBe(command);
+});
+
+test('stored text with many quoted words does not stall the wrapping', () => {
+  const text = `raftctl x${" 'a'".repeat(60)}\u2028y`;
+  expect(fitSentence(text, 80, '  ')).toBe(text);
 });
 
 test('a command for another node gets the typed credentials, but never --insecure', () => {

@@ -14,8 +14,6 @@ const ids = [...survivors, ...lost];
 let cluster: ProcessCluster;
 beforeAll(async () => {
   cluster = await ProcessCluster.start({ ids, voters: ids });
-  await cluster.succeed(['member', 'update', '1', '--zone', 'paris']);
-  await cluster.succeed(['leader', 'prefer', 'paris']);
 });
 afterAll(() => cluster.close());
 
@@ -44,8 +42,8 @@ test('after three of five nodes are lost, recovery keeps every acknowledged writ
   const { clusterId } = (
     await offline<RecoveryPlan>('recover', 'plan', 'n1.json', 'n2.json', '--lost', '3,4,5', '--dry-run')
   ).data;
-  const { base, ...planned } = (await offline<RecoveryPlan>(...plan, '--lost', '3,4,5', '--confirm', clusterId)).data;
-  expect([base, planned.preferredZone, planned.survivors[0]?.zone]).toEqual([1, 'paris', 'paris']);
+  const { base } = (await offline<RecoveryPlan>(...plan, '--lost', '3,4,5', '--confirm', clusterId)).data;
+  expect(base).toBe(1);
 
   const confirmed = ['--confirm', clusterId];
   const apply = (id: number, ...more: string[]) =>

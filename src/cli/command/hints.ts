@@ -3,7 +3,7 @@ import { normalizeAddress } from '../../base/address.js';
 import type { Context } from '../files/contexts.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
-import { commandPattern } from '../terminal/table.js';
+import { commandPattern, quotedPattern } from '../terminal/table.js';
 import { clusterVariables, credentialFlags } from './flags.js';
 import { verbMethods } from './verb-methods.js';
 
@@ -66,7 +66,7 @@ export function lacksConnection(text: string): boolean {
 
 function needsConnection(command: string): boolean {
   // These commands ask no cluster, or name their nodes themselves.
-  if (/ (?:--help|-e|--endpoints|--context|bootstrap)(?: |$)/.test(command)) return false;
+  if (/ (?:--help|-e|--endpoints|--context|bootstrap)(?: |$)/.test(command.replace(quotedPattern, ''))) return false;
   return Object.entries(verbMethods).some(
     ([verb, method]) => method !== undefined && `${command} `.startsWith(`raftctl ${verb} `),
   );

@@ -96,8 +96,17 @@ export function fitParts(parts: readonly string[], width: number | undefined, ga
   return lines.join('\n');
 }
 
-/** A command in a sentence. It ends at punctuation, at a shell operator, or at two spaces, unless they are quoted. */
-export const commandPattern = /\braftctl [a-z](?: '[^'\n]*'(?:\\''[^'\n]*')*|.)*?(?=[,;:.](?: |$)| [ &|>(]|\)|$)/gm;
+/** A word that `shellWord` has quoted, with the space before it. */
+export const quotedPattern = / '[^'\n]*'(?:\\''[^'\n]*')*/g;
+
+/** Punctuation, a shell operator or two spaces. Any end of a line also counts, so that a match never backtracks. */
+const commandEnd = /[,;:.](?: |$)| [ &|>(]|\)|(?!.)/;
+
+/** A command in a sentence. It does not end inside a quoted word. */
+export const commandPattern = new RegExp(
+  `\\braftctl [a-z](?:${quotedPattern.source}|.)*?(?=${commandEnd.source})`,
+  'gm',
+);
 
 /** A word, a command, or a flag with its value. The first one includes the indentation and a label such as `hint:`. */
 const unbreakable = new RegExp(
