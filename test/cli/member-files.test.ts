@@ -187,6 +187,11 @@ describe('the members in a file', () => {
     });
   });
 
+  test('must not give a member a zone that member update refuses', async () => {
+    edit((whole) => whole.replace('zone: z2', 'zone: -z2'));
+    expect(await diff()).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('must not begin with a dash') });
+  });
+
   test('are compared by set and fields, with commands that apply the differences', async () => {
     edit((whole) => `${whole.replace('zone: z2', 'zone: a zone').replace('id: 4', 'id: 5')}    zone: z5\n`);
     const run = await diff();

@@ -2,6 +2,7 @@ import { normalizeAddress } from '../../base/address.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { isWideId, shownId } from '../../base/wide-ids.js';
 import { nodeList } from '../../base/words.js';
+import { parseZone } from '../command/flag-values.js';
 import { endpointAt, fieldsOf, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, type Style } from '../terminal/style.js';
@@ -191,8 +192,9 @@ function describedNow({ set, name, address, zone, priority }: MemberData): Descr
   return { set: votes ? 'voter' : 'learner', name, address, zone, priority };
 }
 
-/** Fields that the file omits keep their current value. */
+/** Fields that the file omits keep their current value. @throws RaftctlError E_USAGE for an invalid new zone */
 function describedIn(set: DescribedMember['set'], member: SpecMember, known?: DescribedMember): DescribedMember {
+  if (member.zone !== undefined && member.zone !== known?.zone) parseZone(member.zone);
   return {
     set,
     name: member.name ?? known?.name ?? null,
