@@ -64,7 +64,7 @@ export function planRecovery(collected: readonly CollectedNode[], request: Recov
     willCommitEntries: base.tail.filter(({ index }) => index > commit),
     fromJoint: request.fromJoint ?? null,
     acceptedRisks: [...(request.acceptedRisks ?? [])],
-    preferredZone: base.preferredZone,
+    ...(base.preferredZone && { preference: { zone: base.preferredZone, index: base.applied.index } }),
     start,
   };
 }

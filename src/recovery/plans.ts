@@ -42,8 +42,8 @@ export interface RecoveryPlan extends Plan {
   /** Set if the last configuration was joint. Even committed membership changes may then be undone. */
   readonly fromJoint: JointChoice | null;
   readonly acceptedRisks: readonly string[];
-  /** As on the base. The recovered cluster keeps it. */
-  readonly preferredZone?: string | undefined;
+  /** The preferred zone as of the base's applied index. Its later entries may change this zone, and those of members. */
+  readonly preference?: { readonly zone: string; readonly index: number };
 }
 
 /** Which voters of a joint configuration stay voters. */

@@ -23,16 +23,17 @@ test('a recovery plan is coloured, escaped and wrapped for the terminal', async 
 });
 
 test.each([
-  { voters: [1, 2], says: 'zone paris stays preferred' },
-  { voters: [1], says: 'zone paris stays preferred, but has no voter' },
-])('a recovery plan with the voters $voters says: $says', async ({ voters, says }) => {
+  { voters: [1, 2], commit: 2, says: 'zone paris stays preferred' },
+  { voters: [1], commit: 2, says: 'zone paris stays preferred, but has no voter' },
+  { voters: [1, 2], commit: 1, says: 'zone paris stays preferred (as of index 1; later entries may change that)' },
+])('a recovery plan with the voters $voters says: $says', async ({ voters, commit, says }) => {
   const survivors = [1, 2].map((id) => {
-    const node = collected({ id, terms: [1] });
+    const node = collected({ id, terms: [1], commit });
     const members = node.members.map((member) => ({ ...member, zone: member.id === 1 ? 'ohio' : 'paris' }));
     return { ...node, members, preferredZone: 'paris' };
   });
   const plan = planRecovery(survivors, request([3, 4, 5], { voters }));
-  const text = recoveryPlanText(plan, null, await loadStyle(false), { headers: true, width: 80 });
+  const text = recoveryPlanText(plan, null, await loadStyle(false), { headers: true, width: 120 });
   expect(text).toContain(`\n  leader            ${says}\n`);
 });
 

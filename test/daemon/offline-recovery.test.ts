@@ -6,6 +6,8 @@ import { silentLogger } from '../../src/base/logger.js';
 import { applyRecovery, collectNode, type RecoveryStep } from '../../src/daemon/offline/index.js';
 import { EventType } from '../../src/gen/raftctl/v1/history.js';
 import { KvAnswer, KvQuery, KvResult } from '../../src/gen/raftctl/v1/kv.js';
+import { Command } from '../../src/gen/raftctl/v1/proposal.js';
+import { controlProposal } from '../../src/node/state/control-commands.js';
 import { eventsAfter } from '../../src/node/state/history-records.js';
 import { readMembers, readTombstones } from '../../src/node/state/member-records.js';
 import { ReplicatedState } from '../../src/node/state/replicated-state.js';
@@ -104,6 +106,15 @@ describe('a plan that is applied to both survivors', () => {
       version: 1_000_000_008,
     });
     await store.close();
+  });
+
+  test('keeps a preferred zone that the base had not applied yet', async () => {
+    const data = Command.encode(controlProposal({ $case: 'setPreferredZone', value: { zone: 'paris' } })).finish();
+    const dataDir = await stoppedNode(1, { terms: [], commit: 1, term: 1, more: [{ ...put(2, 1), data }] });
+    const plan = planRecovery([await collectNode(dataDir, now)], { ...wish, lost: [2, 3, 4, 5] });
+    expect(plan.preference).toBeUndefined();
+    await applyRecovery(plan, { dataDir, planId });
+    expect(await collectNode(dataDir, now)).toMatchObject({ preferredZone: 'paris' });
   });
 
   test('does not begin with the wrong state machine', async () => {

@@ -56,7 +56,7 @@ function planFacts(plan: RecoveryPlan): [string, string][] {
     ['new voters', formatIds(start.confState.voters)],
   ];
   if (start.confState.learners.length > 0) facts.push(['learners', formatIds(start.confState.learners)]);
-  if (plan.preferredZone) facts.push(['leader', preferenceText(plan.preferredZone, survivors)]);
+  facts.push(...preferenceFacts(plan));
   for (const { id, isBase } of survivors) {
     if (!isBase) facts.push(['rebuilt', `node ${id} from the snapshot of node ${base}`]);
   }
@@ -70,6 +70,14 @@ function planFacts(plan: RecoveryPlan): [string, string][] {
   facts.push(['log resumes', `after index ${start.index}, term ${start.term}`]);
   facts.push(['fence', `nodes of incarnation ${before} are refused by every node of incarnation ${after}`]);
   return facts;
+}
+
+function preferenceFacts({ preference, survivors }: RecoveryPlan): [string, string][] {
+  if (preference === undefined) return [];
+  const { zone, index } = preference;
+  const isFinal = survivors.some(({ isBase, last }) => isBase && last === index);
+  const caveat = isFinal ? '' : ` (as of index ${index}; later entries may change that)`;
+  return [['leader', preferenceText(zone, survivors) + caveat]];
 }
 
 function planWarnings({ fromJoint, acceptedRisks, start, lost }: RecoveryPlan): string[] {
