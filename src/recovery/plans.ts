@@ -42,7 +42,7 @@ export interface RecoveryPlan extends Plan {
   /** Set if the last configuration was joint. Even committed membership changes may then be undone. */
   readonly fromJoint: JointChoice | null;
   readonly acceptedRisks: readonly string[];
-  /** The preferred zone as of the base's applied index. Its later entries may change this zone, and those of members. */
+  /** The preferred zone on the base, at its applied `index`. Later entries may change it, or the zone of a member. */
   readonly preference?: { readonly zone: string; readonly index: number };
 }
 

@@ -152,7 +152,7 @@ export function parseMemberAddress(text: string, idOf: IdOf = parseId): MemberAd
   return { id: idOf(text.slice(0, equals)), address: normalizeAddress(text.slice(equals + 1)) };
 }
 
-/** Parses a new zone. With a leading dash, commands that take the zone would read it as a flag. */
+/** Parses a new zone. Refuses a leading dash, because `leader prefer ZONE` would read the zone as a flag. */
 export function parseZone(text: string): string {
   if (text.startsWith('-')) throw usageError(`the zone "${text}" must not begin with a dash`);
   return text;

@@ -103,7 +103,7 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
   return [wrap(title), ...facts.split('\n').map(wrap), '', table, ...warnings].join('\n');
 }
 
-/** Says that the resulting cluster keeps its preferred zone, and whether a leader can be there. */
+/** A plan's line about the preferred zone. It warns if the zone has no voter. */
 export function preferenceText(preferredZone: string, members: readonly RestoredMember[]): string {
   const hasVoter = members.some(({ role, zone }) => role === 'voter' && zone === preferredZone);
   return `zone ${preferredZone} stays preferred${hasVoter ? '' : ', but has no voter'}`;

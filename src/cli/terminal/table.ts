@@ -99,7 +99,10 @@ export function fitParts(parts: readonly string[], width: number | undefined, ga
 /** A word that `shellWord` has quoted, with the space before it. */
 export const quotedPattern = / '[^'\n]*'(?:\\''[^'\n]*')*/g;
 
-/** Punctuation, a shell operator or two spaces. Any end of a line also counts, so that a match never backtracks. */
+/**
+ * A command ends at punctuation, a shell operator, two spaces or a line break.
+ * `(?!.)` finds a line break even without the flag `m`. With `$`, `unbreakable` could take exponential time.
+ */
 const commandEnd = /[,;:.](?: |$)| [ &|>(]|\)|(?!.)/;
 
 /** A command in a sentence. It does not end inside a quoted word. */
