@@ -11,7 +11,7 @@ interface Doctor {
 }
 
 /** After a volume or a virtual machine is rolled back, a node lacks entries that it has acknowledged. */
-describe('a incoming voter back with an older copy of its disk', () => {
+describe('a voter back with an older copy of its disk', () => {
   let cluster: ProcessCluster;
   afterEach(() => cluster.close());
 
@@ -83,7 +83,7 @@ describe('a incoming voter back with an older copy of its disk', () => {
     const refused = await cluster.until(
       'refused',
       () => cluster.run(['kv', 'put', 'd', '1', '--timeout', '3s']),
-      ({ json }) => json.errors[0]?.facts.some((fact) => /lost entries/.test(fact)) === true,
+      ({ json }) => json.errors[0]?.facts.some((fact) => /^n3 .* has lost entr(y|ies) \d+/.test(fact)) === true,
     );
     expect(refused.exitCode).toBe(6);
 
