@@ -33,7 +33,13 @@ export const spec = BootstrapSpec.create({
   clusterId: '0123456789abcdef0123456789abcdef',
   name: 'prod',
   members: ids.map((id) =>
-    Member.create({ id, name: `n${id}`, address: `127.0.0.${id}:1`, instance: id > 2 ? `disk-${id}` : undefined }),
+    Member.create({
+      id,
+      name: `n${id}`,
+      address: `127.0.0.${id}:1`,
+      instance: id > 2 ? `disk-${id}` : undefined,
+      zone: id === 2 ? 'ohio' : undefined,
+    }),
   ),
   voters: ids,
 });

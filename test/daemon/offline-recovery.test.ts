@@ -108,6 +108,11 @@ describe('a plan that is applied to both survivors', () => {
     await store.close();
   });
 
+  test('lists the zones of the survivors', async () => {
+    const { plan } = await survivors();
+    expect(plan.survivors.map(({ zone }) => zone)).toEqual([undefined, 'ohio']);
+  });
+
   test('keeps a preferred zone that the base had not applied yet', async () => {
     const data = Command.encode(controlProposal({ $case: 'setPreferredZone', value: { zone: 'paris' } })).finish();
     const dataDir = await stoppedNode(1, { terms: [], commit: 1, term: 1, more: [{ ...put(2, 1), data }] });
