@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { isEndpoint } from '../base/address.js';
-import { RaftctlError } from '../base/errors.js';
+import { isDialable } from '../base/address.js';
+import { RaftctlError, usageError } from '../base/errors.js';
 import { formatMismatch, ID_REUSE, sameReleaseHint } from '../base/peer-facts.js';
 import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import { type ListMembersResponse, type Member, MemberServiceService } from '../gen/raftctl/v1/member.js';
@@ -24,12 +24,16 @@ export type Joiner = Pick<Member, 'id' | 'address'>;
 /**
  * The status of the node at an address; undefined if nothing is running there.
  * @param id the node that the caller expects there. It may have taken the address of a member.
+ * @throws RaftctlError E_USAGE if no member could have this address
  */
 export async function statusIfUp(
   context: ClientContext,
   address: string,
   id?: number,
 ): Promise<NodeStatus | undefined> {
+  if (!isDialable(address)) {
+    throw usageError(`other members cannot connect to "${address}"`, 'give the HOST:PORT at which they reach the node');
+  }
   if (id !== undefined) context.directory.expectJoiner(address, id);
   return getStatus(context.connect(address), context.dialDeadline(context.deadline())).catch((thrown: unknown) => {
     if (thrown instanceof RaftctlError && seemsDown(thrown)) return undefined;
@@ -41,8 +45,8 @@ export async function statusIfUp(
  * Checks new nodes before a change is requested. Once the change is in the log, a wrong node can only be removed.
  * @param acceptRisks as in the request
  * @returns the nodes that are not running yet; the change may start, and waits for them
- * @throws RaftctlError E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE; E_REFUSED for another data format, a former
- * voter with another data directory, or a `--join` that does not reach the cluster
+ * @throws RaftctlError E_USAGE, E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE; E_REFUSED for another data format, a
+ * former voter with another data directory, or a `--join` that does not reach the cluster
  */
 export async function checkJoiners(
   context: ClientContext,
@@ -63,8 +67,7 @@ async function checkJoiner(
   acceptRisks: readonly string[],
 ): Promise<boolean> {
   const { clusterId, dataFormat } = cluster;
-  // The leader explains an invalid address.
-  const status = isEndpoint(address) ? await statusIfUp(context, address, id) : undefined;
+  const status = await statusIfUp(context, address, id);
   if (status === undefined) return false;
   if (status.id !== id) {
     throw new RaftctlError('E_WRONG_NODE', `node ${status.id} answers at ${address}, not node ${id}`);

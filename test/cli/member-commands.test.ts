@@ -264,6 +264,13 @@ describe('member update', () => {
     expect(request?.priority).toBeUndefined();
   });
 
+  test('refuses an address that other members cannot dial, before it asks for confirmation', async () => {
+    expect(await update('2', '--address', '0.0.0.0:7400')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('other members cannot connect to "0.0.0.0:7400"'),
+    });
+  });
+
   test('does not take "none" for the name of a zone', async () => {
     expect(await update('2', '--zone', 'none')).toMatchObject({
       exitCode: 2,
