@@ -1,5 +1,6 @@
 import { Flags } from '@oclif/core';
 import { localUser } from '../../src/cli/command/connection.js';
+import { priorityRange } from '../../src/cli/command/flag-values.js';
 import { addressFlag, idArg, nameFlag, numberFlag, reasonFlag, zoneFlag } from '../../src/cli/command/flags.js';
 import { planFlags } from '../../src/cli/member/change-flags.js';
 import { updateMember, zoneWarnings } from '../../src/cli/member/members.js';
@@ -20,7 +21,7 @@ export default class MemberUpdate extends MemberCommand<typeof MemberUpdate> {
     address: addressFlag({ description: 'new address; on etcd, the peer URL' }),
     name: nameFlag({ description: 'new name' }),
     zone: zoneFlag({ description: "new failure zone; '' removes it" }),
-    priority: numberFlag({ min: -(2 ** 31), max: 2 ** 31 - 1, description: 'the higher one wins ties and hand-overs' }),
+    priority: numberFlag({ ...priorityRange, description: 'the higher one wins ties and hand-overs' }),
     'if-config-index': planFlags['if-config-index'],
     yes: Flags.boolean({ char: 'y', description: 'do not ask for confirmation' }),
     reason: reasonFlag,

@@ -187,9 +187,31 @@ describe('the members in a file', () => {
     });
   });
 
-  test('must not give a member a zone that member update refuses', async () => {
-    edit((whole) => whole.replace('zone: z2', 'zone: -z2'));
-    expect(await diff()).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('must not begin with a dash') });
+  test('have no zone if the file gives an empty one', async () => {
+    edit((whole) => `${whole.replace('zone: z2', "zone: ''")}    zone: ''\n`);
+    expect((await diff()).stdout).toBe(
+      "~ 2  zone z2 -> -\n\nto apply the differences:\n  raftctl member update 2 --zone ''\n",
+    );
+  });
+
+  test.each([
+    ['zone: z2', 'zone: -z2', 'line 12: the zone must not begin with a dash'],
+    ['zone: z2', 'zone: none', 'line 12: the zone must not be "none"'],
+    ['zone: z2', 'priority: 2147483648', 'line 12: a priority is a whole number from'],
+    ['name: n2', "name: ''", 'line 10: the name must not be empty'],
+    ['name: n2', 'name: n3', 'line 10: node 3 has the same name'],
+    ['127.0.0.1:2', '0.0.0.0:2', 'line 11: the address must be HOST:PORT that other members can dial'],
+    ['127.0.0.1:4', '127.0.0.1:1', 'line 20: node 1 has the same address'],
+  ])('get no commands that the cluster would refuse: %s becomes %s', async (old, invalid, problem) => {
+    edit((whole) => whole.replace(old, invalid));
+    expect(await diff()).toMatchObject({ exitCode: 2, stdout: '', stderr: expect.stringContaining(problem) });
+  });
+
+  test('may keep a zone that commands no longer accept', async () => {
+    const members = listing().members.map((member) => ({ ...member, zone: 'none' }));
+    nodes[0].on('listMembers', () => ({ ...listing(), members }));
+    edit((whole) => whole.replaceAll(/zone: z\d/g, 'zone: none'));
+    expect((await diff('--detailed-exitcode')).exitCode).toBe(0);
   });
 
   test('are compared by set and fields, with commands that apply the differences', async () => {

@@ -16,8 +16,12 @@ test('an address may end with a zone', () => {
   expect(() => parseZonedAddress('1=n1:7400@')).toThrow('has no zone');
 });
 
-test('a new zone must not look like a flag', () => {
-  expect(() => parseZonedAddress('1=n1:7400@-west')).toThrow('the zone "-west" must not begin with a dash');
+test.each([
+  ['-west', 'must not begin with a dash'],
+  ['none', 'must not be "none"'],
+  ['we\tst', 'must not have control characters'],
+])('a new member cannot get the zone %j', (zone, problem) => {
+  expect(() => parseZonedAddress(`1=n1:7400@${zone}`)).toThrow(`a zone ${problem}`);
 });
 
 test.each([

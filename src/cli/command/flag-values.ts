@@ -1,6 +1,6 @@
 import { normalizeAddress, normalizeEndpoint, splitAddresses } from '../../base/address.js';
 import { usageError } from '../../base/errors.js';
-import { TIMEOUT_MS_MAX } from '../../base/limits.js';
+import { nameProblem, TIMEOUT_MS_MAX } from '../../base/limits.js';
 
 /** The id and the address of a node. */
 export interface MemberAddress {
@@ -152,10 +152,24 @@ export function parseMemberAddress(text: string, idOf: IdOf = parseId): MemberAd
   return { id: idOf(text.slice(0, equals)), address: normalizeAddress(text.slice(equals + 1)) };
 }
 
-/** Parses a new zone. Refuses a leading dash, because `leader prefer ZONE` would read the zone as a flag. */
+/** The priorities that a member can have. */
+export const priorityRange = { min: -(2 ** 31), max: 2 ** 31 - 1 };
+
+/** Why a member cannot get this zone, starting with "must"; undefined if it can. An empty text means no zone. */
+export function zoneProblem(zone: string): string | undefined {
+  // `leader prefer ZONE` would read it as a flag.
+  if (zone.startsWith('-')) return 'must not begin with a dash';
+  // The history shows a missing zone as `none`.
+  if (zone === 'none') return 'must not be "none"';
+  return nameProblem(zone);
+}
+
+/** Parses a new zone. */
 export function parseZone(text: string): string {
-  if (text.startsWith('-')) throw usageError(`the zone "${text}" must not begin with a dash`);
-  return text;
+  const problem = zoneProblem(text);
+  if (problem === undefined) return text;
+  const hint = text === 'none' ? "for no zone, give --zone '' or an address without @ZONE" : undefined;
+  throw usageError(`a zone ${problem}`, hint);
 }
 
 /** Parses `ID=HOST:PORT` or `ID=HOST:PORT@ZONE`. The URL of an etcd member has no zone. */

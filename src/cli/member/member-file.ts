@@ -1,15 +1,19 @@
-import { normalizeAddress } from '../../base/address.js';
-import { RaftctlError, usageError } from '../../base/errors.js';
+import { isDialable, normalizeAddress } from '../../base/address.js';
+import { RaftctlError } from '../../base/errors.js';
+import { nameProblem } from '../../base/limits.js';
 import { isWideId, shownId } from '../../base/wide-ids.js';
 import { nodeList } from '../../base/words.js';
-import { parseZone } from '../command/flag-values.js';
+import { priorityRange, zoneProblem } from '../command/flag-values.js';
 import { endpointAt, fieldsOf, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import type { MemberData, MemberListData } from './members.js';
 
+type MemberFile = Awaited<ReturnType<typeof readSpec>>;
 /** The content of a member file. Undefined fields are not compared. */
-type MemberSpec = Awaited<ReturnType<typeof readSpec>>;
+type MemberSpec = Omit<MemberFile, 'refuse'>;
+/** Throws an error that names the line of a member's field. */
+type RefuseField = (field: keyof SpecMember, why: string) => never;
 type SpecMember = ReturnType<typeof memberOf>;
 
 /** A number, or for etcd a hexadecimal id. etcd chooses the ids itself, so a new member goes by its name. */
@@ -54,7 +58,7 @@ export async function readSpec(path: string) {
   for (const [place, { id }] of learners.entries()) {
     if (ids.has(id)) refuse(['learners', place], `node ${id} is a voter already`);
   }
-  return { clusterId: textOf(top['clusterId'], ['clusterId'], refuse), voters, learners };
+  return { clusterId: textOf(top['clusterId'], ['clusterId'], refuse), voters, learners, refuse };
 }
 
 function membersOf(value: unknown, set: string, refuse: Refuse): SpecMember[] {
@@ -75,8 +79,9 @@ function memberOf(value: unknown, place: Place, refuse: Refuse) {
   const { id = address?.includes('://') ? name : undefined, priority } = fields;
   if (!(isWhole(id) && id >= 1) && !(typeof id === 'string' && (isWideId(id) || fields['id'] === undefined)))
     return refuse([...place, 'id'], 'a member needs an id: a number from 1 to 2^53-1');
-  if (priority !== undefined && !isWhole(priority))
-    return refuse([...place, 'priority'], 'a priority is a whole number');
+  const { min, max } = priorityRange;
+  if (priority !== undefined && !(isWhole(priority) && priority >= min && priority <= max))
+    return refuse([...place, 'priority'], `a priority is a whole number from ${min} to ${max}`);
   return {
     id,
     name,
@@ -118,8 +123,11 @@ interface DescribedMember {
   readonly priority: number | null;
 }
 
-/** Compares the members with a file. A joint configuration counts as its target. @throws RaftctlError E_WRONG_CLUSTER */
-export function diffMembers(list: MemberListData, spec: MemberSpec, clusterId: string): MemberDiffData {
+/**
+ * Compares the members with a file. A joint configuration counts as its target.
+ * @throws RaftctlError E_WRONG_CLUSTER; E_USAGE with file and line if the cluster would refuse a new value
+ */
+export function diffMembers(list: MemberListData, spec: MemberFile, clusterId: string): MemberDiffData {
   if (spec.clusterId !== undefined && spec.clusterId !== clusterId) {
     throw new RaftctlError('E_WRONG_CLUSTER', 'the file describes another cluster', {
       facts: [`described ${spec.clusterId}`, `this one  ${clusterId}`],
@@ -127,14 +135,17 @@ export function diffMembers(list: MemberListData, spec: MemberSpec, clusterId: s
   }
   const staying = list.members.filter(({ set }) => set !== 'voter(out)');
   const now = new Map(staying.map((member) => [shownId(member.id), describedNow(member)]));
-  const wanted = new Map<SpecId, DescribedMember>();
+  const entries = (['voter', 'learner'] as const).flatMap((set) =>
+    spec[`${set}s`].map((listed, place) => {
+      const refuse: RefuseField = (field, why) => spec.refuse([`${set}s`, place, field], why);
+      return { set, listed, member: fitted(listed, list.members, refuse), refuse };
+    }),
+  );
+  const wanted = new Map(entries.map(({ set, member }) => [member.id, describedIn(set, member, now.get(member.id))]));
   const joiners = new Map<SpecId, string>();
-  for (const set of ['voter', 'learner'] as const) {
-    for (const listed of spec[`${set}s`]) {
-      const member = fitted(listed, list.members);
-      wanted.set(member.id, describedIn(set, member, now.get(member.id)));
-      if (listed.name !== undefined && member.name === undefined) joiners.set(member.id, listed.name);
-    }
+  for (const { listed, member, refuse } of entries) {
+    checkNewValues(member.id, now, wanted, refuse);
+    if (listed.name !== undefined && member.name === undefined) joiners.set(member.id, listed.name);
   }
   const ids = [...new Set([...now.keys(), ...wanted.keys()])].sort(byId);
   const differences = ids.flatMap((id) => difference(id, now.get(id) ?? null, wanted.get(id) ?? null));
@@ -151,11 +162,11 @@ function byId(a: SpecId, b: SpecId): number {
   return String(a).localeCompare(String(b), 'en', { numeric: true });
 }
 
-/** A member of the file in the terms of the cluster. @throws RaftctlError E_USAGE if the cluster cannot have it */
-function fitted(member: SpecMember, members: readonly MemberData[]): SpecMember {
+/** A member of the file in the terms of the cluster. */
+function fitted(member: SpecMember, members: readonly MemberData[], refuse: RefuseField): SpecMember {
   const { id, name, address, zone, priority } = member;
   if (!isEtcd(members)) {
-    if (typeof id === 'string') throw usageError(`member ${id} needs an id: a number from 1 to 2^53-1`, hint);
+    if (typeof id === 'string') refuse('id', `member ${id} needs an id: a number from 1 to 2^53-1`);
     return { ...member, address: address && normalizeAddress(address) };
   }
   // A member that was replaced has a new id. One that has not started has no name.
@@ -163,7 +174,7 @@ function fitted(member: SpecMember, members: readonly MemberData[]): SpecMember 
     members.find((other) => shownId(other.id) === id) ??
     members.find((other) => (other.role === 'not started' ? other.address === address : other.name === name));
   if (zone !== undefined || priority !== undefined)
-    throw usageError(`member ${id}: etcd has no zones or priorities`, hint);
+    refuse(zone === undefined ? 'priority' : 'zone', 'etcd has no zones or priorities');
   if (known === undefined) return { ...member, id: name ?? id };
   return { ...member, id: shownId(known.id), name: known.role === 'not started' ? undefined : name };
 }
@@ -192,17 +203,40 @@ function describedNow({ set, name, address, zone, priority }: MemberData): Descr
   return { set: votes ? 'voter' : 'learner', name, address, zone, priority };
 }
 
-/** Fields that the file omits keep their current value. @throws RaftctlError E_USAGE for an invalid new zone */
+/** Fields that the file omits keep their current value. An empty zone means no zone. */
 function describedIn(set: DescribedMember['set'], member: SpecMember, known?: DescribedMember): DescribedMember {
-  if (member.zone !== undefined && member.zone !== known?.zone) parseZone(member.zone);
   return {
     set,
     name: member.name ?? known?.name ?? null,
     address: member.address ?? known?.address ?? null,
-    zone: member.zone ?? known?.zone ?? null,
+    zone: (member.zone ?? known?.zone) || null,
     priority: member.priority ?? known?.priority ?? null,
   };
 }
+
+/** Refuses values that a suggested command would fail on. A value that the member already has is always valid. */
+function checkNewValues(
+  id: SpecId,
+  now: ReadonlyMap<SpecId, DescribedMember>,
+  wanted: ReadonlyMap<SpecId, DescribedMember>,
+  refuse: RefuseField,
+): void {
+  for (const field of ['name', 'address', 'zone'] as const) {
+    const value = wanted.get(id)?.[field] ?? null;
+    if (value === null || value === now.get(id)?.[field]) continue;
+    const problem = valueProblems[field](value);
+    if (problem !== undefined) refuse(field, `the ${field} ${problem}`);
+    const [holder] = [...wanted].find(([other, member]) => other !== id && member[field] === value) ?? [];
+    if (holder !== undefined && field !== 'zone') refuse(field, `node ${holder} has the same ${field}`);
+  }
+}
+
+const valueProblems = {
+  name: (name: string) => (name === '' ? 'must not be empty' : nameProblem(name)),
+  address: (address: string) =>
+    address.includes('://') || isDialable(address) ? undefined : 'must be HOST:PORT that other members can dial',
+  zone: zoneProblem,
+};
 
 function difference(id: SpecId, now: DescribedMember | null, wanted: DescribedMember | null): MemberDifference[] {
   if (now === null) return [{ id, kind: 'add', now, wanted }];

@@ -151,9 +151,6 @@ export async function updateMember(
   if ([address, name, zone, priority].every((value) => value === undefined)) {
     throw usageError('nothing to change: give --address, --name, --zone or --priority', 'raftctl member update --help');
   }
-  // The history shows a missing zone as `none`.
-  if (zone === 'none')
-    throw usageError('"none" cannot be a zone', `to remove the zone: raftctl member update ${id} --zone ''`);
   if (address !== undefined) {
     const silent = await client.checkJoiners([{ id, address }]);
     if (silent.length > 0) {
