@@ -58,6 +58,13 @@ export function isDialable(text: string): boolean {
   return address !== undefined && address.port > 0 && !isUnspecified(address.host);
 }
 
+/** Like `normalizeAddress`, for the address of a member. @throws RaftctlError E_USAGE, also if it is not dialable */
+export function normalizeMemberAddress(text: string): string {
+  const address = normalizeAddress(text);
+  if (isDialable(address)) return address;
+  throw usageError(`other members cannot connect to ${text}`, 'give the address at which they reach this member');
+}
+
 /** The parts of a comma-separated list of addresses, unchecked. */
 export function splitAddresses(text: string): string[] {
   return text.split(',').map((part) => part.trim());

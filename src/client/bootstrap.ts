@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { normalizeAddress } from '../base/address.js';
+import { normalizeMemberAddress } from '../base/address.js';
 import { type Changed, RaftctlError } from '../base/errors.js';
 import {
   BOOTSTRAP_INDEX,
@@ -65,7 +65,7 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
   const planned = [...voters, ...learners];
   const nodes = planned.map(({ id, address, name, zone }) => ({
     id,
-    address: normalizeAddress(address),
+    address: normalizeMemberAddress(address),
     name: nameOrDefault(id, name),
     ...(zone && { zone }),
   }));

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { isDialable } from '../base/address.js';
-import { RaftctlError, usageError } from '../base/errors.js';
+import { normalizeMemberAddress } from '../base/address.js';
+import { RaftctlError } from '../base/errors.js';
 import { formatMismatch, ID_REUSE, sameReleaseHint } from '../base/peer-facts.js';
 import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import { type ListMembersResponse, type Member, MemberServiceService } from '../gen/raftctl/v1/member.js';
@@ -26,14 +26,8 @@ export type Joiner = Pick<Member, 'id' | 'address'>;
  * @param id the node that the caller expects there. It may have taken the address of a member.
  * @throws RaftctlError E_USAGE if no member could have this address
  */
-export async function statusIfUp(
-  context: ClientContext,
-  address: string,
-  id?: number,
-): Promise<NodeStatus | undefined> {
-  if (!isDialable(address)) {
-    throw usageError(`other members cannot connect to "${address}"`, 'give the HOST:PORT at which they reach the node');
-  }
+export async function statusIfUp(context: ClientContext, given: string, id?: number): Promise<NodeStatus | undefined> {
+  const address = normalizeMemberAddress(given);
   if (id !== undefined) context.directory.expectJoiner(address, id);
   return getStatus(context.connect(address), context.dialDeadline(context.deadline())).catch((thrown: unknown) => {
     if (thrown instanceof RaftctlError && seemsDown(thrown)) return undefined;

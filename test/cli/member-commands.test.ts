@@ -267,7 +267,7 @@ describe('member update', () => {
   test('refuses an address that other members cannot dial, before it asks for confirmation', async () => {
     expect(await update('2', '--address', '0.0.0.0:7400')).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining('other members cannot connect to "0.0.0.0:7400"'),
+      stderr: expect.stringContaining('other members cannot connect to 0.0.0.0:7400'),
     });
   });
 

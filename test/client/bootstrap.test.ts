@@ -31,6 +31,11 @@ describe('bootstrap', () => {
     expect(nodes[0]?.bootstrapped).toMatchObject({ clusterId, name: 'lab', voters: [1, 2], learners: [] });
   });
 
+  test('refuses a wildcard address before it dials', async () => {
+    const voters = [{ id: 1, address: nodes[0]!.address.replace('127.0.0.1', '0.0.0.0') }];
+    await expect(client.bootstrap({ ...plan(), voters })).rejects.toThrow('other members cannot connect to 0.0.0.0');
+  });
+
   test('keeps the name that a node was started with', async () => {
     Object.assign(nodes[0]!.status, { name: 'db1' });
     await client.bootstrap(plan());

@@ -1,5 +1,5 @@
 /** Turns the words of a command into a goal. The same words give the same end at every point of the change. */
-import { isDialable, normalizeAddress } from '../../base/address.js';
+import { normalizeMemberAddress } from '../../base/address.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
 
 /** A member of a cluster that changes in single steps. */
@@ -190,9 +190,14 @@ function joinerOf(text: string, after: Role, roster: Roster, leaving: readonly R
   return { ...becomes(added, after), name, isNew: true };
 }
 
+/** Whether a new member can have this name. */
+export function isJoinerName(name: string): boolean {
+  return /^\w[\w.-]*$/.test(name);
+}
+
 function parseJoiner(text: string, roster: Roster) {
   const [, name, url = text] = /^([^=]*)=(.*)$/.exec(text) ?? [];
-  if (name !== undefined && !/^\w[\w.-]*$/.test(name)) {
+  if (name !== undefined && !isJoinerName(name)) {
     throw usageError(`"${name}" is not a name for a member`, 'use letters, digits, dots, hyphens and underscores');
   }
   return { name, peerUrl: parsePeerUrl(url, roster) };
@@ -200,8 +205,7 @@ function parseJoiner(text: string, roster: Roster) {
 
 /** Parses a URL, or HOST:PORT, which gets the scheme of the leader's peer URL. @throws RaftctlError E_USAGE */
 export function parsePeerUrl(text: string, { members, leader }: Roster): string {
-  const address = normalizeAddress(text);
-  if (!isDialable(address)) throw usageError(`other members cannot connect to ${text}`);
+  const address = normalizeMemberAddress(text);
   if (members.some(({ clientUrls }) => hasAddress(clientUrls, address))) {
     throw usageError(`${text} is a client URL`, 'give the peer URL, which usually has the port 2380');
   }
