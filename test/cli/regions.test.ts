@@ -13,6 +13,7 @@ const found = (view: ClusterView) => assess(view).findings.map(({ what }) => wha
 test('an address may end with a zone', () => {
   expect(parseZonedAddress('1=[::1]:7400@eu-west')).toEqual({ id: 1, address: '[::1]:7400', zone: 'eu-west' });
   expect(parseZonedAddress('1=n1:7400')).toEqual({ id: 1, address: 'n1:7400' });
+  expect(parseZonedAddress('1=n1:7400@aws://eu').zone).toBe('aws://eu');
   expect(() => parseZonedAddress('1=n1:7400@')).toThrow('has no zone');
 });
 

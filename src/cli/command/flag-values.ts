@@ -165,19 +165,19 @@ export function zoneProblem(zone: string): string | undefined {
 }
 
 /** Parses a new zone. */
-export function parseZone(text: string): string {
+export function parseZone(text: string, noZoneHint = "for no zone, give --zone ''"): string {
   const problem = zoneProblem(text);
   if (problem === undefined) return text;
-  const hint = text === 'none' ? "for no zone, give --zone '' or an address without @ZONE" : undefined;
-  throw usageError(`a zone ${problem}`, hint);
+  throw usageError(`a zone ${problem}`, text === 'none' ? noZoneHint : undefined);
 }
 
 /** Parses `ID=HOST:PORT` or `ID=HOST:PORT@ZONE`. The URL of an etcd member has no zone. */
 export function parseZonedAddress(text: string, idOf?: IdOf): MemberAddress & { readonly zone?: string } {
   const at = text.indexOf('@', text.indexOf('='));
-  if (at === -1 || text.includes('://')) return parseMemberAddress(text, idOf);
+  if (at === -1 || text.slice(0, at).includes('://')) return parseMemberAddress(text, idOf);
   if (at === text.length - 1) throw usageError(`"${text}" has no zone after the @`);
-  return { ...parseMemberAddress(text.slice(0, at), idOf), zone: parseZone(text.slice(at + 1)) };
+  const zone = parseZone(text.slice(at + 1), 'for no zone, leave out @none');
+  return { ...parseMemberAddress(text.slice(0, at), idOf), zone };
 }
 
 /** Parses `HOST:PORT` or `ID=HOST:PORT`. */
