@@ -3,13 +3,8 @@ import { ofOneCluster } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { fileFlag } from '../../src/cli/command/flags.js';
 import { typedConnection } from '../../src/cli/command/hints.js';
-import {
-  differenceError,
-  diffMembers,
-  type MemberDiffData,
-  memberDiffText,
-  readSpec,
-} from '../../src/cli/member/member-file.js';
+import { differenceError, diffMembers, type MemberDiffData, memberDiffText } from '../../src/cli/member/member-diff.js';
+import { readSpec } from '../../src/cli/member/member-file.js';
 import { toMemberListData } from '../../src/cli/member/members.js';
 
 export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
@@ -34,7 +29,8 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
     const list = toMemberListData(members, ofOneCluster(view));
     const diff = diffMembers(list, spec, members.clusterId);
     if (list.phase === 'joint') {
-      this.caution({ code: 'W_JOINT', message: 'the configuration is joint: the file is compared with its target' });
+      const message = 'the configuration is joint: the file is compared with its target. Finish that change first';
+      this.caution({ code: 'W_JOINT', message });
     }
     // Scripts run these commands, so they must name the same cluster.
     const commands = diff.commands.map((line) => `${line} ${typedConnection(this.raw)}`.trimEnd());

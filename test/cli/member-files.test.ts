@@ -196,15 +196,22 @@ describe('the members in a file', () => {
 
   test.each([
     ['zone: z2', 'zone: -z2', 'line 12: the zone must not begin with a dash'],
+    ['id: 2\n    name', 'name', 'line 9: member n2 needs an id'],
     ['zone: z2', 'zone: none', 'line 12: the zone must not be "none"'],
     ['zone: z2', 'priority: 2147483648', 'line 12: a priority is a whole number from'],
     ['name: n2', "name: ''", 'line 10: the name must not be empty'],
-    ['name: n2', 'name: n3', 'line 10: node 3 has the same name'],
-    ['127.0.0.1:2', '0.0.0.0:2', 'line 11: the address must be HOST:PORT that other members can dial'],
-    ['127.0.0.1:4', '127.0.0.1:1', 'line 20: node 1 has the same address'],
+    ['name: n2', 'name: n3', 'line 10: member 3 has the same name'],
+    ['127.0.0.1:2', '0.0.0.0:2', 'line 11: the address must be one that other members can dial'],
+    ['127.0.0.1:2', 'h:1,http://h:2', 'line 11: a member has only one address'],
+    ['127.0.0.1:4', '127.0.0.1:1', 'line 20: member n1 has the same address'],
   ])('get no commands that the cluster would refuse: %s becomes %s', async (old, invalid, problem) => {
     edit((whole) => whole.replace(old, invalid));
     expect(await diff()).toMatchObject({ exitCode: 2, stdout: '', stderr: expect.stringContaining(problem) });
+  });
+
+  test('can get a name that looks like a flag', async () => {
+    edit((whole) => whole.replace('name: n2', 'name: -h'));
+    expect((await diff()).stdout).toContain('raftctl member update 2 --name=-h\n');
   });
 
   test('may keep a zone that commands no longer accept', async () => {

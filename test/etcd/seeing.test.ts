@@ -114,6 +114,19 @@ describeWithEtcd('a healthy etcd cluster', () => {
     );
     expect(run.stdout + run.stderr).toMatch(/promote infra4 +3\/4 +3 +yes/);
   });
+
+  test.each([
+    ['infra3', 'http://127.0.0.1:1', 2, 'member infra3 is listed twice'],
+    ['infra4', 'http://0.0.0.0:1', 2, 'the address must be one that other members can dial'],
+    ['infra4', '127.0.0.1:1', 2, 'an address is a peer URL'],
+    ['infra4', 'http://127.0.0.1:1,http://127.0.0.1:2', 0, 'to add infra4, give it one peer URL'],
+    ['a,b', 'http://127.0.0.1:1', 0, 'a name of letters, digits'],
+  ])('gets no commands from a file that adds %s at %s', async (name, address, exitCode, reason) => {
+    const run = await etcd.shell(`raftctl member export | sed '/^voters:/a\\
+  - { name: "${name}", address: "${address}" }' >bad.yaml; raftctl member diff -f bad.yaml`);
+    expect(run.stdout + run.stderr).toContain(reason);
+    expect(run).toMatchObject({ exitCode, stdout: expect.not.stringContaining('raftctl member') });
+  });
 });
 
 describeWithEtcd('an etcd cluster whose members freeze', () => {

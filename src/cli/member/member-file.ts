@@ -1,15 +1,12 @@
-import { isDialable, normalizeAddress } from '../../base/address.js';
-import { RaftctlError } from '../../base/errors.js';
+import { isDialable, normalizeAddress, splitAddresses } from '../../base/address.js';
 import { nameProblem } from '../../base/limits.js';
 import { isWideId, shownId } from '../../base/wide-ids.js';
-import { nodeList } from '../../base/words.js';
 import { priorityRange, zoneProblem } from '../command/flag-values.js';
 import { endpointAt, fieldsOf, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
-import { shellWord } from '../terminal/shell.js';
-import { escapeControl, type Style } from '../terminal/style.js';
 import type { MemberData, MemberListData } from './members.js';
 
-type MemberFile = Awaited<ReturnType<typeof readSpec>>;
+/** A member file that was read, and a function to reject a part of it. */
+export type MemberFile = Awaited<ReturnType<typeof readSpec>>;
 /** The content of a member file. Undefined fields are not compared. */
 type MemberSpec = Omit<MemberFile, 'refuse'>;
 /** Throws an error that names the line of a member's field. */
@@ -17,7 +14,7 @@ type RefuseField = (field: keyof SpecMember, why: string) => never;
 type SpecMember = ReturnType<typeof memberOf>;
 
 /** A number, or for etcd a hexadecimal id. etcd chooses the ids itself, so a new member goes by its name. */
-type SpecId = number | string;
+export type SpecId = number | string;
 
 /** Describes the current members. */
 export function specOf({ members }: MemberListData, clusterId: string): MemberSpec {
@@ -76,7 +73,7 @@ function memberOf(value: unknown, place: Place, refuse: Refuse) {
   const fields = fieldsOf(value, memberFields, place, refuse);
   const name = textOf(fields['name'], [...place, 'name'], refuse);
   const address = textOf(fields['address'], [...place, 'address'], refuse);
-  const { id = address?.includes('://') ? name : undefined, priority } = fields;
+  const { id = name, priority } = fields;
   if (!(isWhole(id) && id >= 1) && !(typeof id === 'string' && (isWideId(id) || fields['id'] === undefined)))
     return refuse([...place, 'id'], 'a member needs an id: a number from 1 to 2^53-1');
   const { min, max } = priorityRange;
@@ -98,24 +95,8 @@ function isWhole(value: unknown): value is number {
   return Number.isSafeInteger(value);
 }
 
-/** `data` of `member diff`. */
-export interface MemberDiffData {
-  readonly same: boolean;
-  readonly differences: readonly MemberDifference[];
-  /** Commands that make the cluster match the file, in order. */
-  readonly commands: readonly string[];
-  /** Work that no command does. Only etcd has any. */
-  readonly manualSteps: readonly string[];
-}
-
-interface MemberDifference {
-  readonly id: SpecId;
-  readonly kind: 'add' | 'remove' | 'change';
-  readonly now: DescribedMember | null;
-  readonly wanted: DescribedMember | null;
-}
-
-interface DescribedMember {
+/** A member, as the cluster has it or as a file wants it. */
+export interface DescribedMember {
   readonly set: 'voter' | 'learner';
   readonly name: string | null;
   readonly address: string | null;
@@ -124,78 +105,56 @@ interface DescribedMember {
 }
 
 /**
- * Compares the members with a file. A joint configuration counts as its target.
- * @throws RaftctlError E_WRONG_CLUSTER; E_USAGE with file and line if the cluster would refuse a new value
+ * The members of the cluster and of the file, in the same terms. A joint configuration counts as its target.
+ * `joiners` has the names in the file of etcd members that were added, but have not started.
+ * @throws RaftctlError E_USAGE with file and line, if a member cannot get a value
  */
-export function diffMembers(list: MemberListData, spec: MemberFile, clusterId: string): MemberDiffData {
-  if (spec.clusterId !== undefined && spec.clusterId !== clusterId) {
-    throw new RaftctlError('E_WRONG_CLUSTER', 'the file describes another cluster', {
-      facts: [`described ${spec.clusterId}`, `this one  ${clusterId}`],
-    });
-  }
-  const staying = list.members.filter(({ set }) => set !== 'voter(out)');
+export function matchMembers(members: readonly MemberData[], file: MemberFile) {
+  const staying = members.filter(({ set }) => set !== 'voter(out)');
   const now = new Map(staying.map((member) => [shownId(member.id), describedNow(member)]));
+  const fitted = isEtcd(members) ? fitToEtcd : fitToOwn;
   const entries = (['voter', 'learner'] as const).flatMap((set) =>
-    spec[`${set}s`].map((listed, place) => {
-      const refuse: RefuseField = (field, why) => spec.refuse([`${set}s`, place, field], why);
-      return { set, listed, member: fitted(listed, list.members, refuse), refuse };
+    file[`${set}s`].map((listed, place) => {
+      const refuse: RefuseField = (field, why) => file.refuse([`${set}s`, place, field], why);
+      return { set, listed, member: fitted(listed, refuse, members), refuse };
     }),
   );
-  const wanted = new Map(entries.map(({ set, member }) => [member.id, describedIn(set, member, now.get(member.id))]));
+  const wanted = new Map<SpecId, DescribedMember>();
   const joiners = new Map<SpecId, string>();
-  for (const { listed, member, refuse } of entries) {
-    checkNewValues(member.id, now, wanted, refuse);
+  for (const { set, listed, member, refuse } of entries) {
+    const known = now.get(member.id);
+    if (wanted.has(member.id)) refuse('id', `member ${known?.name ?? member.id} is listed twice, by id or by name`);
+    wanted.set(member.id, describedIn(set, member, known));
     if (listed.name !== undefined && member.name === undefined) joiners.set(member.id, listed.name);
   }
-  const ids = [...new Set([...now.keys(), ...wanted.keys()])].sort(byId);
-  const differences = ids.flatMap((id) => difference(id, now.get(id) ?? null, wanted.get(id) ?? null));
-  const change = changeCommands(differences, wanted, joiners);
-  const steps = isEtcd(list.members) ? etcdSteps(differences, now, change) : ownSteps(differences, change);
-  return { same: differences.length === 0, differences, ...steps };
+  for (const { member, refuse } of entries) checkNewValues(member.id, now, wanted, refuse);
+  return { now, wanted, joiners };
 }
 
-function isEtcd(members: readonly MemberData[]): boolean {
+/** Whether these are the members of an etcd cluster. */
+export function isEtcd(members: readonly MemberData[]): boolean {
   return members.some(({ clientUrls }) => clientUrls);
 }
 
-function byId(a: SpecId, b: SpecId): number {
-  return String(a).localeCompare(String(b), 'en', { numeric: true });
+function fitToOwn(member: SpecMember, refuse: RefuseField): SpecMember {
+  const { id, address } = member;
+  if (typeof id === 'string') refuse('id', `member ${id} needs an id: a number from 1 to 2^53-1`);
+  if (address?.includes(',')) refuse('address', 'a member has only one address');
+  return { ...member, address: address && normalizeAddress(address) };
 }
 
-/** A member of the file in the terms of the cluster. */
-function fitted(member: SpecMember, members: readonly MemberData[], refuse: RefuseField): SpecMember {
+function fitToEtcd(member: SpecMember, refuse: RefuseField, members: readonly MemberData[]): SpecMember {
   const { id, name, address, zone, priority } = member;
-  if (!isEtcd(members)) {
-    if (typeof id === 'string') refuse('id', `member ${id} needs an id: a number from 1 to 2^53-1`);
-    return { ...member, address: address && normalizeAddress(address) };
-  }
+  if (zone !== undefined || priority !== undefined)
+    refuse(zone === undefined ? 'priority' : 'zone', 'etcd has no zones or priorities');
+  if (address !== undefined && !address.includes('://'))
+    refuse('address', 'on etcd, an address is a peer URL that begins with http:// or https://');
   // A member that was replaced has a new id. One that has not started has no name.
   const known =
     members.find((other) => shownId(other.id) === id) ??
     members.find((other) => (other.role === 'not started' ? other.address === address : other.name === name));
-  if (zone !== undefined || priority !== undefined)
-    refuse(zone === undefined ? 'priority' : 'zone', 'etcd has no zones or priorities');
   if (known === undefined) return { ...member, id: name ?? id };
   return { ...member, id: shownId(known.id), name: known.role === 'not started' ? undefined : name };
-}
-
-/** One line for each member that differs, then the commands. */
-export function memberDiffText({ same, differences, commands, manualSteps }: MemberDiffData, style: Style): string {
-  if (same) return 'the cluster is as the file describes it';
-  const lines = differences.map(({ id, kind, now, wanted }) => {
-    const sign = { add: '+', remove: '-', change: '~' }[kind];
-    const details = now && wanted ? changed(now, wanted) : wordsOf(wanted ?? now);
-    return style.bold(`${sign} ${id}  ${escapeControl(details)}`);
-  });
-  const section = (title: string, items: readonly string[]) =>
-    items.length === 0 ? [] : ['', title, ...items.map((item) => `  ${escapeControl(item)}`)];
-  return [...lines, ...section('to apply the differences:', commands), ...section('by hand:', manualSteps)].join('\n');
-}
-
-/** The error for `--detailed-exitcode`. */
-export function differenceError({ differences }: MemberDiffData, file: string): RaftctlError {
-  const nodes = nodeList(differences.map(({ id }) => id));
-  return new RaftctlError('E_DIFFERS', `the cluster differs from ${file} in ${nodes}`);
 }
 
 function describedNow({ set, name, address, zone, priority }: MemberData): DescribedMember {
@@ -226,124 +185,19 @@ function checkNewValues(
     if (value === null || value === now.get(id)?.[field]) continue;
     const problem = valueProblems[field](value);
     if (problem !== undefined) refuse(field, `the ${field} ${problem}`);
-    const [holder] = [...wanted].find(([other, member]) => other !== id && member[field] === value) ?? [];
-    if (holder !== undefined && field !== 'zone') refuse(field, `node ${holder} has the same ${field}`);
+    if (field === 'zone') continue;
+    for (const [otherId, other] of wanted) {
+      if (otherId === id || other[field] !== value) continue;
+      refuse(field, `member ${(field === 'address' && other.name) || otherId} has the same ${field}`);
+    }
   }
 }
 
 const valueProblems = {
   name: (name: string) => (name === '' ? 'must not be empty' : nameProblem(name)),
-  address: (address: string) =>
-    address.includes('://') || isDialable(address) ? undefined : 'must be HOST:PORT that other members can dial',
+  address: (urls: string) =>
+    splitAddresses(urls).map(normalizeAddress).every(isDialable)
+      ? undefined
+      : 'must be one that other members can dial',
   zone: zoneProblem,
 };
-
-function difference(id: SpecId, now: DescribedMember | null, wanted: DescribedMember | null): MemberDifference[] {
-  if (now === null) return [{ id, kind: 'add', now, wanted }];
-  if (wanted === null) return [{ id, kind: 'remove', now, wanted }];
-  return changedFields(now, wanted).length === 0 ? [] : [{ id, kind: 'change', now, wanted }];
-}
-
-const fields = ['set', 'name', 'address', 'zone', 'priority'] as const;
-
-function changedFields(now: DescribedMember, wanted: DescribedMember): (typeof fields)[number][] {
-  return fields.filter((field) => now[field] !== wanted[field]);
-}
-
-function changed(now: DescribedMember, wanted: DescribedMember): string {
-  return changedFields(now, wanted)
-    .map((field) => `${field === 'set' ? '' : `${field} `}${now[field] ?? '-'} -> ${wanted[field] ?? '-'}`)
-    .join(', ');
-}
-
-function wordsOf(member: DescribedMember | null): string {
-  if (member === null) return '';
-  const { set, name, address, zone } = member;
-  return [set, name, address, zone === null ? null : `zone ${zone}`].filter((word) => word !== null).join('  ');
-}
-
-/** The updates of the members that stay, and then the `change` of the sets. */
-function ownSteps(differences: readonly MemberDifference[], change: readonly string[]) {
-  const commands = [
-    ...differences.flatMap((holder) => freeName(holder, differences)),
-    ...differences.flatMap(({ id, now, wanted }) => (now && wanted ? updateCommand(id, now, wanted) : [])),
-    ...change,
-  ];
-  return { commands, manualSteps: [] };
-}
-
-/** etcd takes its name from a flag. `member update` gives a voter one peer URL, which no other member may have. */
-function etcdSteps(
-  differences: readonly MemberDifference[],
-  members: ReadonlyMap<SpecId, DescribedMember>,
-  change: readonly string[],
-) {
-  const commands: string[] = [];
-  const manualSteps: string[] = [];
-  let canChange = true;
-  for (const { id, now, wanted } of differences) {
-    if (now === null || wanted === null) continue;
-    if (now.set === 'voter' && wanted.set === 'learner') {
-      manualSteps.push(`etcd cannot demote ${now.name}: remove it, empty its data directory, and compare again`);
-      canChange = false;
-      continue;
-    }
-    const { name, address } = wanted;
-    if (name !== now.name) manualSteps.push(`restart ${now.name} with --name ${name}`);
-    if (address === null || address === now.address) continue;
-    const holder = [...members.values()].find((other) => other.address === address);
-    if (now.set === 'learner') manualSteps.push(`remove the learner ${now.name}, and add it again at ${address}`);
-    else if (address.includes(',')) manualSteps.push(`etcdctl member update ${id} --peer-urls ${shellWord(address)}`);
-    else if (holder) manualSteps.push(`free ${address}, the peer URL of ${holder.name}, and compare again`);
-    else {
-      commands.push(...updateCommand(id, now, { ...now, address }));
-      manualSteps.push(`restart ${now.name} at ${address}, before you update the next member`);
-    }
-  }
-  return { commands: canChange ? [...commands, ...change] : commands, manualSteps };
-}
-
-/**
- * Changes the sets, then updates the new members.
- * @param joiners the names in the file of etcd members that were added, but have not started
- */
-function changeCommands(
-  differences: readonly MemberDifference[],
-  wanted: ReadonlyMap<SpecId, DescribedMember>,
-  joiners: ReadonlyMap<SpecId, string>,
-): string[] {
-  if (differences.every(({ now, wanted: next }) => now?.set === next?.set)) return [];
-  // Only a member that differs gets a `--peer`, which its name needs.
-  const word = (id: SpecId) => (differences.some((other) => other.id === id) && joiners.get(id)) || id;
-  const ids = (set: string) => [...wanted].flatMap(([id, member]) => (member.set === set ? word(id) : [])).sort(byId);
-  const peers = differences.flatMap(({ id, kind, wanted: next }) => {
-    if ((kind !== 'add' && !joiners.has(id)) || !next?.address) return [];
-    // The plan needs the zone to check the placement, and to choose the next leader.
-    const place = next.zone ? `${next.address}@${next.zone}` : next.address;
-    return `--peer ${shellWord(`${word(id)}=${place}`)}`;
-  });
-  const sets = `--voters ${shellWord(ids('voter').join(','))} --learners ${shellWord(ids('learner').join(',') || 'none')}`;
-  return [['raftctl member change', sets, ...peers].join(' '), ...newcomers(differences)];
-}
-
-/** Names are unique, so a member gives up its name before another one takes it. */
-function freeName({ id, now }: MemberDifference, differences: readonly MemberDifference[]): string[] {
-  const isTaken = differences.some((other) => other.id !== id && other.now && other.wanted?.name === now?.name);
-  return now && isTaken ? updateCommand(id, now, { ...now, name: `renaming-${id}` }) : [];
-}
-
-/** The suggested `member change` sets only the address and zone of a new member. */
-function newcomers(differences: readonly MemberDifference[]): string[] {
-  return differences.flatMap(({ id, kind, wanted }) => {
-    if (kind !== 'add' || wanted === null || typeof id === 'string') return [];
-    const added = { ...wanted, name: null, zone: wanted.address ? wanted.zone : null, priority: null };
-    return updateCommand(id, added, wanted);
-  });
-}
-
-function updateCommand(id: SpecId, now: DescribedMember, wanted: DescribedMember): string[] {
-  const flags = changedFields(now, wanted)
-    .filter((field) => field !== 'set')
-    .map((field) => `--${field} ${shellWord(String(wanted[field] ?? ''))}`);
-  return flags.length === 0 ? [] : [`raftctl member update ${id} ${flags.join(' ')}`];
-}

@@ -1,0 +1,187 @@
+import { RaftctlError } from '../../base/errors.js';
+import { nodeList } from '../../base/words.js';
+import { isJoinerName } from '../../membership/single-steps/goal.js';
+import { shellWord } from '../terminal/shell.js';
+import { escapeControl, type Style } from '../terminal/style.js';
+import { type DescribedMember, isEtcd, type MemberFile, matchMembers, type SpecId } from './member-file.js';
+import type { MemberListData } from './members.js';
+
+/** `data` of `member diff`. */
+export interface MemberDiffData {
+  readonly same: boolean;
+  readonly differences: readonly MemberDifference[];
+  /** Commands that make the cluster match the file, in order. */
+  readonly commands: readonly string[];
+  /** Work that no command does. Only etcd has any. */
+  readonly manualSteps: readonly string[];
+}
+
+interface MemberDifference {
+  readonly id: SpecId;
+  readonly kind: 'add' | 'remove' | 'change';
+  readonly now: DescribedMember | null;
+  readonly wanted: DescribedMember | null;
+}
+
+/**
+ * Compares the members with a file. A joint configuration counts as its target.
+ * @throws RaftctlError E_WRONG_CLUSTER; E_USAGE as `matchMembers`
+ */
+export function diffMembers(list: MemberListData, spec: MemberFile, clusterId: string): MemberDiffData {
+  if (spec.clusterId !== undefined && spec.clusterId !== clusterId) {
+    throw new RaftctlError('E_WRONG_CLUSTER', 'the file describes another cluster', {
+      facts: [`described ${spec.clusterId}`, `this one  ${clusterId}`],
+    });
+  }
+  const { now, wanted, joiners } = matchMembers(list.members, spec);
+  const ids = [...new Set([...now.keys(), ...wanted.keys()])].sort(byId);
+  const differences = ids.flatMap((id) => difference(id, now.get(id) ?? null, wanted.get(id) ?? null));
+  const change = changeCommands(differences, wanted, joiners);
+  const steps = isEtcd(list.members) ? etcdSteps(differences, now, change) : ownSteps(differences, change);
+  return { same: differences.length === 0, differences, ...steps };
+}
+
+function byId(a: SpecId, b: SpecId): number {
+  return String(a).localeCompare(String(b), 'en', { numeric: true });
+}
+
+/** One line for each member that differs, then the commands. */
+export function memberDiffText({ same, differences, commands, manualSteps }: MemberDiffData, style: Style): string {
+  if (same) return 'the cluster is as the file describes it';
+  const lines = differences.map(({ id, kind, now, wanted }) => {
+    const sign = { add: '+', remove: '-', change: '~' }[kind];
+    const details = now && wanted ? changed(now, wanted) : wordsOf(wanted ?? now);
+    return style.bold(`${sign} ${id}  ${escapeControl(details)}`);
+  });
+  const section = (title: string, items: readonly string[]) =>
+    items.length === 0 ? [] : ['', title, ...items.map((item) => `  ${escapeControl(item)}`)];
+  return [...lines, ...section('to apply the differences:', commands), ...section('by hand:', manualSteps)].join('\n');
+}
+
+/** The error for `--detailed-exitcode`. */
+export function differenceError({ differences }: MemberDiffData, file: string): RaftctlError {
+  const nodes = nodeList(differences.map(({ id }) => id));
+  return new RaftctlError('E_DIFFERS', `the cluster differs from ${file} in ${nodes}`);
+}
+
+function difference(id: SpecId, now: DescribedMember | null, wanted: DescribedMember | null): MemberDifference[] {
+  if (now === null) return [{ id, kind: 'add', now, wanted }];
+  if (wanted === null) return [{ id, kind: 'remove', now, wanted }];
+  return changedFields(now, wanted).length === 0 ? [] : [{ id, kind: 'change', now, wanted }];
+}
+
+const fields = ['set', 'name', 'address', 'zone', 'priority'] as const;
+
+function changedFields(now: DescribedMember, wanted: DescribedMember): (typeof fields)[number][] {
+  return fields.filter((field) => now[field] !== wanted[field]);
+}
+
+function changed(now: DescribedMember, wanted: DescribedMember): string {
+  return changedFields(now, wanted)
+    .map((field) => `${field === 'set' ? '' : `${field} `}${now[field] ?? '-'} -> ${wanted[field] ?? '-'}`)
+    .join(', ');
+}
+
+function wordsOf(member: DescribedMember | null): string {
+  if (member === null) return '';
+  const { set, name, address, zone } = member;
+  return [set, name, address, zone === null ? null : `zone ${zone}`].filter((word) => word !== null).join('  ');
+}
+
+/** The updates of the members that stay, and then the `change` of the sets. */
+function ownSteps(differences: readonly MemberDifference[], change: readonly string[]) {
+  const commands = [
+    ...differences.flatMap((holder) => freeName(holder, differences)),
+    ...differences.flatMap(({ id, now, wanted }) => (now && wanted ? updateCommand(id, now, wanted) : [])),
+    ...change,
+  ];
+  return { commands, manualSteps: [] };
+}
+
+/** etcd takes its name from a flag. `member update` gives a voter one peer URL, which no other member may have. */
+function etcdSteps(
+  differences: readonly MemberDifference[],
+  members: ReadonlyMap<SpecId, DescribedMember>,
+  change: readonly string[],
+) {
+  const commands: string[] = [];
+  const manualSteps: string[] = [];
+  let canChange = true;
+  for (const { id, now, wanted } of differences) {
+    if (now === null && wanted !== null && !canJoinEtcd(wanted)) {
+      manualSteps.push(`to add ${id}, give it one peer URL and a name of letters, digits and .-_, and compare again`);
+      canChange = false;
+    }
+    if (now === null || wanted === null) continue;
+    if (now.set === 'voter' && wanted.set === 'learner') {
+      manualSteps.push(`etcd cannot demote ${now.name}: remove it, empty its data directory, and compare again`);
+      canChange = false;
+      continue;
+    }
+    const { name, address } = wanted;
+    if (name !== now.name) manualSteps.push(`restart ${now.name} with --name ${name}`);
+    if (address === null || address === now.address) continue;
+    const holder = [...members.values()].find((other) => other.address === address);
+    if (now.set === 'learner') manualSteps.push(`remove the learner ${now.name}, and add it again at ${address}`);
+    else if (address.includes(',')) manualSteps.push(`etcdctl member update ${id} --peer-urls ${shellWord(address)}`);
+    else if (holder) manualSteps.push(`free ${address}, the peer URL of ${holder.name}, and compare again`);
+    else {
+      commands.push(...updateCommand(id, now, { ...now, address }));
+      manualSteps.push(`restart ${now.name} at ${address}, before you update the next member`);
+    }
+  }
+  return { commands: canChange ? [...commands, ...change] : commands, manualSteps };
+}
+
+function canJoinEtcd({ name, address }: DescribedMember): boolean {
+  return name !== null && isJoinerName(name) && address !== null && !address.includes(',');
+}
+
+/**
+ * Changes the sets, then updates the new members.
+ * @param joiners the names in the file of etcd members that were added, but have not started
+ */
+function changeCommands(
+  differences: readonly MemberDifference[],
+  wanted: ReadonlyMap<SpecId, DescribedMember>,
+  joiners: ReadonlyMap<SpecId, string>,
+): string[] {
+  if (differences.every(({ now, wanted: next }) => now?.set === next?.set)) return [];
+  // Only a member that differs gets a `--peer`, which its name needs.
+  const word = (id: SpecId) => (differences.some((other) => other.id === id) && joiners.get(id)) || id;
+  const ids = (set: string) => [...wanted].flatMap(([id, member]) => (member.set === set ? word(id) : [])).sort(byId);
+  const peers = differences.flatMap(({ id, kind, wanted: next }) => {
+    if ((kind !== 'add' && !joiners.has(id)) || !next?.address) return [];
+    // The plan needs the zone to check the placement, and to choose the next leader.
+    const place = next.zone ? `${next.address}@${next.zone}` : next.address;
+    return `--peer ${shellWord(`${word(id)}=${place}`)}`;
+  });
+  const sets = `--voters ${shellWord(ids('voter').join(','))} --learners ${shellWord(ids('learner').join(',') || 'none')}`;
+  return [['raftctl member change', sets, ...peers].join(' '), ...newcomers(differences)];
+}
+
+/** Names are unique, so a member gives up its name before another one takes it. */
+function freeName({ id, now }: MemberDifference, differences: readonly MemberDifference[]): string[] {
+  const isTaken = differences.some((other) => other.id !== id && other.now && other.wanted?.name === now?.name);
+  return now && isTaken ? updateCommand(id, now, { ...now, name: `renaming-${id}` }) : [];
+}
+
+/** The suggested `member change` sets only the address and zone of a new member. */
+function newcomers(differences: readonly MemberDifference[]): string[] {
+  return differences.flatMap(({ id, kind, wanted }) => {
+    if (kind !== 'add' || wanted === null || typeof id === 'string') return [];
+    const added = { ...wanted, name: null, zone: wanted.address ? wanted.zone : null, priority: null };
+    return updateCommand(id, added, wanted);
+  });
+}
+
+function updateCommand(id: SpecId, now: DescribedMember, wanted: DescribedMember): string[] {
+  const flags = changedFields(now, wanted)
+    .filter((field) => field !== 'set')
+    .map((field) => {
+      const value = String(wanted[field] ?? '');
+      // A name such as `-h` would be read as a flag.
+      return `--${field}${value.startsWith('-') ? '=' : ' '}${shellWord(value)}`;
+    });
+  return flags.length === 0 ? [] : [`raftctl member update ${id} ${flags.join(' ')}`];
+}
