@@ -109,7 +109,9 @@ function etcdSteps(
   let canChange = true;
   for (const { id, now, wanted } of differences) {
     if (now === null && wanted !== null && !canJoinEtcd(wanted)) {
-      manualSteps.push(`to add ${id}, give it one peer URL and a name of letters, digits and .-_, and compare again`);
+      manualSteps.push(
+        `to add ${id}, give it one peer URL and a name of letters, digits, dots, hyphens or underscores`,
+      );
       canChange = false;
     }
     if (now === null || wanted === null) continue;
@@ -139,7 +141,7 @@ function canJoinEtcd({ name, address }: DescribedMember): boolean {
 
 /**
  * Changes the sets, then updates the new members.
- * @param joiners the names in the file of etcd members that were added, but have not started
+ * @param joiners from `matchMembers`
  */
 function changeCommands(
   differences: readonly MemberDifference[],

@@ -5,9 +5,9 @@ import { priorityRange, zoneProblem } from '../command/flag-values.js';
 import { endpointAt, fieldsOf, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
 import type { MemberData, MemberListData } from './members.js';
 
-/** A member file that was read, and a function to reject a part of it. */
+/** The content of a member file, and a function to reject a part of it. */
 export type MemberFile = Awaited<ReturnType<typeof readSpec>>;
-/** The content of a member file. Undefined fields are not compared. */
+/** The members that a file describes. Undefined fields are not compared. */
 type MemberSpec = Omit<MemberFile, 'refuse'>;
 /** Throws an error that names the line of a member's field. */
 type RefuseField = (field: keyof SpecMember, why: string) => never;
@@ -95,7 +95,7 @@ function isWhole(value: unknown): value is number {
   return Number.isSafeInteger(value);
 }
 
-/** A member, as the cluster has it or as a file wants it. */
+/** The fields of a member that are compared. */
 export interface DescribedMember {
   readonly set: 'voter' | 'learner';
   readonly name: string | null;
@@ -105,18 +105,18 @@ export interface DescribedMember {
 }
 
 /**
- * The members of the cluster and of the file, in the same terms. A joint configuration counts as its target.
- * `joiners` has the names in the file of etcd members that were added, but have not started.
- * @throws RaftctlError E_USAGE with file and line, if a member cannot get a value
+ * The members of the cluster (`now`) and of the file (`wanted`), by id. A joint configuration counts as its target.
+ * An etcd member has no name until it starts. `joiners` has the names that the file gives to such members.
+ * @throws RaftctlError E_USAGE with file and line, for a duplicate member or an invalid new value
  */
 export function matchMembers(members: readonly MemberData[], file: MemberFile) {
   const staying = members.filter(({ set }) => set !== 'voter(out)');
   const now = new Map(staying.map((member) => [shownId(member.id), describedNow(member)]));
-  const fitted = isEtcd(members) ? fitToEtcd : fitToOwn;
+  const normalize = isEtcd(members) ? normalizeForEtcd : normalizeForRaftctl;
   const entries = (['voter', 'learner'] as const).flatMap((set) =>
     file[`${set}s`].map((listed, place) => {
       const refuse: RefuseField = (field, why) => file.refuse([`${set}s`, place, field], why);
-      return { set, listed, member: fitted(listed, refuse, members), refuse };
+      return { set, listed, member: normalize(listed, refuse, members), refuse };
     }),
   );
   const wanted = new Map<SpecId, DescribedMember>();
@@ -136,14 +136,14 @@ export function isEtcd(members: readonly MemberData[]): boolean {
   return members.some(({ clientUrls }) => clientUrls);
 }
 
-function fitToOwn(member: SpecMember, refuse: RefuseField): SpecMember {
+function normalizeForRaftctl(member: SpecMember, refuse: RefuseField): SpecMember {
   const { id, address } = member;
   if (typeof id === 'string') refuse('id', `member ${id} needs an id: a number from 1 to 2^53-1`);
   if (address?.includes(',')) refuse('address', 'a member has only one address');
   return { ...member, address: address && normalizeAddress(address) };
 }
 
-function fitToEtcd(member: SpecMember, refuse: RefuseField, members: readonly MemberData[]): SpecMember {
+function normalizeForEtcd(member: SpecMember, refuse: RefuseField, members: readonly MemberData[]): SpecMember {
   const { id, name, address, zone, priority } = member;
   if (zone !== undefined || priority !== undefined)
     refuse(zone === undefined ? 'priority' : 'zone', 'etcd has no zones or priorities');
@@ -188,7 +188,8 @@ function checkNewValues(
     if (field === 'zone') continue;
     for (const [otherId, other] of wanted) {
       if (otherId === id || other[field] !== value) continue;
-      refuse(field, `member ${(field === 'address' && other.name) || otherId} has the same ${field}`);
+      const holder = field === 'name' ? otherId : other.name || otherId;
+      refuse(field, `member ${holder} has the same ${field}`);
     }
   }
 }
