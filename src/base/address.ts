@@ -87,7 +87,9 @@ export function isLoopback(host: string): boolean {
 
 /** Whether this is a wildcard host. A node can listen on it, but other machines cannot dial it. */
 export function isUnspecified(host: string): boolean {
-  return host === '0.0.0.0' || /^[0:]+$/.test(host);
+  // The URL parser gives one form to all spellings of an IP address, such as `0x0` and `::ffff:0.0.0.0`.
+  const url = `http://${formatAddress({ host: host.replace(/%.*/, ''), port: 80 })}`;
+  return URL.canParse(url) && ['0.0.0.0', '[::]', '[::ffff:0:0]'].includes(new URL(url).hostname);
 }
 
 /** The host of an address. Also accepts IPv6 without brackets, which is how gRPC reports peers. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { hostOf, ipBytes, networkOf } from '../../src/base/address.js';
+import { hostOf, ipBytes, isDialable, networkOf } from '../../src/base/address.js';
 
 test.each([
   ['192.0.2.1:40000', '192.0.2.1'],
@@ -22,3 +22,17 @@ test.each([
 ])('%s has the bytes %s', (ip, hex) => {
   expect(ipBytes(ip).toString('hex')).toBe(hex);
 });
+
+test.each(['0.0.0.0', '0', '0.0', '0x0', '000.0.0.0', '[::]', '[0:0::0.0.0.0]', '[::ffff:0.0.0.0]', '[::%eth0]'])(
+  'other machines cannot dial %s',
+  (host) => {
+    expect(isDialable(`${host}:7400`)).toBe(false);
+  },
+);
+
+test.each(['10.0.0.0', 'x', '0.example', 'db.0', 'db_0', '[::1]', '[::ffff:10.0.0.1]', '[fe80::1%eth0]'])(
+  '%s is not a wildcard',
+  (host) => {
+    expect(isDialable(`${host}:7400`)).toBe(true);
+  },
+);
