@@ -56,7 +56,8 @@ const sameMachineHint = 'start them with the same --state-machine';
 /**
  * Creates a cluster in two phases: no node writes until all have agreed. A second call completes an interrupted one.
  * @throws RaftctlError E_ALREADY_BOOTSTRAPPED if a node belongs to a different cluster; E_REFUSED if a voter may have
- * lost its data, if a node has found another cluster, or if the data formats or state machines differ
+ * lost its data, if a node has found another cluster, or if the data formats or state machines differ; E_CONFLICT if two
+ * nodes have the same name
  */
 export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Promise<BootstrapResult> {
   const deadlineMs = context.deadline();
@@ -89,7 +90,10 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
   );
 
   const begun = prepared.find(({ existing }) => existing !== undefined)?.existing;
-  if (begun === undefined) await refuseSecondCluster(context, probed, dialDeadline());
+  if (begun === undefined) {
+    await refuseSecondCluster(context, probed, dialDeadline());
+    refuseSharedName(probed);
+  }
   // A late node must start from exactly the same bytes as the others did.
   const agreed = begun ?? spec;
   refuseLateVoters(probed, agreed);
@@ -110,6 +114,17 @@ function requireAlike(nodes: readonly ProbedNode[], of: (status: NodeStatus) => 
   if (new Set(nodes.map(({ status }) => of(status))).size <= 1) return;
   const facts = nodes.map(({ name, address, status }) => `${name}  ${address}  ${of(status)}`);
   throw new RaftctlError('E_REFUSED', `the nodes ${problem}`, { facts, hint });
+}
+
+/** Commands accept a name instead of an id, and messages often show only the name. */
+function refuseSharedName(nodes: readonly ProbedNode[]): void {
+  for (const { name } of nodes) {
+    const ids = nodes.filter((node) => node.name === name).map(({ id }) => id);
+    if (ids.length === 1) continue;
+    throw new RaftctlError('E_CONFLICT', `nodes ${ids.join(', ')} have the same name, "${name}"`, {
+      hint: 'restart them, each with its own --name',
+    });
+  }
 }
 
 /** Clients of the cluster that a fresh node has found may already use that node's address. */

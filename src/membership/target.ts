@@ -111,6 +111,7 @@ function checkIds(set: string, ids: readonly number[] = []): void {
 function resolveMembers(facts: PlanningFacts, request: ChangeMembersRequest, ids: readonly number[]): Member[] {
   checkPeers(request.peers, ids);
   requireAddresses(facts, request, ids);
+  const staying = facts.members.filter(({ id }) => ids.includes(id));
   const changed: Member[] = [];
   const owners = new Map<string, number>();
   for (const id of ids) {
@@ -122,7 +123,10 @@ function resolveMembers(facts: PlanningFacts, request: ChangeMembersRequest, ids
       throw usageError(message, sharedAddressHint(facts, [owner, id], resolved.address));
     }
     owners.set(resolved.address, id);
-    checkIdentity(facts, ids, resolved, known);
+    if (known && known.address !== resolved.address && facts.confState.voters.includes(id)) {
+      throw addressConflict(known, resolved.address);
+    }
+    if (resolved.name !== known?.name) checkNewName(resolved, [...staying, ...changed]);
     if (known === undefined || changedFields(known, resolved).length > 0) changed.push(resolved);
   }
   return changed;
@@ -141,15 +145,13 @@ export function addressConflict({ id, address }: Member, wanted: string): Raftct
   });
 }
 
-/** Refuses a new address for a voter, and a name that another member has. */
-function checkIdentity(facts: PlanningFacts, ids: readonly number[], { id, name, address }: Member, known?: Member) {
-  if (known && known.address !== address && facts.confState.voters.includes(id)) throw addressConflict(known, address);
-  const owner = facts.members.find((other) => other.id !== id && other.name === name && ids.includes(other.id));
-  if (owner !== undefined && name !== '' && name !== known?.name) {
-    throw new RaftctlError('E_CONFLICT', `node ${owner.id} has the name ${name}`, {
-      hint: `give node ${id} another name: raftctl member add ${id}=${address} --name NAME`,
-    });
-  }
+/** Refuses a name that another member has, or gets in the same change. */
+function checkNewName({ id, name, address }: Member, members: readonly Member[]): void {
+  const owner = members.find((other) => other.name === name);
+  if (owner === undefined || name === '') return;
+  throw new RaftctlError('E_CONFLICT', `node ${owner.id} has the name ${name}`, {
+    hint: `give node ${id} another name: raftctl member add ${id}=${address} --name NAME`,
+  });
 }
 
 /** The records that describe a node, in order of precedence. */

@@ -42,6 +42,19 @@ describe('bootstrap', () => {
     expect(nodes[1]?.bootstrapped?.members.map(({ name }) => name)).toEqual(['db1', 'n2']);
   });
 
+  test('writes nothing if two nodes have the same name', async () => {
+    for (const { status } of nodes) Object.assign(status, { name: 'db' });
+    const error = await errorOf(client.bootstrap(plan()));
+    expect(error).toMatchObject({ code: 'E_CONFLICT', message: 'nodes 1, 2 have the same name, "db"' });
+    expect(nodes.filter((node) => node.bootstrapped)).toEqual([]);
+  });
+
+  test('can be repeated after two members were restarted with the same name', async () => {
+    await client.bootstrap(plan());
+    for (const { status } of nodes) Object.assign(status, { name: 'db' });
+    expect(await client.bootstrap(plan())).toMatchObject({ changed: false });
+  });
+
   test('is idempotent and keeps the cluster id', async () => {
     const { clusterId } = await client.bootstrap(plan());
     expect(await client.bootstrap(plan())).toMatchObject({ clusterId, changed: false });

@@ -91,4 +91,13 @@ describe('the target of a change', () => {
     expect(() => planChange(cluster, { ...request({ learners: [4, 5] }), peers })).toThrow('node 4 has the name n4');
     expect(planChange(cluster, { ...request({ learners: [5] }), peers }).target.members).toMatchObject(peers);
   });
+
+  it('refuses two new nodes with the same name, but not two without a name', () => {
+    const twins = (name: string) => ({
+      ...request({ learners: [4, 5, 6] }),
+      peers: [5, 6].map((id) => ({ id, name, address: `new:${id}`, addedIndex: 0 })),
+    });
+    expect(() => planChange(cluster, twins('db'))).toThrow('node 5 has the name db');
+    expect(planChange(cluster, twins('')).target.members).toHaveLength(2);
+  });
 });
