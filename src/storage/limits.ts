@@ -19,11 +19,17 @@ export const JOURNAL_RECORDS_IN_FLIGHT_MAX = 2;
 /** How long writes may stay unsettled. A longer delay puts more writes into one database transaction. */
 export const SETTLE_DELAY_MS = 500;
 
-/** Journal size at which writes are settled at once. Handing a transaction to LMDB blocks the event loop. */
-export const SETTLE_BYTES = 1024 * 1024;
+/**
+ * Journal size at which writes are settled at once. lmdb checks its list of free pages in every commit. Large values
+ * fragment that list, so they need few transactions.
+ */
+export const SETTLE_BYTES = 4 * 1024 * 1024;
 
-/** The buffer for the values of a database transaction is reused up to this size. */
-export const VALUE_BUFFER_BYTES_MAX = 8 * 1024 * 1024;
+/** Changed keys of the state at which writes are settled at once. Handing a key to LMDB blocks the event loop. */
+export const SETTLE_KEYS = 4000;
+
+/** The buffer for the values of a transaction is reused up to this size. It holds them twice: as log and as state. */
+export const VALUE_BUFFER_BYTES_MAX = 4 * SETTLE_BYTES;
 
 /** Size of the cache of recently settled keys and values. */
 export const RECENT_STATE_BYTES = 1024 * 1024;

@@ -164,7 +164,9 @@ export class LmdbStore implements LogStore {
       if (turn.applied !== undefined) this.#setApplied(turn.applied);
       assert(!this.#overlay.hasOpenWrites, 'apply has written to the state, but does not say up to which entry');
     }, onSettled);
-    if (turn.applied !== undefined) this.parts.commits.addOnSettle((batch) => this.#writeState(batch));
+    if (turn.applied !== undefined) {
+      this.parts.commits.addOnSettle((batch) => this.#writeState(batch), this.#overlay.dueKeys);
+    }
     const { index } = this.applied;
     const keyspace = this.keyspace;
     return flushed.then(() => {

@@ -3,16 +3,27 @@ import { open } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
-import { openEnvironment } from '../../src/storage/database/environment.js';
+import { Environment, openEnvironment } from '../../src/storage/database/environment.js';
 import { DiskFailure } from '../../src/storage/directory/disk-failure.js';
 import type { LmdbStore } from '../../src/storage/index.js';
 import { JOURNAL_FILES, Journal } from '../../src/storage/journal/journal.js';
 import { JOURNAL_PAGE_BYTES, recordAt } from '../../src/storage/journal/record.js';
 import { replayJournal } from '../../src/storage/journal/replay.js';
+import { SETTLE_KEYS } from '../../src/storage/limits.js';
 import { readOffline } from '../../src/storage/offline/reading.js';
 import { afterThisTest } from '../clean-up.js';
 import { canListOpenFiles, openFiles } from './open-files.js';
-import { bootstrappedStore, bytes, copyOf, entry, openTestStore, run, temporaryFolder, text } from './store-fixture.js';
+import {
+  apply,
+  bootstrappedStore,
+  bytes,
+  copyOf,
+  entry,
+  openTestStore,
+  run,
+  temporaryFolder,
+  text,
+} from './store-fixture.js';
 
 /** A store that does not settle: later writes are only in the journal. */
 async function storeAheadOfItsDatabase(): Promise<LmdbStore> {
@@ -84,6 +95,33 @@ describe('a durable but unsettled write', () => {
     const { path, starts } = recordsIn(copy);
     damage(path, starts.at(-2) ?? 0);
     await expect(openTestStore(copy)).rejects.toMatchObject({ code: 'E_CORRUPT' });
+  });
+});
+
+describe('a transaction starts before the usual delay', () => {
+  async function watchedStore() {
+    const store = await bootstrappedStore({ later: () => {} });
+    const transactions = vi.spyOn(Environment.prototype, 'write');
+    afterThisTest(() => transactions.mockRestore());
+    return { store, transactions };
+  }
+
+  test('after megabytes of large values, which share it', async () => {
+    const { store, transactions } = await watchedStore();
+    const append = (index: number) => store.write({ entries: [entry(index, 1, 'x'.repeat(1024 * 1024))] });
+    for (const index of [2, 3, 4]) await append(index);
+    expect(transactions).not.toHaveBeenCalled();
+    await append(5);
+    expect(transactions).toHaveBeenCalledOnce();
+  });
+
+  test('after many keys, even if their entries are small', async () => {
+    const { store, transactions } = await watchedStore();
+    await store.write({ entries: run(2, 3, 1) });
+    await apply(store, 2, 1, Object.fromEntries(Array.from({ length: SETTLE_KEYS - 1 }, (_, key) => [key, 'x'])));
+    expect(transactions).not.toHaveBeenCalled();
+    await apply(store, 3, 1, { last: 'x' });
+    expect(transactions).toHaveBeenCalledOnce();
   });
 });
 

@@ -6,7 +6,7 @@ import { type Environment, WriteBatch } from '../database/environment.js';
 import { journalMark } from '../database/meta-records.js';
 import type { Write } from '../database/table.js';
 import { type DiskFailure, writeFailed } from '../directory/disk-failure.js';
-import { JOURNAL_BYTES_MAX, SETTLE_BYTES, SETTLE_DELAY_MS } from '../limits.js';
+import { JOURNAL_BYTES_MAX, SETTLE_BYTES, SETTLE_DELAY_MS, SETTLE_KEYS } from '../limits.js';
 import type { Journal } from './journal.js';
 
 /** Calls `run` after a delay. */
@@ -75,10 +75,14 @@ export class CommitQueue {
     return this.settled();
   }
 
-  /** Calls `lastWrites` when the next transaction begins. It includes all writes that are queued by then. */
-  addOnSettle(lastWrites: LastWrites): void {
+  /**
+   * Calls `lastWrites` when the next transaction begins. It includes all writes that are queued by then.
+   * @param keys how many keys `lastWrites` would write now
+   */
+  addOnSettle(lastWrites: LastWrites, keys: number): void {
     if (this.#refusal !== undefined) return;
     this.#lastWrites = lastWrites;
+    if (keys >= SETTLE_KEYS) this.#isSettleDue = true;
     this.#advance();
   }
 

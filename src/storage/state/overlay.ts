@@ -34,6 +34,11 @@ export class Overlay {
     return this.#open.size > 0;
   }
 
+  /** The number of keys that `seal` would return. */
+  get dueKeys(): number {
+    return this.#due.size;
+  }
+
   /** The unsettled keys, as `keyText`. */
   get keys(): SortedKeys {
     this.#order ??= new SortedKeys(Array.from(this.#held, ([text]) => text));
