@@ -56,8 +56,8 @@ const sameMachineHint = 'start them with the same --state-machine';
 /**
  * Creates a cluster in two phases: no node writes until all have agreed. A second call completes an interrupted one.
  * @throws RaftctlError E_ALREADY_BOOTSTRAPPED if a node belongs to a different cluster; E_REFUSED if a voter may have
- * lost its data, if a node has found another cluster, or if the data formats or state machines differ; E_CONFLICT if two
- * nodes have the same name
+ * lost its data, if a node has found another cluster, or if the data formats or state machines differ; E_CONFLICT if
+ * two nodes have the same name
  */
 export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Promise<BootstrapResult> {
   const deadlineMs = context.deadline();

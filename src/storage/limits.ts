@@ -28,7 +28,7 @@ export const SETTLE_BYTES = 4 * 1024 * 1024;
 /** Changed keys of the state at which writes are settled at once. Handing a key to LMDB blocks the event loop. */
 export const SETTLE_KEYS = 4000;
 
-/** The buffer for the values of a transaction is reused up to this size. It holds them twice: as log and as state. */
+/** The buffer for the values of a transaction is reused up to this size. Each value is in the log and in the state. */
 export const VALUE_BUFFER_BYTES_MAX = 4 * SETTLE_BYTES;
 
 /** Size of the cache of recently settled keys and values. */
