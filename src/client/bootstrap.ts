@@ -9,7 +9,7 @@ import {
   foundClusterText,
   sameReleaseHint,
 } from '../base/peer-facts.js';
-import { nameOrDefault } from '../base/words.js';
+import { nameOrDefault, nodeList } from '../base/words.js';
 import { AuthServiceService as Auth } from '../gen/raftctl/v1/auth.js';
 import { type BootstrapSpec, ClusterServiceService as Cluster, type NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import type { ClientContext } from './routing/context.js';
@@ -121,7 +121,7 @@ function refuseSharedName(nodes: readonly ProbedNode[]): void {
   for (const { name } of nodes) {
     const ids = nodes.filter((node) => node.name === name).map(({ id }) => id);
     if (ids.length === 1) continue;
-    throw new RaftctlError('E_CONFLICT', `nodes ${ids.join(', ')} have the same name, "${name}"`, {
+    throw new RaftctlError('E_CONFLICT', `${nodeList(ids)} have the same name, "${name}"`, {
       hint: 'restart them, each with its own --name',
     });
   }
