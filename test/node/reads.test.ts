@@ -51,14 +51,28 @@ describe('linearizable reads', () => {
     expect((cluster.clock.nowMs - startMs) / tickMs).toBeLessThan(defaultNodeConfig.electionTicks - 2);
   });
 
-  it('are retried with a new context after an election timeout', () => {
+  it('are repeated after each election timeout, and accept an answer that takes longer', () => {
+    const reads = new PendingReads();
+    const core = recordingCore();
+    const read = reads.join();
+    reads.begin(core, 50, 0);
+    const requests = [9, 10, 19, 20].map((tick) => {
+      reads.repeat(core, tick, 10);
+      return core.contexts.length;
+    });
+    expect(requests).toEqual([1, 2, 2, 3]);
+
+    expect(reads.confirm(core.contexts[0] as Uint8Array, 1), 'a lease counts from the first request').toBe(50);
+    expect(reads.confirm(core.contexts[1] as Uint8Array, 2), 'the answer to a repetition').toBeUndefined();
+    expect(read.index).toBe(1);
+  });
+
+  it('ignore the answer of the old leader after a restart of their round', () => {
     const reads = new PendingReads();
     const core = recordingCore();
     const read = reads.join();
     reads.begin(core, 0, 0);
-    reads.retry(core, 900, 9, 10);
-    expect(core.contexts).toHaveLength(1);
-    reads.retry(core, 1000, 10, 10);
+    reads.restart(core, 1000, 10);
     expect(core.contexts).toHaveLength(2);
 
     expect(reads.confirm(core.contexts[0] as Uint8Array, 1), 'the late answer of the lost round').toBeUndefined();

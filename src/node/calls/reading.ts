@@ -92,14 +92,14 @@ export class Reading {
   /** Starts one round for all reads that arrived since the last turn. */
   beginRound(): void {
     const { core, options, ticks } = this.context;
-    if (this.mustRestartRounds) this.pending.retry(core, options.clock(), ticks, 0);
+    if (this.mustRestartRounds) this.pending.restart(core, options.clock(), ticks);
     this.mustRestartRounds = false;
     this.pending.begin(core, options.clock(), ticks);
   }
 
   onTick(): void {
     const { options, core, ticks } = this.context;
-    this.pending.retry(core, options.clock(), ticks, options.config.electionTicks);
+    this.pending.repeat(core, ticks, options.config.electionTicks);
   }
 
   onReadStates(states: readonly ReadState[]): void {
@@ -186,7 +186,7 @@ type ReadIndexCore = Pick<RawNode, 'readIndex'>;
 /** The ReadIndex rounds in flight (Thesis §6.4). All reads that arrive in one turn share a round. */
 export class PendingReads {
   private arriving: ReadRound | undefined;
-  private readonly rounds = new RenewedMap<number, { round: ReadRound; startedMs: number; startedTick: number }>();
+  private readonly rounds = new RenewedMap<number, { round: ReadRound; startedMs: number; sentTick: number }>();
   private counter = 0;
 
   /** The round of a read that arrives now. */
@@ -200,10 +200,21 @@ export class PendingReads {
     this.arriving = undefined;
   }
 
-  /** Restarts the rounds that have had no answer for `afterTicks`. */
-  retry(core: ReadIndexCore, nowMs: number, tick: number, afterTicks: number): void {
-    for (const [id, { round, startedTick }] of [...this.rounds]) {
-      if (tick - startedTick < afterTicks) continue;
+  /**
+   * Repeats the requests that have had no answer for `afterTicks`. An answer to any attempt confirms the round, because
+   * on a congested line every answer is late. So the round keeps its start time.
+   */
+  repeat(core: ReadIndexCore, tick: number, afterTicks: number): void {
+    for (const [id, begun] of this.rounds) {
+      if (tick - begun.sentTick < afterTicks) continue;
+      begun.sentTick = tick;
+      core.readIndex(u64Bytes(id));
+    }
+  }
+
+  /** Starts all rounds again, and ignores answers to their earlier requests. */
+  restart(core: ReadIndexCore, nowMs: number, tick: number): void {
+    for (const [id, { round }] of [...this.rounds]) {
       this.rounds.delete(id);
       this.start(core, round, nowMs, tick);
     }
@@ -220,9 +231,9 @@ export class PendingReads {
     return begun.startedMs;
   }
 
-  private start(core: ReadIndexCore, round: ReadRound, startedMs: number, startedTick: number): void {
+  private start(core: ReadIndexCore, round: ReadRound, startedMs: number, sentTick: number): void {
     const id = ++this.counter;
-    this.rounds.set(id, { round, startedMs, startedTick });
+    this.rounds.set(id, { round, startedMs, sentTick });
     core.readIndex(u64Bytes(id));
   }
 }
