@@ -49,7 +49,10 @@ export class PeerStream {
   static dial(address: string, tls: PeerTls | undefined, { config, clock }: TransportContext): PeerStream {
     const call = new DialledCall(address, tls, transportService.connect.path, (status) => peer.onEnded(status));
     const peer: PeerStream = new PeerStream(true, call.stream, config, () => call.hangUp());
-    call.onConnected(() => peer.open && peer.helloTimer?.refresh());
+    const restartTimeout = () => peer.open && peer.helloTimer?.refresh();
+    call.onConnected(restartTimeout);
+    // The stream is ready after the TLS handshake.
+    call.stream.once('ready', restartTimeout);
     const reader = new MessageReader(checkPrefix);
     call.stream.on('data', (chunk: Buffer) => {
       if (!peer.open) return;

@@ -13,7 +13,7 @@ export const defaultTransportConfig = {
   messageBytesMax: 4 * 1024 * 1024 - 64 * 1024,
   /** The send buffer of a stream. One batch may exceed it. */
   unsentBytesMax: 256 * 1024,
-  /** The timeout for connecting, and then again for the peer's hello. */
+  /** The timeout for each round trip of a dial: connecting, the TLS handshake, and the peer's hello. */
   helloTimeoutMs: 2000,
   /** A stream is closed after two whole intervals without a frame. */
   pingIntervalMs: PING_INTERVAL_MS,
