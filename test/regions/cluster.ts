@@ -170,6 +170,7 @@ async function retry<T>(attempt: () => Promise<T>): Promise<T> {
 /** One situation to measure. Its code runs in region b. */
 export interface Scenario {
   readonly summary: string;
+  readonly runsOnlyIfNamed?: true;
   /** Runs once for each new cluster. The clusters share the network. */
   prepare(cluster: RegionCluster): Promise<void>;
   /** One run. Returns figures by their titles, which include the unit. */

@@ -31,7 +31,9 @@ await runCommand(async () => {
   const runs = wholeNumber('runs', values.runs ?? '5', 1);
   const systems = values.only === undefined ? bothSystems : [oneOf('only', values.only, bothSystems)];
   const congestion = values.congestion === undefined ? undefined : availableCongestionControl(values.congestion);
-  const chosen = scenarios.filter(([name]) => name === (wanted ?? name));
+  const chosen = scenarios.filter(([name, { runsOnlyIfNamed }]) =>
+    wanted === undefined ? !runsOnlyIfNamed : name === wanted,
+  );
   if (chosen.length === 0) throw new UsageError(`there is no scenario "${wanted}"\n${USAGE}`);
   if (systems.includes('etcd') && spawnSync('etcd', ['--version']).status !== 0) {
     throw new UsageError('there is no etcd on the path: install it, or add --only raftctl');

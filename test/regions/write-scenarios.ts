@@ -18,6 +18,18 @@ export const writeScenarios: Record<string, Scenario> = {
     },
     measure: (cluster) => measureWrites(cluster, 64_000, 15_000),
   },
+  'lossy-line': {
+    summary: 'the same with 3 % loss; runs only if named, and needs bbr',
+    // With CUBIC, such a line carries so little that writes time out.
+    runsOnlyIfNamed: true,
+    async prepare(cluster) {
+      // Each call of `loss` adds to the earlier ones.
+      network('heal');
+      await needDistantVoter(cluster);
+      network('loss', '3');
+    },
+    measure: (cluster) => measureWrites(cluster, 64_000, 15_000),
+  },
   'distant-writer': {
     summary: 'one writer of large values, 240 ms from the leader',
     prepare: (cluster) => cluster.moveLeader(5),
