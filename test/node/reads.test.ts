@@ -67,7 +67,7 @@ describe('linearizable reads', () => {
     expect(read.index).toBe(1);
   });
 
-  it('ignore the answer of the old leader after a restart of their round', () => {
+  it('ignore a late answer of the old leader', () => {
     const reads = new PendingReads();
     const core = recordingCore();
     const read = reads.join();

@@ -201,8 +201,8 @@ export class PendingReads {
   }
 
   /**
-   * Repeats the requests that have had no answer for `afterTicks`. An answer to any attempt confirms the round, because
-   * on a congested line every answer is late. So the round keeps its start time.
+   * Repeats the requests that have had no answer for `afterTicks`. A round keeps its id, so a late answer still
+   * confirms it. It also keeps its start time, because a lease must count from the first request.
    */
   repeat(core: ReadIndexCore, tick: number, afterTicks: number): void {
     for (const [id, begun] of this.rounds) {
