@@ -10,7 +10,7 @@ import { confirm } from '../../src/cli/terminal/confirm.js';
 export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer> {
   static override summary = 'move the leadership to another voter';
   static override description =
-    'Without an id, an up-to-date voter is chosen by working links, preferred zone, priority and round trips. A voter that you name keeps leading even outside the preferred zone. It is refused if it does not reach a majority, or if a member can connect to the leader but not to it. Waits for the result.';
+    'Without an id, an up-to-date voter is chosen by working links, preferred zone, priority and round trips. A voter that you name keeps leading even outside the preferred zone. It must reach a majority within its election timeout. It is also refused if a member can connect to the leader but not to it. Waits for the result.';
   static override examples = [
     'raftctl leader transfer 3',
     'raftctl leader transfer --auto',

@@ -2,9 +2,10 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { BootstrapSpec, ProgressState } from '../../src/gen/raftctl/v1/cluster.js';
-import { ChangeMembersRequest } from '../../src/gen/raftctl/v1/member.js';
+import { ChangeMembersRequest, UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import { get, put } from './calls.js';
+import { tickMs } from './cluster-clock.js';
 import { MemoryCluster, type TestNode } from './memory-cluster.js';
 
 let cluster: MemoryCluster;
@@ -118,6 +119,28 @@ describe('a transfer of the leadership is refused', () => {
     await cluster.at(others[0]).node.setElections(false);
     await cluster.leader();
     expect(await cluster.at(others[1]).node.transferLeader(others[0], undefined)).toMatchObject({ to: others[0] });
+  });
+
+  it('to a voter that is too far from a majority, and that voter is not chosen automatically', async () => {
+    const { leader, others } = await three();
+    await leader.node.updateMember(UpdateMemberRequest.create({ id: others[0], priority: 9 }));
+    cluster.network.rttMs = (from, to) => ([from, to].includes(others[0]) ? 20 * tickMs : 1);
+    await expect(leader.node.transferLeader(others[0], undefined)).rejects.toMatchObject({
+      code: 'E_REFUSED',
+      message: expect.stringContaining('its round trip to a majority exceeds its election timeout'),
+    });
+    expect(await leader.node.transferLeader(0, undefined)).toMatchObject({ to: others[1] });
+  });
+
+  it('to a distant voter, until it restarts with a longer election timeout', async () => {
+    const { leader, others } = await three();
+    cluster.network.rttMs = () => 20 * tickMs;
+    await expect(leader.node.transferLeader(others[0], undefined)).rejects.toMatchObject({ code: 'E_REFUSED' });
+    cluster.configs.set(others[0], { electionTicks: 30 });
+    await cluster.crash(others[0]);
+    await cluster.start(others[0]);
+    await cluster.until(() => cluster.at(others[0]).node.status().leader === leader.id || undefined);
+    expect(await leader.node.transferLeader(others[0], undefined)).toMatchObject({ to: others[0] });
   });
 
   it('while another one runs, which names the leader when it ends', async () => {

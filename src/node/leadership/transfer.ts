@@ -2,7 +2,14 @@ import { RaftctlError } from '../../base/errors.js';
 import { formatDuration, nameOrDefault } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
-import { rankSuccessors, reachesMajority, type Succession, unreached, voterSets } from '../../membership/index.js';
+import {
+  isTooFar,
+  rankSuccessors,
+  reachesMajority,
+  type Succession,
+  unreached,
+  voterSets,
+} from '../../membership/index.js';
 import { ascending, memberIds, settledSets } from '../../membership/target.js';
 import { STOPPED, tolerance } from '../../membership/tolerance.js';
 import { nounWithIds } from '../../membership/words.js';
@@ -91,7 +98,8 @@ export function successors(context: NodeContext, among?: readonly number[], goal
   const facts = successionOf(context, goal);
   const isWilling = (link?: LinkStatus) => link?.connected && !link.declinesLeadership;
   const isAble = (id: number) => id !== context.options.id && context.isVoter(id) && isWilling(context.linkTo(id));
-  return rankSuccessors(facts, (among ?? facts.voters).filter(isAble));
+  const ranked = rankSuccessors(facts, (among ?? facts.voters).filter(isAble));
+  return ranked.sort((a, b) => Number(isTooFarToWin(context, a)) - Number(isTooFarToWin(context, b)));
 }
 
 /** This leader's input for the choice of a successor. */
@@ -150,8 +158,12 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
     const message = `node ${target} could not win an election: it does not reach ${nounWithIds('node', missing)}`;
     throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl check net' });
   }
+  // A stopping leader is replaced in any case, so it skips the next two checks.
+  if (isTooFarToWin(context, target) && !context.stopping) {
+    const message = `node ${target} might not win an election: its round trip to a majority exceeds its election timeout`;
+    throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl check net' });
+  }
   const disks = blockingDisks(context, link);
-  // A stopping leader is replaced in any case.
   if (disks.length > 0 && !context.stopping) {
     const message = `node ${target} could commit nothing, and reads might stop: too many disks are full or hung`;
     const facts = [`no entries are stored by ${nounWithIds('node', disks)}`];
@@ -163,6 +175,14 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
     const message = `node ${target} lags ${lag} entries behind, more than ${maxLag}`;
     throw new RaftctlError('E_TARGET_LAG', message, { hint: retryHint(target) });
   }
+}
+
+/** Whether a voter's votes would arrive after its election timeout. That timeout differs during a rolling change. */
+export function isTooFarToWin(context: NodeContext, leader: number): boolean {
+  const { tickMs, electionTicks } = context.linkTo(leader)?.abilities ?? {};
+  const timeoutMs = tickMs && electionTicks ? tickMs * electionTicks : context.electionTimeoutMs;
+  const facts = successionOf(context);
+  return voterSets(context.applied.confState).some((voters) => isTooFar(facts, { leader, voters }, timeoutMs));
 }
 
 /**
