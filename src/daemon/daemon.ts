@@ -132,6 +132,7 @@ class RunningDaemon implements Daemon {
       tlsFor: (nodeId) => peerTls(credentials.tls, nodeId),
       secured: credentials.tls !== undefined,
       onPeerConnection: (from) => this.#server.markPeer(from),
+      windowOf: (from) => this.#server.windowOf(from),
       seeds: options.join ?? [],
       config: { snapshotBytesPerSecondMax: options.config.snapshotBytesPerSecondMax },
     });

@@ -6,10 +6,28 @@ export interface WindowLimits {
   readonly bytesMax: number;
 }
 
+/** The part of a window that the link to a peer controls. */
+export type LineWindow = Pick<FlowWindow, 'fitToLine'>;
+
 /** How often `FlowWindow.adjust` should be called. */
 export const windowSampleMs = 100;
 /** HTTP/2 returns a window in halves, so a steady rate needs two round trips of data. Four let the rate double. */
 const roundTrips = 4;
+/** A lost packet holds back all later data for several round trips, so a lossy line needs a larger window. */
+const lossyRoundTrips = 16;
+/** A queue is too long if it delays a ping by this much. */
+const queueMsMax = 250;
+/** A lost packet also delays pings, but rarely this many in a row. */
+const lineSampleCount = 3;
+/** Pings that are closer together can be delayed by the same lost packet. */
+const lineSampleGapMs = 500;
+
+/** A round trip of the control connection, and the bytes that the measured connection had read by then. */
+interface LineSample {
+  readonly atMs: number;
+  readonly rttMs: number;
+  readonly bytesRead: number;
+}
 
 /**
  * The HTTP/2 receive window of one connection. It grows with the product of the measured rate and the shortest round
@@ -21,6 +39,9 @@ export class FlowWindow {
   private isPinging = false;
   private checkedAtMs = Number.NEGATIVE_INFINITY;
   private bytesReadAtPing = 0;
+  /** The largest value of `bytes` so far. Only the window of a stream shrinks, not that of the connection. */
+  private connectionBytes = 0;
+  private samples: LineSample[] = [];
 
   /** @param session must be connected */
   constructor(
@@ -29,7 +50,7 @@ export class FlowWindow {
   ) {
     // The ping goes first, so that its answer does not wait for a window of data.
     this.measure();
-    this.resize(limits.bytesMin);
+    this.announce(limits.bytesMin);
   }
 
   /** Starts a measurement if the connection is busy. */
@@ -39,6 +60,29 @@ export class FlowWindow {
     this.checkedAtMs = nowMs;
     if (bytes === this.limits.bytesMax || session.closed || session.destroyed) return;
     if (session.socket.bytesRead - this.bytesReadAtPing > bytes / 8) this.measure();
+  }
+
+  /**
+   * Widens the window on a lossy line, and narrows it if a router's queue is long. This connection's own pings are late
+   * in both cases. Those of the peer's control connection are late only in the second, because it carries little data.
+   * @param rttMs the newest round trip of the control connection
+   */
+  fitToLine(rttMs: number, nowMs: number): void {
+    const { session, bytes } = this;
+    const last = this.samples.at(-1);
+    if (session.closed || session.destroyed || (last !== undefined && nowMs - last.atMs < lineSampleGapMs)) return;
+    const { bytesRead } = session.socket;
+    this.rttMs = Math.min(this.rttMs, rttMs);
+    this.samples = [...this.samples, { atMs: nowMs, rttMs, bytesRead }].slice(-lineSampleCount);
+    const [first] = this.samples;
+    if (first === undefined || this.samples.length < lineSampleCount) return;
+    const bytesPerRoundTrip = ((bytesRead - first.bytesRead) / (nowMs - first.atMs)) * this.rttMs;
+    const late = this.samples.filter((sample) => sample.rttMs > this.rttMs + queueMsMax).length;
+    if (late === 0 && rttMs <= 1.5 * this.rttMs) {
+      this.resize(Math.max(bytes, Math.min(bytesPerRoundTrip * lossyRoundTrips, 2 * bytes)));
+    } else if (late === lineSampleCount) {
+      this.resize(Math.min(bytes, bytesPerRoundTrip * roundTrips));
+    }
   }
 
   /** Counts the bytes that arrive between a ping and its answer. */
@@ -53,15 +97,20 @@ export class FlowWindow {
       // A late answer has waited in a queue or for a lost packet. Then the line is the limit, not the window.
       if (durationMs > 2 * this.rttMs) return;
       const bytesPerMs = (session.socket.bytesRead - this.bytesReadAtPing) / durationMs;
-      const neededBytes = Math.min(Math.ceil(bytesPerMs * this.rttMs * roundTrips), this.limits.bytesMax);
-      // Node closes a session that has too many unacknowledged settings.
-      if (neededBytes > this.bytes && !session.pendingSettingsAck) this.resize(neededBytes);
+      this.resize(Math.max(this.bytes, bytesPerMs * this.rttMs * roundTrips));
     });
   }
 
-  private resize(bytes: number): void {
+  private resize(wantedBytes: number): void {
+    const bytes = Math.min(Math.max(Math.ceil(wantedBytes), this.limits.bytesMin), this.limits.bytesMax);
+    // Node closes a session that has too many unacknowledged settings.
+    if (bytes !== this.bytes && !this.session.pendingSettingsAck) this.announce(bytes);
+  }
+
+  private announce(bytes: number): void {
     this.bytes = bytes;
     this.session.settings({ initialWindowSize: bytes });
-    this.session.setLocalWindowSize(bytes);
+    this.connectionBytes = Math.max(this.connectionBytes, bytes);
+    this.session.setLocalWindowSize(this.connectionBytes);
   }
 }

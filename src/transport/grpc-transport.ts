@@ -64,6 +64,7 @@ export class GrpcTransport implements Transport {
       quietLog: new QuietLog(logger, clock),
       freeSeeds: () => seeds.filter((seed) => !live().some(({ addresses }) => addresses.present === seed)),
       movedPeers: () => live().flatMap(({ id, addresses: { elsewhere: address } }) => (address ? { id, address } : [])),
+      snapshotWindowOf: (peer) => this.receiver?.windowOf(peer),
       onLinksChanged: () => this.announceIntent(),
       onPeerMoved: ({ id, address }) => this.peers.get(id)?.addresses.seenAt(address),
     };
@@ -147,7 +148,7 @@ export class GrpcTransport implements Transport {
   private onConnect(call: ConnectCall): void {
     const certificate = shownCertificate(call, this.options.secured);
     const from = call.getPeer();
-    const stream = PeerStream.accept(call, this.config);
+    const stream = PeerStream.accept(call, this.config, () => this.options.windowOf?.(from));
     if (this.context === undefined || this.closed) stream.abort(status.UNAVAILABLE, notRunning);
     else stream.awaitHello((hello) => this.onHello({ stream, hello, certificate }, from));
   }

@@ -55,7 +55,10 @@ export class LiveStream {
     this.probe = new DialProbe(hello, stream.dialled && owner.address === owner.memberAddress(), context);
     if (hello.lane === PeerLane.CONTROL) {
       this.bulk = new BulkStream(hello, owner.address, context, {
-        deliver: (messages) => this.deliver(messages),
+        deliver: (messages) => {
+          this.pulse.heardEntries();
+          this.deliver(messages);
+        },
         flush: () => owner.flush(),
         onLost: (ended) => this.onBulkLost(ended),
         // A peer that cannot get entries must not count as connected.
@@ -171,7 +174,10 @@ export class LiveStream {
 
   private onPing(ping: PeerPing): void {
     if (ping.echo) {
-      this.pulse.echoed(ping.nonce, this.lastSeenAt, ping.wallClockMs);
+      const rttMs = this.pulse.echoed(ping.nonce, this.lastSeenAt, ping.wallClockMs);
+      if (rttMs === undefined) return;
+      this.bulk?.stream?.window()?.fitToLine(rttMs, this.lastSeenAt);
+      this.context.snapshotWindowOf(this.hello.from)?.fitToLine(rttMs, this.lastSeenAt);
       return;
     }
     // The peer may lead soon, and its maintenance may have changed a firewall.

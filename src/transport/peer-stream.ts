@@ -7,6 +7,7 @@ import type { PeerHello, PeerLane } from '../gen/raftctl/v1/transport.js';
 import { buffersOf, joined, MessageReader } from '../wire/index.js';
 import type { PeerTls, TransportContext } from './context.js';
 import { DialledCall } from './dialled-call.js';
+import type { LineWindow } from './flow-window.js';
 import { decodeFrame, encodeFrame, type Frame, transportService } from './frame-codec.js';
 import { checkHello, isSameProcess, makeHello } from './hello.js';
 import { type CallStatus, describeStatus, type RefusalFacts, StatusError, trailerKeys } from './status-error.js';
@@ -40,6 +41,8 @@ export class PeerStream {
     readonly dialled: boolean,
     private readonly stream: Readable & Writable,
     private readonly config: TransportConfig,
+    /** The receive window of its connection. */
+    readonly window: () => LineWindow | undefined,
     private readonly cancel: (status: CallStatus) => void,
   ) {
     stream.on('close', () => this.finished.resolve());
@@ -48,7 +51,8 @@ export class PeerStream {
   /** The client side. A failure to connect closes the stream. @throws RaftctlError E_USAGE for a malformed address */
   static dial(address: string, tls: PeerTls | undefined, { config, clock }: TransportContext): PeerStream {
     const call = new DialledCall(address, tls, transportService.connect.path, (status) => peer.onEnded(status));
-    const peer: PeerStream = new PeerStream(true, call.stream, config, () => call.hangUp());
+    const window = () => call.window;
+    const peer: PeerStream = new PeerStream(true, call.stream, config, window, () => call.hangUp());
     const restartTimeout = () => peer.open && peer.helloTimer?.refresh();
     call.onConnected(restartTimeout);
     // The stream is ready after the TLS handshake.
@@ -70,8 +74,8 @@ export class PeerStream {
   }
 
   /** The server side. */
-  static accept(call: ConnectCall, config: TransportConfig): PeerStream {
-    const peer = new PeerStream(false, call, config, ({ code, details, incarnation, removedAsOf }) => {
+  static accept(call: ConnectCall, config: TransportConfig, window: PeerStream['window']): PeerStream {
+    const peer = new PeerStream(false, call, config, window, ({ code, details, incarnation, removedAsOf }) => {
       const metadata = new Metadata();
       if (incarnation !== undefined) metadata.set(trailerKeys.incarnation, String(incarnation));
       if (removedAsOf !== undefined) metadata.set(trailerKeys.removedAsOf, String(removedAsOf));

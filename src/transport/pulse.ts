@@ -6,8 +6,10 @@ const newestWeight = 1 / 8;
 const clockSampleRttMaxMs = 500;
 /** Whole intervals without a frame after which a stream is silent. */
 const silentIntervalsMax = 2;
+/** The same limit while entries arrive on another connection. The frames then probably wait in a router's queue. */
+const queuedIntervalsMax = 10;
 /** A round trip can be longer than the interval between pings, so this many are remembered. */
-const unansweredMax = 4;
+const unansweredMax = 16;
 /** The base round trip is the shortest of this many. Fewer could all be slowed by the start of a process. */
 const baseSamples = { min: 4, max: 10 };
 /** A link keeps breaking from this many silences in a row. */
@@ -21,8 +23,9 @@ export class Pulse {
   private nonce = 0;
   /** When the unanswered pings were sent, by nonce. */
   private readonly pingedAt = new Map<number, number>();
-  private heardInInterval = true;
-  private silentIntervals = 0;
+  /** The intervals that have ended since the last frame, and since the last entries on another connection. */
+  private intervalsSinceFrame = 0;
+  private intervalsSinceEntries = Number.POSITIVE_INFINITY;
   private recentMs: number[] = [];
   /** The peer's wall clock minus this node's monotonic clock. A jump of this node's wall clock does not affect it. */
   private wallClockLeadMs: number | undefined;
@@ -43,14 +46,21 @@ export class Pulse {
 
   /** Records that a frame has arrived. */
   heard(): void {
-    this.heardInInterval = true;
+    this.intervalsSinceFrame = 0;
+  }
+
+  /** Records that entries of the same peer have arrived on another connection. */
+  heardEntries(): void {
+    this.intervalsSinceEntries = 0;
   }
 
   /** Ends an interval. Returns true if the peer has gone silent. */
   beat(): boolean {
-    this.silentIntervals = this.heardInInterval ? 0 : this.silentIntervals + 1;
-    this.heardInInterval = false;
-    return this.silentIntervals >= silentIntervalsMax;
+    this.intervalsSinceFrame++;
+    this.intervalsSinceEntries++;
+    // The first of these intervals is not a whole one.
+    const intervalsMax = this.intervalsSinceEntries > silentIntervalsMax ? silentIntervalsMax : queuedIntervalsMax;
+    return this.intervalsSinceFrame > intervalsMax;
   }
 
   /** Starts a ping and returns its nonce. */
@@ -61,10 +71,13 @@ export class Pulse {
     return this.nonce;
   }
 
-  /** Records the echo of a recent ping, and ignores others. @param wallClockMs the peer's Unix time */
-  echoed(nonce: number, nowMs: number, wallClockMs?: number): void {
+  /**
+   * Records the echo of a recent ping, and returns its round trip. Ignores other echoes.
+   * @param wallClockMs the peer's Unix time
+   */
+  echoed(nonce: number, nowMs: number, wallClockMs?: number): number | undefined {
     const sentMs = this.pingedAt.get(nonce);
-    if (sentMs === undefined) return;
+    if (sentMs === undefined) return undefined;
     this.pingedAt.delete(nonce);
     const measured = nowMs - sentMs;
     if (wallClockMs !== undefined && measured <= clockSampleRttMaxMs) {
@@ -74,6 +87,7 @@ export class Pulse {
     if (this.recentMs.length >= baseSamples.min) this.baseRttMs = Math.round(Math.min(...this.recentMs));
     const before = this.rttMs ?? measured;
     this.rttMs = before + (measured - before) * newestWeight;
+    return measured;
   }
 }
 

@@ -2,15 +2,17 @@ import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect as connectPlain, type Socket } from 'node:net';
 import { Client, credentials, status } from '@grpc/grpc-js';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { defaultListenerLimits, Listener } from '../../src/daemon/connections/listener.js';
 import { strangerStreamsMax, streamsPerConnectionMax } from '../../src/daemon/connections/receive-window.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { ClusterServiceClient, ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
 import { KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
 import { TransportServiceService } from '../../src/gen/raftctl/v1/transport.js';
+import { FlowWindow } from '../../src/transport/index.js';
 import { windowLimits } from '../../src/transport/transport-config.js';
 import { unary } from '../control/control-server.js';
+import { waitUntil } from '../wait-until.js';
 import { RunningDaemons } from './running-daemons.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
@@ -23,6 +25,14 @@ async function dial(address: string): Promise<Socket> {
   await once(socket, 'connect');
   return socket;
 }
+
+test('both ends of the connection for appends fit their windows to the line', async () => {
+  const fitToLine = vi.spyOn(FlowWindow.prototype, 'fitToLine');
+  const running = new RunningDaemons();
+  onTestFinished(() => running.close().finally(() => fitToLine.mockRestore()));
+  await running.bootstrap([await running.start(1), await running.start(2)]);
+  await waitUntil(() => new Set(fitToLine.mock.contexts).size >= 2);
+});
 
 describe('a node with hostile callers', () => {
   let running: RunningDaemons;

@@ -35,31 +35,73 @@ async function lineOf(rttMs: number) {
     return waitUntil(() => missingBytes === 0 && !session.pendingSettingsAck);
   };
 
-  /** Sends kilobytes before and during a ping. Returns the window that the sender then has, to the nearest 100 kB. */
-  return async (kilobytes: number, pingMs: number) => {
-    await send(kilobytes);
-    nowMs += 1000;
-    window.adjust(nowMs);
-    await send(kilobytes);
-    pings.shift()?.(pingMs);
+  /** The window that the sender has, to the nearest 100 kB. */
+  const windowOfSender = async () => {
     await waitUntil(() => !session.pendingSettingsAck);
     return Math.round((sender.session?.remoteSettings.initialWindowSize ?? 0) / 100_000) * 100;
+  };
+
+  return {
+    /** Sends kilobytes before and during a ping, and returns the window. */
+    async windowAfter(kilobytes: number, pingMs: number) {
+      await send(kilobytes);
+      nowMs += 1000;
+      window.adjust(nowMs);
+      await send(kilobytes);
+      pings.shift()?.(pingMs);
+      return windowOfSender();
+    },
+    /** Sends kilobytes before each round trip of the control connection, and returns the window after each. */
+    async windowsAfter(kilobytes: number, roundTripsMs: number[], intervalMs = 1000) {
+      const windows: number[] = [];
+      for (const roundTripMs of roundTripsMs) {
+        await send(kilobytes);
+        nowMs += intervalMs;
+        window.fitToLine(roundTripMs, nowMs);
+        windows.push(await windowOfSender());
+      }
+      return windows;
+    },
   };
 }
 
 test('the window of a distant sender grows with its rate, up to the limit', async () => {
-  const windowAfter = await lineOf(250);
+  const { windowAfter } = await lineOf(250);
   const windows: number[] = [];
   for (const kilobytes of [10, 100, 100, 300, 10, 900]) windows.push(await windowAfter(kilobytes, 250));
   expect(windows).toEqual([100, 400, 400, 1200, 1200, 2000]);
 });
 
 test('a near sender keeps the small window, even if it is busy', async () => {
-  const windowAfter = await lineOf(1);
+  const { windowAfter } = await lineOf(1);
   expect(await windowAfter(2000, 100)).toBe(100);
 });
 
 test('the burst after a lost packet does not widen the window', async () => {
-  const windowAfter = await lineOf(250);
+  const { windowAfter } = await lineOf(250);
   expect(await windowAfter(900, 700)).toBe(100);
+});
+
+test('the window doubles on a lossy line while the control connection is timely, up to 16 round trips', async () => {
+  const { windowsAfter } = await lineOf(250);
+  expect(await windowsAfter(300, [250, 250, 250, 250, 250, 250, 250])).toEqual([100, 100, 200, 400, 800, 1200, 1200]);
+});
+
+test('a queue in a router narrows the window to four round trips, and the data keeps flowing', async () => {
+  const { windowAfter, windowsAfter } = await lineOf(250);
+  expect(await windowAfter(900, 250)).toBe(2000);
+  expect(await windowsAfter(300, [900, 900, 900, 900])).toEqual([2000, 2000, 300, 300]);
+});
+
+test('a pause of the sender does not widen the window of a slow line', async () => {
+  const { windowsAfter } = await lineOf(250);
+  expect(await windowsAfter(300, [900, 900, 250, 250, 900])).toEqual([100, 100, 100, 100, 100]);
+});
+
+test('lost packets of the control connection do not narrow the window', async () => {
+  const { windowAfter, windowsAfter } = await lineOf(250);
+  await windowAfter(900, 250);
+  expect(await windowsAfter(300, [900, 900, 250])).toEqual([2000, 2000, 2000]);
+  // These pings were sent together, and have waited for the same packet.
+  expect(await windowsAfter(1, [900, 900, 900, 900, 900], 100)).toEqual([2000, 2000, 2000, 2000, 2000]);
 });

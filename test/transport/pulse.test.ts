@@ -18,6 +18,18 @@ describe('the pulse of a stream', () => {
     }
   });
 
+  it.each([
+    { entriesUntil: 5, lostAt: 7 },
+    { entriesUntil: Infinity, lostAt: 11 },
+  ])('is lost at beat $lostAt if entries arrive elsewhere until beat $entriesUntil', ({ entriesUntil, lostAt }) => {
+    const pulse = new Pulse();
+    const beats = Array.from({ length: 20 }, (_, at) => {
+      if (at < entriesUntil) pulse.heardEntries();
+      return pulse.beat();
+    });
+    expect(beats.indexOf(true) + 1).toBe(lostAt);
+  });
+
   it('survives a pause of this process, which counts as one interval', () => {
     const pulse = new Pulse();
     pulse.beat();
@@ -28,9 +40,9 @@ describe('the pulse of a stream', () => {
 
   it('measures a round trip that is longer than the interval, but forgets old pings', () => {
     const pulse = new Pulse();
-    const nonces = [0, 1000, 2000, 3000, 4000].map((ms) => pulse.ping(ms));
-    for (const at of [0, 3]) pulse.echoed(nonces[at]!, 4200);
-    expect(pulse.rttMs).toBe(1200);
+    const nonces = Array.from({ length: 17 }, (_, second) => pulse.ping(second * 1000));
+    expect([0, 10].map((at) => pulse.echoed(nonces[at]!, 16_200))).toEqual([undefined, 6200]);
+    expect(pulse.rttMs).toBe(6200);
   });
 
   it('smooths the round-trip time, and counts each echo once', () => {

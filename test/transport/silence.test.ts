@@ -1,13 +1,15 @@
 import { type AddressInfo, createServer } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import type { LinkStatus } from '../../src/node/ports.js';
+import { Pulse } from '../../src/transport/pulse.js';
 import { append, message, Nodes } from './network.js';
 import { Wire } from './wire.js';
 
 const nodes = new Nodes();
 const wires: Wire[] = [];
 afterEach(async () => {
+  vi.restoreAllMocks();
   await nodes.stop();
   for (const wire of wires.splice(0)) wire.close();
 });
@@ -87,6 +89,19 @@ describe('the connection for appends', () => {
     one.transport.send([append(1, 2, 1, 10)]);
     await two.until(() => two.received.length > 0);
     expect(two.received).toMatchObject([{ index: 1 }]);
+  });
+
+  it('keeps the link while heartbeats are late, but not for ever', async () => {
+    const { one, two, wire } = await wired();
+    const beat = vi.spyOn(Pulse.prototype, 'beat');
+    wire.freezeOldestOneWay();
+    let index = 1;
+    await two.until(() => {
+      one.transport.send([append(1, 2, index++, 10)]);
+      return two.unreachable.length > 0;
+    });
+    // Both nodes beat. Without the appends, the link would end after three beats of each.
+    expect(beat.mock.calls.length).toBeGreaterThan(12);
   });
 
   it('ends the link if it cannot be replaced', async () => {

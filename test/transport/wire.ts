@@ -36,6 +36,11 @@ export class Wire {
     for (const socket of [...this.sockets].slice(-2)) socket.pause();
   }
 
+  /** Freezes only what the dialling node sends on its first connection. */
+  freezeOldestOneWay(): void {
+    [...this.sockets][0]?.pause();
+  }
+
   /** Refuses new connections, and breaks the one that was opened last. */
   banNewest(): void {
     this.server.close();

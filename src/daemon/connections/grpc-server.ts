@@ -8,7 +8,7 @@ import { Admission, Callers, Dispatcher, type Rank } from '../../control/index.j
 import { LeaseService, WatchService } from '../../gen/etcdserverpb/etcd.js';
 import { ProposalServiceService } from '../../gen/raftctl/v1/proposal.js';
 import { TransportServiceService } from '../../gen/raftctl/v1/transport.js';
-import { transportServerOptions, windowLimits } from '../../transport/index.js';
+import { type FlowWindow, transportServerOptions, windowLimits } from '../../transport/index.js';
 import type { Credentials } from '../credentials.js';
 import type { DaemonOptions } from '../daemon-options.js';
 import { memoryUsage, monotonicClock, openFilesMax } from '../host.js';
@@ -133,6 +133,11 @@ export class GrpcServer {
   markPeer(from: string): void {
     this.#pacer.exempt(from);
     this.listener.connections.markMember(from);
+  }
+
+  /** The receive window of the connection from this HOST:PORT, once it has made an authenticated call. */
+  windowOf(from: string): FlowWindow | undefined {
+    return this.#windows.windowOf(from);
   }
 
   /** Sends GOAWAY and stops listening. Open calls go on, and clients send new ones to other nodes. */

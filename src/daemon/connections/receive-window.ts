@@ -21,7 +21,7 @@ export class ReceiveWindows {
   readonly #narrow = new Map<string, ServerHttp2Session>();
   /** Widened sessions that still have the limit `streamsPerConnectionMax`. */
   readonly #limited = new Map<string, ServerHttp2Session>();
-  readonly #widened = new Set<FlowWindow>();
+  readonly #widened = new Map<string, FlowWindow>();
   #sampler: NodeJS.Timeout | undefined;
 
   constructor(servers: readonly Http2Server[]) {
@@ -36,9 +36,15 @@ export class ReceiveWindows {
     const window = new FlowWindow(session, limits);
     session.settings({ maxConcurrentStreams: streamsPerConnectionMax });
     this.#limited.set(from, session);
-    this.#widened.add(window);
-    session.once('close', () => this.#widened.delete(window));
+    this.#widened.set(from, window);
+    session.once('close', () => {
+      if (this.#widened.get(from) === window) this.#widened.delete(from);
+    });
     this.#sampler ??= setInterval(() => this.#adjustAll(), windowSampleMs).unref();
+  }
+
+  windowOf(from: string): FlowWindow | undefined {
+    return this.#widened.get(from);
   }
 
   /** Leaves it to the node's limits how many calls a widened connection has. Those refuse a call with an error. */
@@ -50,7 +56,7 @@ export class ReceiveWindows {
 
   #adjustAll(): void {
     const nowMs = monotonicClock();
-    for (const window of this.#widened) window.adjust(nowMs);
+    for (const window of this.#widened.values()) window.adjust(nowMs);
     if (this.#widened.size > 0) return;
     clearInterval(this.#sampler);
     this.#sampler = undefined;
