@@ -49,6 +49,8 @@ export class NodeContext {
   leaderSinceMs: number | undefined;
   /** The tick at which this node last found or lost a leader. */
   leaderChangedTick = 0;
+  /** Set before the hand-over of a shutdown. `stopping` is set after it. */
+  isShuttingDown = false;
   stopping = false;
   /** Set if the cluster was recovered to this incarnation without this node. */
   supersededBy: number | undefined;

@@ -42,6 +42,7 @@ export class RaftNode implements NodeApi {
   async stop(call?: CallOptions): Promise<void> {
     const { context, options } = this;
     if (context.stopping) return;
+    context.isShuttingDown = true;
     if (context.isLeader && context.quorum.isReachable) {
       await handOver(context, call).catch((error) =>
         options.logger.info('stopping as leader', { reason: messageOf(error) }),

@@ -4,7 +4,6 @@ import { type Message, MessageType } from '../gen/raft/v1/raft.js';
 import type { SendSnapshotResponse } from '../gen/raftctl/v1/transport.js';
 import type { SnapshotSink } from '../node/ports.js';
 import type { TransportContext } from './context.js';
-import type { LineWindow } from './flow-window.js';
 import type { SnapshotPart } from './frame-codec.js';
 import { admit, checkHello, type HelloVerdict, shownCertificate } from './hello.js';
 import { StatusError } from './status-error.js';
@@ -52,12 +51,6 @@ export class SnapshotReceiver {
       if (sink !== undefined) await sink.abort().catch(() => {});
       this.calls.delete(call);
     }
-  }
-
-  /** The receive window of the open call from a peer. */
-  windowOf(peer: number): LineWindow | undefined {
-    for (const [call, sender] of this.calls) if (sender === peer) return this.context.windowOf?.(call.getPeer());
-    return undefined;
   }
 
   close(): void {

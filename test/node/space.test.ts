@@ -200,7 +200,7 @@ describe('a cluster', () => {
     expect(await get(leader, 'a', Consistency.LINEARIZABLE)).toBe('"first"');
   });
 
-  it('hands over neither on request nor for a low disk while a majority is full', async () => {
+  it('hands over only at its shutdown while a majority is full', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3, 4, 5], reserves);
     const leader = await cluster.leader();
     await put(leader, 'a', '"first"');
@@ -211,6 +211,8 @@ describe('a cluster', () => {
     await cluster.turns(leader.id, 100);
     expect(leader.node.isLeader()).toBe(true);
     expect(await get(leader, 'a', Consistency.LINEARIZABLE)).toBe('"first"');
+    await leader.node.stop();
+    expect(cluster.at(roomy!).node.isLeader()).toBe(true);
   });
 
   it('lets a full leader hand over to a voter that reaches a majority without it', async () => {

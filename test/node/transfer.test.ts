@@ -143,6 +143,14 @@ describe('a transfer of the leadership is refused', () => {
     expect(await leader.node.transferLeader(others[0], undefined)).toMatchObject({ to: others[0] });
   });
 
+  it('to distant voters, unless the leader shuts down', async () => {
+    const { leader, others } = await three();
+    cluster.network.rttMs = () => 20 * tickMs;
+    await expect(leader.node.stepDown(0)).rejects.toMatchObject({ code: 'E_REFUSED', hint: 'raftctl check net' });
+    await leader.node.stop();
+    expect(others.filter((id) => cluster.at(id).node.isLeader())).toHaveLength(1);
+  });
+
   it('while another one runs, which names the leader when it ends', async () => {
     const { leader, others } = await three();
     cluster.network.lose(MessageType.TIMEOUT_NOW, ...others);

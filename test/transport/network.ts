@@ -6,7 +6,6 @@ import { seededRandom } from '../../src/base/random.js';
 import { Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { type Member, type PeerMembers, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import type { LinkStatus, PeerIdentity, PeerSighting, TransportEvents } from '../../src/node/ports.js';
-import type { LineWindow } from '../../src/transport/flow-window.js';
 import { GrpcTransport, type TransportConfig, transportServerOptions } from '../../src/transport/index.js';
 
 /** A message with defaults for all other fields. */
@@ -39,7 +38,6 @@ export interface NodeSetup {
   readonly server?: ServerOptions;
   /** Addresses at which members may be. */
   readonly seeds?: readonly string[];
-  readonly windowOf?: (from: string) => LineWindow | undefined;
   readonly onMessages?: TransportEvents['onMessages'];
   readonly onAdopt?: TransportEvents['onAdopt'];
   readonly onSnapshotOffered?: TransportEvents['onSnapshotOffered'];
@@ -148,7 +146,6 @@ export class TestNode {
       random: seededRandom(this.id),
       tlsFor: () => undefined,
       secured: false,
-      windowOf: this.setup.windowOf ?? (() => undefined),
       seeds: this.setup.seeds ?? [],
       config: { ...testConfig, ...this.setup.config },
     });

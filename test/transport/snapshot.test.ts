@@ -96,19 +96,6 @@ describe('a snapshot', () => {
     expect(sink.bytes).toBe(200 * chunkBytes);
   });
 
-  it('gives its window the round trips of the control connection', async () => {
-    const gate = deferred<void>();
-    const fitted = new Set<string>();
-    const windowOf = (from: string) => ({ fitToLine: () => fitted.add(from) });
-    const [one, two] = await pair(new RecordingSink(() => gate.promise), { windowOf });
-    const sending = one.transport.sendSnapshot(snapshotMessage(1, 2), file(1), () => {});
-    // The other window belongs to the connection for appends.
-    await two.until(() => fitted.size === 2);
-    gate.resolve();
-    await sending;
-    expect(two.staged).toHaveLength(1);
-  });
-
   it('that is not wanted is refused, with the reason', async () => {
     const onSnapshotOffered = () => Promise.reject(new Error('index 10 is applied already'));
     const [one, two] = await pair(new RecordingSink(), { onSnapshotOffered });

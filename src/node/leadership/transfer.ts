@@ -158,17 +158,8 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
     const message = `node ${target} could not win an election: it does not reach ${nounWithIds('node', missing)}`;
     throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl check net' });
   }
-  // A stopping leader is replaced in any case, so it skips the next two checks.
-  if (isTooFarToWin(context, target) && !context.stopping) {
-    const message = `node ${target} might not win an election: its round trip to a majority exceeds its election timeout`;
-    throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl check net' });
-  }
-  const disks = blockingDisks(context, link);
-  if (disks.length > 0 && !context.stopping) {
-    const message = `node ${target} could commit nothing, and reads might stop: too many disks are full or hung`;
-    const facts = [`no entries are stored by ${nounWithIds('node', disks)}`];
-    throw new RaftctlError('E_REFUSED', message, { facts, hint: 'raftctl doctor' });
-  }
+  // A leader that shuts down is replaced in any case, and a transfer is faster than an election.
+  if (!context.isShuttingDown) checkProspects(context, target);
   // Entries that this leader holds back go out as soon as the transfer starts.
   const lag = raftLog.lastIndex() - context.matchOf(target) - context.batcher.heldEntries(target);
   if (lag > maxLag) {
@@ -177,12 +168,32 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
   }
 }
 
-/** Whether a voter's votes would arrive after its election timeout. That timeout differs during a rolling change. */
+/** Throws if `target` would probably lose its election, or could commit nothing after it. */
+function checkProspects(context: NodeContext, target: number): void {
+  if (isTooFarToWin(context, target)) {
+    const timeout = `its election timeout of ${formatDuration(electionTimeoutOf(context, target))}`;
+    const message = `node ${target} might not win an election: its round trip to a majority exceeds ${timeout}`;
+    throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl check net' });
+  }
+  const disks = blockingDisks(context, context.linkTo(target));
+  if (disks.length > 0) {
+    const message = `node ${target} could commit nothing, and reads might stop: too many disks are full or hung`;
+    const facts = [`no entries are stored by ${nounWithIds('node', disks)}`];
+    throw new RaftctlError('E_REFUSED', message, { facts, hint: 'raftctl doctor' });
+  }
+}
+
+/** Whether the votes for a voter would arrive after its election timeout. */
 export function isTooFarToWin(context: NodeContext, leader: number): boolean {
-  const { tickMs, electionTicks } = context.linkTo(leader)?.abilities ?? {};
-  const timeoutMs = tickMs && electionTicks ? tickMs * electionTicks : context.electionTimeoutMs;
   const facts = successionOf(context);
+  const timeoutMs = electionTimeoutOf(context, leader);
   return voterSets(context.applied.confState).some((voters) => isTooFar(facts, { leader, voters }, timeoutMs));
+}
+
+/** In milliseconds. It differs from this node's during a rolling change. */
+function electionTimeoutOf(context: NodeContext, peer: number): number {
+  const { tickMs, electionTicks } = context.linkTo(peer)?.abilities ?? {};
+  return tickMs && electionTicks ? tickMs * electionTicks : context.electionTimeoutMs;
 }
 
 /**
@@ -253,7 +264,9 @@ function noSuccessorError(context: NodeContext, failures: readonly string[]): Ra
     return declinesLeadership ? `node ${id} does not want to lead: ${whyDeclines(context, id).reason}` : [];
   });
   const declining = voters.find(({ connected, declinesLeadership }) => connected && declinesLeadership);
-  const hint = declining ? whyDeclines(context, declining.id).hint : 'raftctl status';
+  const isAnyTooFar = voters.some(({ id }) => isTooFarToWin(context, id));
+  const otherHint = isAnyTooFar ? 'raftctl check net' : 'raftctl status';
+  const hint = declining ? whyDeclines(context, declining.id).hint : otherHint;
   const message = `there is no other voter that node ${options.id} could hand over to: it remains the leader`;
   return new RaftctlError('E_REFUSED', message, { facts: [...failures, ...others], hint });
 }
