@@ -6,7 +6,7 @@ import type { QuietLog } from '../base/quiet-log.js';
 import type { Random } from '../base/random.js';
 import type { PeerAddress } from '../gen/raftctl/v1/transport.js';
 import type { MonotonicClock, PeerIdentity, TransportEvents } from '../node/ports.js';
-import type { LineWindow } from './flow-window.js';
+import type { FlowWindow } from './flow-window.js';
 import { hostLookup } from './host-lookup.js';
 import type { TransportConfig } from './transport-config.js';
 
@@ -22,7 +22,7 @@ export interface GrpcTransportOptions {
   /** Called with the remote HOST:PORT of each inbound connection that carries an admitted peer. */
   readonly onPeerConnection?: (from: string) => void;
   /** The receive window of the inbound connection from this HOST:PORT. */
-  readonly windowOf?: (from: string) => LineWindow | undefined;
+  readonly windowOf?: (from: string) => FlowWindow | undefined;
   /** Addresses to try for members that do not answer at their own (`--join`). */
   readonly seeds?: readonly string[];
   /** Overrides `defaultTransportConfig`. */
@@ -41,8 +41,6 @@ export interface TransportContext extends GrpcTransportOptions {
   freeSeeds(): readonly string[];
   /** The connected members that advertise another address than the member list has. */
   movedPeers(): readonly PeerAddress[];
-  /** The receive window of the snapshot that a peer is sending, if any. */
-  snapshotWindowOf(peer: number): LineWindow | undefined;
   /** A peer has connected or disconnected. The others learn it at once, because they choose leaders by it. */
   onLinksChanged(): void;
   /** A peer reports a moved member. The address is only a hint: the hello verifies it. */

@@ -6,17 +6,14 @@ export interface WindowLimits {
   readonly bytesMax: number;
 }
 
-/** The part of a window that the link to a peer controls. */
-export type LineWindow = Pick<FlowWindow, 'fitToLine'>;
-
 /** How often `FlowWindow.adjust` should be called. */
 export const windowSampleMs = 100;
 /** HTTP/2 returns a window in halves, so a steady rate needs two round trips of data. Four let the rate double. */
 const roundTrips = 4;
 /** A lost packet holds back all later data for several round trips, so a lossy line needs a larger window. */
 const lossyRoundTrips = 16;
-/** A queue is too long if it delays a ping by this much. */
-const queueMsMax = 250;
+/** A round trip above this, and above `roundTrips` of the shortest, shows a long queue in a router. */
+const congestedRttMs = 1000;
 /** A lost packet also delays pings, but rarely this many in a row. */
 const lineSampleCount = 3;
 /** Pings that are closer together can be delayed by the same lost packet. */
@@ -37,6 +34,9 @@ export class FlowWindow {
   private bytes = 0;
   private rttMs = Number.POSITIVE_INFINITY;
   private isPinging = false;
+  private wasPingLate = false;
+  /** If other traffic causes the queue, a narrower window only lowers the rate. So it narrows once for each queue. */
+  private hasNarrowed = false;
   private checkedAtMs = Number.NEGATIVE_INFINITY;
   private bytesReadAtPing = 0;
   /** The largest value of `bytes` so far. Only the window of a stream shrinks, not that of the connection. */
@@ -76,12 +76,16 @@ export class FlowWindow {
     this.samples = [...this.samples, { atMs: nowMs, rttMs, bytesRead }].slice(-lineSampleCount);
     const [first] = this.samples;
     if (first === undefined || this.samples.length < lineSampleCount) return;
-    const bytesPerRoundTrip = ((bytesRead - first.bytesRead) / (nowMs - first.atMs)) * this.rttMs;
-    const late = this.samples.filter((sample) => sample.rttMs > this.rttMs + queueMsMax).length;
-    if (late === 0 && rttMs <= 1.5 * this.rttMs) {
-      this.resize(Math.max(bytes, Math.min(bytesPerRoundTrip * lossyRoundTrips, 2 * bytes)));
-    } else if (late === lineSampleCount) {
-      this.resize(Math.min(bytes, bytesPerRoundTrip * roundTrips));
+    const bytesPerMs = (bytesRead - first.bytesRead) / (nowMs - first.atMs);
+    const rttsMs = this.samples.map((sample) => sample.rttMs);
+    const limitMs = Math.max(congestedRttMs, roundTrips * this.rttMs);
+    if (rttMs <= 1.5 * this.rttMs && Math.max(...rttsMs) <= 2 * this.rttMs) {
+      this.hasNarrowed = false;
+      const lossyBytes = bytesPerMs * this.rttMs * lossyRoundTrips;
+      if (this.wasPingLate && lossyBytes > bytes) this.resize(Math.min(lossyBytes, 2 * bytes));
+    } else if (Math.min(...rttsMs) > limitMs && !this.hasNarrowed) {
+      this.resize(Math.min(bytes, bytesPerMs * limitMs));
+      this.hasNarrowed = this.bytes < bytes;
     }
   }
 
@@ -94,8 +98,9 @@ export class FlowWindow {
       this.isPinging = false;
       if (error !== null || session.closed || session.destroyed) return;
       this.rttMs = Math.min(this.rttMs, durationMs);
-      // A late answer has waited in a queue or for a lost packet. Then the line is the limit, not the window.
-      if (durationMs > 2 * this.rttMs) return;
+      // A late answer has waited in a queue or for a lost packet. Only `fitToLine` can tell which.
+      this.wasPingLate = durationMs > 2 * this.rttMs;
+      if (this.wasPingLate) return;
       const bytesPerMs = (session.socket.bytesRead - this.bytesReadAtPing) / durationMs;
       this.resize(Math.max(this.bytes, bytesPerMs * this.rttMs * roundTrips));
     });

@@ -64,7 +64,6 @@ export class GrpcTransport implements Transport {
       quietLog: new QuietLog(logger, clock),
       freeSeeds: () => seeds.filter((seed) => !live().some(({ addresses }) => addresses.present === seed)),
       movedPeers: () => live().flatMap(({ id, addresses: { elsewhere: address } }) => (address ? { id, address } : [])),
-      snapshotWindowOf: (peer) => this.receiver?.windowOf(peer),
       onLinksChanged: () => this.announceIntent(),
       onPeerMoved: ({ id, address }) => this.peers.get(id)?.addresses.seenAt(address),
     };

@@ -175,9 +175,7 @@ export class LiveStream {
   private onPing(ping: PeerPing): void {
     if (ping.echo) {
       const rttMs = this.pulse.echoed(ping.nonce, this.lastSeenAt, ping.wallClockMs);
-      if (rttMs === undefined) return;
-      this.bulk?.stream?.window()?.fitToLine(rttMs, this.lastSeenAt);
-      this.context.snapshotWindowOf(this.hello.from)?.fitToLine(rttMs, this.lastSeenAt);
+      if (rttMs !== undefined) this.bulk?.stream?.window()?.fitToLine(rttMs, this.lastSeenAt);
       return;
     }
     // The peer may lead soon, and its maintenance may have changed a firewall.

@@ -7,7 +7,7 @@ import type { PeerHello, PeerLane } from '../gen/raftctl/v1/transport.js';
 import { buffersOf, joined, MessageReader } from '../wire/index.js';
 import type { PeerTls, TransportContext } from './context.js';
 import { DialledCall } from './dialled-call.js';
-import type { LineWindow } from './flow-window.js';
+import type { FlowWindow } from './flow-window.js';
 import { decodeFrame, encodeFrame, type Frame, transportService } from './frame-codec.js';
 import { checkHello, isSameProcess, makeHello } from './hello.js';
 import { type CallStatus, describeStatus, type RefusalFacts, StatusError, trailerKeys } from './status-error.js';
@@ -42,7 +42,7 @@ export class PeerStream {
     private readonly stream: Readable & Writable,
     private readonly config: TransportConfig,
     /** The receive window of its connection. */
-    readonly window: () => LineWindow | undefined,
+    readonly window: () => FlowWindow | undefined,
     private readonly cancel: (status: CallStatus) => void,
   ) {
     stream.on('close', () => this.finished.resolve());

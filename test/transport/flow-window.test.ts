@@ -82,26 +82,36 @@ test('the burst after a lost packet does not widen the window', async () => {
   expect(await windowAfter(900, 700)).toBe(100);
 });
 
-test('the window doubles on a lossy line while the control connection is timely, up to 16 round trips', async () => {
-  const { windowsAfter } = await lineOf(250);
+test('the window doubles on a lossy line, up to 16 round trips of data', async () => {
+  const { windowAfter, windowsAfter } = await lineOf(250);
+  await windowAfter(300, 700);
   expect(await windowsAfter(300, [250, 250, 250, 250, 250, 250, 250])).toEqual([100, 100, 200, 400, 800, 1200, 1200]);
 });
 
-test('a queue in a router narrows the window to four round trips, and the data keeps flowing', async () => {
-  const { windowAfter, windowsAfter } = await lineOf(250);
-  expect(await windowAfter(900, 250)).toBe(2000);
-  expect(await windowsAfter(300, [900, 900, 900, 900])).toEqual([2000, 2000, 300, 300]);
+test('the window does not double on a line without loss', async () => {
+  const { windowsAfter } = await lineOf(250);
+  expect(await windowsAfter(300, [250, 250, 250, 250])).toEqual([100, 100, 100, 100]);
 });
 
 test('a pause of the sender does not widen the window of a slow line', async () => {
-  const { windowsAfter } = await lineOf(250);
+  const { windowAfter, windowsAfter } = await lineOf(250);
+  await windowAfter(300, 900);
   expect(await windowsAfter(300, [900, 900, 250, 250, 900])).toEqual([100, 100, 100, 100, 100]);
 });
 
-test('lost packets of the control connection do not narrow the window', async () => {
+test('a long queue in a router narrows the window to a second of data, once for each queue', async () => {
+  const { windowAfter, windowsAfter } = await lineOf(250);
+  expect(await windowAfter(900, 250)).toBe(2000);
+  expect(await windowsAfter(600, [3000, 3000, 3000])).toEqual([2000, 2000, 600]);
+  // Other traffic keeps the queue full.
+  expect(await windowsAfter(200, [3000, 3000, 3000])).toEqual([600, 600, 600]);
+  expect(await windowsAfter(200, [250, 250, 250, 3000, 3000, 3000])).toEqual([600, 600, 600, 600, 600, 200]);
+});
+
+test('a short queue or a lost packet does not narrow the window', async () => {
   const { windowAfter, windowsAfter } = await lineOf(250);
   await windowAfter(900, 250);
-  expect(await windowsAfter(300, [900, 900, 250])).toEqual([2000, 2000, 2000]);
+  expect(await windowsAfter(300, [900, 900, 900, 3000, 3000, 250])).toEqual(Array(6).fill(2000));
   // These pings were sent together, and have waited for the same packet.
-  expect(await windowsAfter(1, [900, 900, 900, 900, 900], 100)).toEqual([2000, 2000, 2000, 2000, 2000]);
+  expect(await windowsAfter(1, [3000, 3000, 3000, 3000, 3000], 100)).toEqual(Array(5).fill(2000));
 });
