@@ -12,11 +12,11 @@ export const windowSampleMs = 100;
 const roundTrips = 4;
 /** A lost packet holds back all later data for several round trips, so a lossy line needs a larger window. */
 const lossyRoundTrips = 16;
-/** A round trip above this, and above `roundTrips` of the shortest, shows a long queue in a router. */
+/** A longer round trip shows a long queue in a router. A distant sender's limit is `roundTrips` base round trips. */
 const congestedRttMs = 1000;
-/** A lost packet also delays pings, but rarely this many in a row. */
+/** Control pings that are judged together. Lost packets rarely delay them all. */
 const lineSampleCount = 3;
-/** Pings that are closer together can be delayed by the same lost packet. */
+/** The minimum time between those pings, so that one lost packet does not delay them all. */
 const lineSampleGapMs = 500;
 
 /** A round trip of the control connection, and the bytes that the measured connection had read by then. */
@@ -32,7 +32,8 @@ interface LineSample {
  */
 export class FlowWindow {
   private bytes = 0;
-  private rttMs = Number.POSITIVE_INFINITY;
+  /** The shortest round trip so far. */
+  private baseRttMs = Number.POSITIVE_INFINITY;
   private isPinging = false;
   private wasPingLate = false;
   /** If other traffic causes the queue, a narrower window only lowers the rate. So it narrows once for each queue. */
@@ -63,8 +64,8 @@ export class FlowWindow {
   }
 
   /**
-   * Widens the window on a lossy line, and narrows it if a router's queue is long. This connection's own pings are late
-   * in both cases. Those of the peer's control connection are late only in the second, because it carries little data.
+   * Widens the window on a lossy line, and narrows it if a router's queue is long. Both faults delay this connection's
+   * pings. The control connection carries little data, so only a queue delays most of its pings.
    * @param rttMs the newest round trip of the control connection
    */
   fitToLine(rttMs: number, nowMs: number): void {
@@ -72,16 +73,16 @@ export class FlowWindow {
     const last = this.samples.at(-1);
     if (session.closed || session.destroyed || (last !== undefined && nowMs - last.atMs < lineSampleGapMs)) return;
     const { bytesRead } = session.socket;
-    this.rttMs = Math.min(this.rttMs, rttMs);
+    this.baseRttMs = Math.min(this.baseRttMs, rttMs);
     this.samples = [...this.samples, { atMs: nowMs, rttMs, bytesRead }].slice(-lineSampleCount);
     const [first] = this.samples;
     if (first === undefined || this.samples.length < lineSampleCount) return;
     const bytesPerMs = (bytesRead - first.bytesRead) / (nowMs - first.atMs);
     const rttsMs = this.samples.map((sample) => sample.rttMs);
-    const limitMs = Math.max(congestedRttMs, roundTrips * this.rttMs);
-    if (rttMs <= 1.5 * this.rttMs && Math.max(...rttsMs) <= 2 * this.rttMs) {
+    const limitMs = Math.max(congestedRttMs, roundTrips * this.baseRttMs);
+    if (rttMs <= 1.5 * this.baseRttMs && Math.max(...rttsMs) <= 2 * this.baseRttMs) {
       this.hasNarrowed = false;
-      const lossyBytes = bytesPerMs * this.rttMs * lossyRoundTrips;
+      const lossyBytes = bytesPerMs * this.baseRttMs * lossyRoundTrips;
       if (this.wasPingLate && lossyBytes > bytes) this.resize(Math.min(lossyBytes, 2 * bytes));
     } else if (Math.min(...rttsMs) > limitMs && !this.hasNarrowed) {
       this.resize(Math.min(bytes, bytesPerMs * limitMs));
@@ -97,12 +98,12 @@ export class FlowWindow {
     session.ping((error, durationMs) => {
       this.isPinging = false;
       if (error !== null || session.closed || session.destroyed) return;
-      this.rttMs = Math.min(this.rttMs, durationMs);
+      this.baseRttMs = Math.min(this.baseRttMs, durationMs);
       // A late answer has waited in a queue or for a lost packet. Only `fitToLine` can tell which.
-      this.wasPingLate = durationMs > 2 * this.rttMs;
+      this.wasPingLate = durationMs > 2 * this.baseRttMs;
       if (this.wasPingLate) return;
       const bytesPerMs = (session.socket.bytesRead - this.bytesReadAtPing) / durationMs;
-      this.resize(Math.max(this.bytes, bytesPerMs * this.rttMs * roundTrips));
+      this.resize(Math.max(this.bytes, bytesPerMs * this.baseRttMs * roundTrips));
     });
   }
 

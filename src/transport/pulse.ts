@@ -6,7 +6,7 @@ const newestWeight = 1 / 8;
 const clockSampleRttMaxMs = 500;
 /** Whole intervals without a frame after which a stream is silent. */
 const silentIntervalsMax = 2;
-/** The same limit while entries arrive on another connection. The frames then probably wait in a router's queue. */
+/** The limit while entries still arrive on the bulk stream. The frames are then probably late, not lost. */
 const queuedIntervalsMax = 10;
 /** A round trip can be longer than the interval between pings, so this many are remembered. */
 const unansweredMax = 16;
@@ -23,7 +23,7 @@ export class Pulse {
   private nonce = 0;
   /** When the unanswered pings were sent, by nonce. */
   private readonly pingedAt = new Map<number, number>();
-  /** The intervals that have ended since the last frame, and since the last entries on another connection. */
+  /** The intervals that have ended since the last frame, and since the last entries. */
   private intervalsSinceFrame = 0;
   private intervalsSinceEntries = Number.POSITIVE_INFINITY;
   private recentMs: number[] = [];
@@ -49,7 +49,7 @@ export class Pulse {
     this.intervalsSinceFrame = 0;
   }
 
-  /** Records that entries of the same peer have arrived on another connection. */
+  /** Records that entries of the same peer have arrived on the bulk stream. */
   heardEntries(): void {
     this.intervalsSinceEntries = 0;
   }
@@ -58,7 +58,7 @@ export class Pulse {
   beat(): boolean {
     this.intervalsSinceFrame++;
     this.intervalsSinceEntries++;
-    // The first of these intervals is not a whole one.
+    // The counts include the interval in which the data arrived, so they must exceed the limits.
     const intervalsMax = this.intervalsSinceEntries > silentIntervalsMax ? silentIntervalsMax : queuedIntervalsMax;
     return this.intervalsSinceFrame > intervalsMax;
   }

@@ -130,7 +130,7 @@ export class PreferredZone {
       const { connected, declinesLeadership, lastSeenMs = 0 } = context.linkTo(id) ?? {};
       if (!voters.includes(id) || !connected || declinesLeadership || lastSeenMs > context.electionTimeoutMs)
         return false;
-      if (isTooFarToWin(context, id)) return false;
+      if (isTooFarToWin(context, id, facts)) return false;
       return context.matchOf(id) >= index && countCutOff(facts, id) === 0;
     });
   }

@@ -99,7 +99,8 @@ export function successors(context: NodeContext, among?: readonly number[], goal
   const isWilling = (link?: LinkStatus) => link?.connected && !link.declinesLeadership;
   const isAble = (id: number) => id !== context.options.id && context.isVoter(id) && isWilling(context.linkTo(id));
   const ranked = rankSuccessors(facts, (among ?? facts.voters).filter(isAble));
-  return ranked.sort((a, b) => Number(isTooFarToWin(context, a)) - Number(isTooFarToWin(context, b)));
+  const tooFar = ranked.filter((id) => isTooFarToWin(context, id, facts));
+  return [...ranked.filter((id) => !tooFar.includes(id)), ...tooFar];
 }
 
 /** This leader's input for the choice of a successor. */
@@ -184,13 +185,12 @@ function checkProspects(context: NodeContext, target: number): void {
 }
 
 /** Whether the votes for a voter would arrive after its election timeout. */
-export function isTooFarToWin(context: NodeContext, leader: number): boolean {
-  const facts = successionOf(context);
+export function isTooFarToWin(context: NodeContext, leader: number, facts = successionOf(context)): boolean {
   const timeoutMs = electionTimeoutOf(context, leader);
   return voterSets(context.applied.confState).some((voters) => isTooFar(facts, { leader, voters }, timeoutMs));
 }
 
-/** In milliseconds. It differs from this node's during a rolling change. */
+/** A peer's election timeout in milliseconds. It differs from this node's during a rolling change of `--tick`. */
 function electionTimeoutOf(context: NodeContext, peer: number): number {
   const { tickMs, electionTicks } = context.linkTo(peer)?.abilities ?? {};
   return tickMs && electionTicks ? tickMs * electionTicks : context.electionTimeoutMs;
