@@ -82,7 +82,9 @@ function handleAcknowledgement(raft: Raft, message: Message, progress: Progress)
 }
 
 /** Whether even a repeated acknowledgement resumes replication: after a probe, or a snapshot with nothing new. */
-function awaitsAcknowledgement({ state, matched, pendingSnapshot }: Progress): boolean {
+function awaitsAcknowledgement({ state, matched, nextIdx, pendingSnapshot }: Progress): boolean {
+  // The answer to a message of an earlier term has index 0 (`answerLowerTerm`). It does not show an empty log.
+  if (matched === 0 && nextIdx > 1) return false;
   return state === 'probe' || (state === 'snapshot' && matched >= pendingSnapshot);
 }
 

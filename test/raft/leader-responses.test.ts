@@ -41,6 +41,20 @@ test('a stale acknowledgement does not end probing', () => {
   expect(progressOf2(peer)).toMatchObject({ state: 'replicate', matched: 2 });
 });
 
+test('the answer to an append of an earlier term does not make a re-elected leader send its whole log', () => {
+  const leader = leading([1, 1, 1]);
+  const follower = new Peer(testConfig(2, { preVote: true }), storageWith({ voters: [1, 2] }, [1, 1, 1]));
+  follower.node.step(message(MessageType.HEARTBEAT, { from: 1, to: 2, term: leader.node.raft.term }));
+  follower.work();
+
+  follower.node.step(message(MessageType.APPEND, { from: 1, to: 2, term: 1, index: 3, logTerm: 1 }));
+  const answers = follower.work();
+  expect(answers).toMatchObject([{ msgType: MessageType.APPEND_RESPONSE, index: 0, reject: false }]);
+  for (const late of answers) leader.node.step(late);
+  expect(leader.work()).toEqual([]);
+  expect(progressOf2(leader)).toMatchObject({ state: 'probe', nextIdx: 4 });
+});
+
 describe('a peer in state snapshot', () => {
   test('stays there if it acknowledges a compacted index', () => {
     const network = Network.ofVoters(3);

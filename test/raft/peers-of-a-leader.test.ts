@@ -180,7 +180,7 @@ describe('a peer in state replicate', () => {
 
   test.each([
     // The log is 1, 2 and a no-op of term 3, which is being probed for at index 2.
-    ['an acknowledgement of nothing new, which still opens the stream', { index: 0 }, 0, 4, 0],
+    ['an answer to a message of an earlier term', { index: 0 }, 0, 3, 0],
     ['an acknowledgement of all', { index: 3 }, 3, 4, 3],
     ['an acknowledgement of entries of an old term', { index: 2 }, 2, 4, 0],
     ['a rejection', { index: 2, reject: true, rejectHint: 1, logTerm: 1 }, 0, 2, 0],
