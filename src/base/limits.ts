@@ -16,6 +16,8 @@ export const TIMEOUT_MS_MAX = 24 * 86_400_000;
 export const PING_INTERVAL_MS = 1000;
 /** After this much silence, a peer has missed a ping. */
 export const MISSED_PING_MS = 1500;
+/** The longest wait for a silent peer whose line may be full of entries. */
+export const CONGESTED_SILENCE_MS_MAX = 10_000;
 /** A link that kept breaking counts as repaired after it has worked for this long. */
 export const STEADY_LINK_MS = 30_000;
 

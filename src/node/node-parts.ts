@@ -11,6 +11,7 @@ import { StateHashing } from './calls/state-hashing.js';
 import { MembershipChanges } from './changes/changes.js';
 import { forbidsTransfer } from './changes/refusals.js';
 import { NodeContext } from './context.js';
+import { delayedPeers } from './health/peer-progress.js';
 import { HistoryFeed } from './history/feed.js';
 import { HistoryRecording } from './history/recording.js';
 import { Candidacy } from './leadership/candidacy.js';
@@ -208,8 +209,10 @@ export class NodeParts {
     this.preferredZone.onTick();
     this.reading.onTick();
     this.updates.onTick();
+    const { core, options } = this.context;
+    core.knobs.setDelayedPeers(delayedPeers(core.raft, options.transport.links(), options.config.tickMs));
     if (!this.context.isLeader) return;
-    this.context.progresses.observe(this.context.core.raft);
+    this.context.progresses.observe(core.raft);
     this.pingImpatientPeers();
   }
 

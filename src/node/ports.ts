@@ -329,6 +329,8 @@ export interface PeerIdentity {
   readonly hasMoved?: boolean;
   /** The connected peers. */
   readonly distances?: PeerDistance[];
+  /** Whether this leader's entries may be delaying the answers of peer `id`. Its link then tolerates more silence. */
+  isDelayed?(id: number): boolean;
 }
 
 /** The network between nodes. Sending never blocks and may lose messages: Raft retries. */

@@ -33,6 +33,15 @@ export class Knobs {
     this.raft.checkQuorum = on;
   }
 
+  /**
+   * Names the peers whose answers may be late, as on a congested line. Check-quorum counts them as active until the next
+   * call, so name a peer only for a limited time. Commits and reads still need real answers. Ignored with lease-based
+   * reads, which rely on a timely step-down.
+   */
+  setDelayedPeers(ids: readonly number[]): void {
+    if (this.raft.config.readOnlyOption !== 'lease-based') this.raft.delayedPeers = [...ids];
+  }
+
   /** See `Config.skipBcastCommit`. */
   setSkipBcastCommit(on: boolean): void {
     this.raft.skipBcastCommit = on;

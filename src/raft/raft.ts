@@ -105,6 +105,8 @@ export class Raft {
   priority: number;
   /** Whether the application lets this node campaign. */
   campaigns = true;
+  /** Peers that check-quorum counts although they are silent. */
+  delayedPeers: readonly number[] = [];
   maxCommittedSizePerReady: number;
 
   /** @throws RaftError of kind `config-invalid`; FatalRaftError if storage contradicts itself */

@@ -57,7 +57,8 @@ export class BulkStream {
     } else if (stream !== undefined) {
       this.silentIntervals = stream.receivedBytes === this.receivedBytes ? this.silentIntervals + 1 : 0;
       this.receivedBytes = stream.receivedBytes;
-      if (this.silentIntervals >= silentIntervalsMax) stream.fail(status.DEADLINE_EXCEEDED, 'no answer');
+      if (this.silentIntervals < silentIntervalsMax || this.context.identity.isDelayed?.(this.peer.from)) return;
+      stream.fail(status.DEADLINE_EXCEEDED, 'no answer');
     }
   }
 

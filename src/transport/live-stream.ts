@@ -117,7 +117,7 @@ export class LiveStream {
   private onInterval(): void {
     if (this.endReason !== undefined) {
       this.onClosed(this.endReason);
-    } else if (this.pulse.beat()) {
+    } else if (this.pulse.beat(this.context.identity.isDelayed?.(this.hello.from))) {
       this.stream.fail(status.DEADLINE_EXCEEDED, 'no answer');
     } else {
       this.ping();

@@ -1,4 +1,4 @@
-import { MISSED_PING_MS, STEADY_LINK_MS } from '../base/limits.js';
+import { CONGESTED_SILENCE_MS_MAX, MISSED_PING_MS, PING_INTERVAL_MS, STEADY_LINK_MS } from '../base/limits.js';
 
 /** Weight of the newest measurement in the smoothed round trip, as in TCP (RFC 6298). */
 const newestWeight = 1 / 8;
@@ -6,8 +6,8 @@ const newestWeight = 1 / 8;
 const clockSampleRttMaxMs = 500;
 /** Whole intervals without a frame after which a stream is silent. */
 const silentIntervalsMax = 2;
-/** The limit while entries still arrive on the bulk stream. The frames are then probably late, not lost. */
-const queuedIntervalsMax = 10;
+/** The limit while entries are on the line. The frames are then probably late, not lost. */
+const queuedIntervalsMax = CONGESTED_SILENCE_MS_MAX / PING_INTERVAL_MS;
 /** A round trip can be longer than the interval between pings, so this many are remembered. */
 const unansweredMax = 16;
 /** The base round trip is the shortest of this many. Fewer could all be slowed by the start of a process. */
@@ -54,13 +54,13 @@ export class Pulse {
     this.intervalsSinceEntries = 0;
   }
 
-  /** Ends an interval. Returns true if the peer has gone silent. */
-  beat(): boolean {
+  /** Ends an interval. Returns true if the peer has gone silent. @param isDelayed see `PeerIdentity.isDelayed` */
+  beat(isDelayed = false): boolean {
     this.intervalsSinceFrame++;
     this.intervalsSinceEntries++;
     // The counts include the interval in which the data arrived, so they must exceed the limits.
-    const intervalsMax = this.intervalsSinceEntries > silentIntervalsMax ? silentIntervalsMax : queuedIntervalsMax;
-    return this.intervalsSinceFrame > intervalsMax;
+    const mayBeQueued = isDelayed || this.intervalsSinceEntries <= silentIntervalsMax;
+    return this.intervalsSinceFrame > (mayBeQueued ? queuedIntervalsMax : silentIntervalsMax);
   }
 
   /** Starts a ping and returns its nonce. */

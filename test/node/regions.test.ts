@@ -11,6 +11,31 @@ afterEach(() => cluster.close());
 /** The test's tick is short for the distance between the remaining voters. */
 const demoteLeader = { voters: sets(2, 3), learners: sets(1), acceptRisks: ['election-timeout'] };
 
+describe('a leader whose voters fall silent', () => {
+  /** Returns how long node 1 keeps leading, with this many writes of 250 kB in flight. */
+  async function leadsForMs(writes: number): Promise<number> {
+    await put(cluster.at(1), 'before');
+    for (const id of [2, 3]) cluster.network.silence(id, 1);
+    const fromMs = cluster.clock.nowMs;
+    const puts = Array.from({ length: writes }, () => put(cluster.at(1), 'key', 'x'.repeat(250_000)));
+    const outcomes = Promise.allSettled(puts);
+    await cluster.until(() => !node(1).isLeader() || undefined);
+    const elapsedMs = cluster.clock.nowMs - fromMs;
+    expect((await outcomes).filter(({ status }) => status === 'fulfilled')).toEqual([]);
+    return elapsedMs;
+  }
+
+  it.each([
+    { zones: 'acc', writes: 0, seconds: 0 },
+    { zones: 'acc', writes: 3, seconds: 3 },
+    { zones: 'acc', writes: 20, seconds: 10 },
+    { zones: 'abb', writes: 3, seconds: 0 },
+  ])('waits $seconds s longer with $writes large writes in zones $zones', async ({ zones, writes, seconds }) => {
+    await inZones(zones);
+    expect(Math.round((await leadsForMs(writes)) / 1000)).toBe(seconds);
+  });
+});
+
 describe('a voter that cannot be dialled', () => {
   it.each([1, 3])('by node %i gets the leadership only after the repair', async (from) => {
     await inZones('abc');

@@ -27,6 +27,36 @@ test('a leader that is told to step down follows in its term, and a follower kee
   expect(network.node(2).raft.leaderId).toBe(1);
 });
 
+describe('a leader with a delayed peer', () => {
+  function isolated(settings = {}): Network {
+    const network = led(settings);
+    network.isolate(1);
+    network.node(1).knobs.setDelayedPeers([2]);
+    network.tick(1, 30);
+    return network;
+  }
+
+  test('keeps leading until the peer is no longer named', () => {
+    const network = isolated();
+    expect(network.node(1).raft.role).toBe('leader');
+    network.node(1).knobs.setDelayedPeers([]);
+    network.tick(1, 10);
+    expect(network.node(1).raft.role).toBe('follower');
+  });
+
+  test('commits nothing, confirms no read and has no lease', () => {
+    const network = isolated();
+    network.node(1).readIndex(EMPTY);
+    network.propose(1, 'a');
+    const { raftLog, readOnly, inLease } = network.node(1).raft;
+    expect([raftLog.committed, readOnly.pendingCount, inLease]).toEqual([1, 1, false]);
+  });
+
+  test('steps down in time if its reads are lease-based', () => {
+    expect(isolated({ readOnlyOption: 'lease-based' }).node(1).raft.role).toBe('follower');
+  });
+});
+
 describe('a leader with check-quorum', () => {
   test('keeps leading with a majority, and does not count learners or non-members', () => {
     const network = Network.of({ voters: [1, 2, 3], learners: [4, 5] }, checkQuorum);

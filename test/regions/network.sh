@@ -15,7 +15,8 @@ COMMAND can call this script again:
   in REGION COMMAND...        run a command in a region
   cut REGION [in|out]         drop packets to it, from it, or both
   loss PERCENT                drop a share of the packets between regions
-  limit REGION REGION RATE    limit a line, for example: limit b c 10mbit
+  limit REGION REGION RATE [QUEUE]
+                              limit a line, for example: limit b c 10mbit 200ms
   heal                        undo cut, loss and limit
   congestion NAME             set congestion control for new TCP connections'
 
@@ -118,10 +119,10 @@ loss:2)
     on_router $region nft "add rule ip faults drops oifname hosts numgen random mod 100 < $2 drop"
   done
   ;;
-limit:4)
+limit:[45])
   check_regions "$2" "$3"
-  on_router "$2" tc qdisc replace dev "$2-$3" root tbf rate "$4" burst 32k latency 200ms
-  on_router "$3" tc qdisc replace dev "$3-$2" root tbf rate "$4" burst 32k latency 200ms
+  on_router "$2" tc qdisc replace dev "$2-$3" root tbf rate "$4" burst 32k latency "${5-200ms}"
+  on_router "$3" tc qdisc replace dev "$3-$2" root tbf rate "$4" burst 32k latency "${5-200ms}"
   ;;
 heal:1)
   check_regions

@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import { watchProcessors } from '../../bench/figures/process-usage.js';
 import { keyOf, valueText } from '../../bench/generator/calls.js';
 import { closedLoop } from '../../src/load/index.js';
@@ -17,6 +18,18 @@ export const writeScenarios: Record<string, Scenario> = {
       network('limit', 'b', 'c', '10mbit');
     },
     measure: (cluster) => measureWrites(cluster, 64_000, 15_000),
+  },
+  slowdown: {
+    summary: 'the same on a line that drops to 6 Mbit/s, with a long queue',
+    prepare: needDistantVoter,
+    async measure(cluster) {
+      // The run of the other system may have cost this cluster its leader.
+      await cluster.moveLeader(leader);
+      const slowdown = pause(10_000).then(() => network('limit', 'b', 'c', '6mbit', '20s'));
+      const [figures] = await Promise.all([measureWrites(cluster, 64_000, 17_000), slowdown]);
+      network('heal');
+      return figures;
+    },
   },
   'lossy-line': {
     summary: 'the same with 3 % loss; runs only if named, and needs bbr',
@@ -73,10 +86,12 @@ async function measureWrites(cluster: RegionCluster, valueBytes: number, measure
   const { perSecond, errors } = await closedLoop(write, { inFlight: writers, warmUpMs: 3000, measureMs });
   const { idlePercent, stolenPercent } = processors();
   const failed = Object.values(errors).reduce((sum, count) => sum + count, 0);
+  const after = await cluster.status(leader);
   return {
     'writes/s': perSecond,
     'failed writes': failed,
-    elections: (await cluster.status(leader)).term - before.term,
+    // A leader that has stepped down keeps its term until the election succeeds.
+    elections: Math.max(after.term - before.term, after.leads ? 0 : 1),
     'processor ms per write': (cluster.processorMs - processorMsBefore) / writes,
     'machine idle, %': idlePercent,
     'machine stolen, %': stolenPercent,

@@ -15,8 +15,8 @@ afterEach(async () => {
 });
 
 /** Two nodes, the first of which reaches the second only through a wire that can be frozen. */
-async function wired(config = {}) {
-  const [one, two] = [nodes.make(1, { config }), nodes.make(2, { config })];
+async function wired(config = {}, identity = {}) {
+  const [one, two] = [nodes.make(1, { config, identity }), nodes.make(2, { config })];
   await Promise.all([one.start(), two.start()]);
   two.transport.setPeers([{ ...one.member, address: '127.0.0.1:1' }]);
   await two.until(() => two.unreachable.length > 0);
@@ -45,6 +45,15 @@ describe('a peer that falls silent while its connection stays open', () => {
       return two.received.length > 0;
     });
     expect(one.link(2).connected).toBe(true);
+  });
+
+  it('keeps both connections for ten intervals if entries may be delaying its answers', async () => {
+    const { one, wire } = await wired({}, { isDelayed: () => true });
+    const beat = vi.spyOn(Pulse.prototype, 'beat');
+    wire.freeze();
+    await one.until(() => one.unreachable.length > 0);
+    expect(beat.mock.calls.filter(([isDelayed]) => isDelayed).length).toBeGreaterThanOrEqual(10);
+    expect(one.link(2)).toMatchObject({ connected: false, error: 'no answer' });
   });
 
   it('times out if it never sends a hello', async () => {

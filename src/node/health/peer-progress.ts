@@ -1,7 +1,9 @@
+import { CONGESTED_SILENCE_MS_MAX, DISTANT_RTT_MS } from '../../base/limits.js';
 import { type PeerProgress, ProgressState } from '../../gen/raftctl/v1/cluster.js';
 import type { Raft } from '../../raft/raft.js';
 import type { ProgressStatus } from '../../raft/status.js';
 import type { NodeOptions } from '../options.js';
+import type { LinkStatus } from '../ports.js';
 import { stalledElections } from './stalls.js';
 
 type Position = Pick<ProgressStatus, 'matched' | 'nextIdx' | 'state'>;
@@ -20,6 +22,8 @@ interface Sample {
 const sampleEveryMs = 500;
 /** Weight of the newest sample. */
 const smoothing = 0.4;
+/** The slowest line that `delayedPeers` allows for: 2 Mbit/s. */
+const slowLineBytesPerMs = 250;
 
 const states = {
   probe: ProgressState.PROBE,
@@ -124,6 +128,21 @@ export class PeerProgresses {
 /** Whether a peer lacks entries, and is to get them from the log and not from a snapshot. */
 function awaitsEntries({ matched, nextIdx, state }: Position, { raftLog }: Readonly<Raft>): boolean {
   return matched < raftLog.lastIndex() && state !== 'snapshot' && nextIdx >= raftLog.firstIndex();
+}
+
+/**
+ * The distant peers whose silence this leader's own entries could explain. If a line suddenly slows down, the entries in
+ * flight fill a router's queue. TCP's acknowledgements wait there too, which stalls the peer's answers on all its
+ * connections. So after each acknowledgement, a peer has as long as the remaining entries need on a slow line.
+ */
+export function delayedPeers(raft: Readonly<Raft>, links: readonly LinkStatus[], tickMs: number): number[] {
+  if (raft.role !== 'leader') return [];
+  return links.flatMap(({ id, connected, baseRttMs = 0 }) => {
+    const progress = raft.tracker.get(id);
+    if (progress === undefined || !connected || baseRttMs < DISTANT_RTT_MS) return [];
+    const waitedMs = (raft.leaderTicks - progress.progressedAt) * tickMs;
+    return waitedMs < Math.min(progress.ins.bytes / slowLineBytesPerMs, CONGESTED_SILENCE_MS_MAX) ? id : [];
+  });
 }
 
 /** The match index, or undefined while it is only the 0 that a new leader starts with. */

@@ -62,6 +62,7 @@ export function selfIdentity(context: NodeContext, updates: MemberUpdates, peers
     get distances() {
       return context.distances;
     },
+    isDelayed: (other) => context.core.raft.delayedPeers.includes(other),
     get hasMoved() {
       return updates.hasMoved;
     },
