@@ -61,6 +61,7 @@ class Follower {
         send: (messages) => {
           for (const { msgType, index } of messages) {
             if (msgType === MessageType.APPEND_RESPONSE) this.done.push(`acknowledged up to ${index}`);
+            if (msgType === MessageType.READ_INDEX) this.done.push('forwarded a read');
           }
         },
       },
@@ -90,6 +91,13 @@ class Follower {
     const { confState } = this.storage.initialState();
     const snapshot = { data: EMPTY, metadata: { index, term: 1, confState } };
     this.driver.inbox.offerMessages([message(MessageType.SNAPSHOT, { from: 1, to: 2, term: 1, snapshot })]);
+    await this.settle();
+  }
+
+  /** Node 3 takes this node for the leader, and asks it to confirm a read. */
+  async receiveRead(): Promise<void> {
+    const entries = [{ ...entry(0, 0), data: new Uint8Array(8) }];
+    this.driver.inbox.offerMessages([message(MessageType.READ_INDEX, { from: 3, to: 2, entries })]);
     await this.settle();
   }
 
@@ -188,4 +196,12 @@ it('a follower applies deferred entries before it installs a snapshot', async ()
   await follower.receive(2, 1);
   await follower.receiveState(9);
   expect(follower.done).toEqual(['acknowledged up to 1', 'applied up to 1', 'took over the state up to 9']);
+});
+
+it('does not forward the read of another node, which the leader would drop with a warning', async () => {
+  const follower = new Follower();
+  await follower.receive(1, 0);
+  await follower.flush();
+  await follower.receiveRead();
+  expect(follower.done).toEqual(['acknowledged up to 1']);
 });

@@ -370,7 +370,10 @@ export class Driver {
       if (message.msgType === MessageType.TIMEOUT_NOW) hooks.onTimeoutNow();
       if (message.msgType === MessageType.SNAPSHOT) hooks.sendSnapshot(message);
     }
-    transport.send(messages.filter((message) => message.msgType !== MessageType.SNAPSHOT));
+    // A former leader's core forwards the reads of other nodes. Peers drop those, and the reader asks again anyway.
+    transport.send(
+      messages.filter(({ msgType, from }) => msgType !== MessageType.SNAPSHOT && from === this.core.raft.id),
+    );
   }
 
   private fail(reason: unknown): void {
