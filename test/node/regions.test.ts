@@ -13,7 +13,7 @@ const demoteLeader = { voters: sets(2, 3), learners: sets(1), acceptRisks: ['ele
 
 describe('a leader whose voters fall silent', () => {
   /** Returns how long node 1 keeps leading, with this many writes of 250 kB in flight. */
-  async function leadsForMs(writes: number): Promise<number> {
+  async function leadsForSeconds(writes: number): Promise<number> {
     await put(cluster.at(1), 'before');
     for (const id of [2, 3]) cluster.network.silence(id, 1);
     const fromMs = cluster.clock.nowMs;
@@ -22,7 +22,7 @@ describe('a leader whose voters fall silent', () => {
     await cluster.until(() => !node(1).isLeader() || undefined);
     const elapsedMs = cluster.clock.nowMs - fromMs;
     expect((await outcomes).filter(({ status }) => status === 'fulfilled')).toEqual([]);
-    return elapsedMs;
+    return Math.round(elapsedMs / 1000);
   }
 
   it.each([
@@ -30,9 +30,21 @@ describe('a leader whose voters fall silent', () => {
     { zones: 'acc', writes: 3, seconds: 3 },
     { zones: 'acc', writes: 20, seconds: 10 },
     { zones: 'abb', writes: 3, seconds: 0 },
-  ])('waits $seconds s longer with $writes large writes in zones $zones', async ({ zones, writes, seconds }) => {
+  ])('without node 3, waits $seconds s for $writes writes in $zones', async ({ zones, writes, seconds }) => {
     await inZones(zones);
-    expect(Math.round((await leadsForMs(writes)) / 1000)).toBe(seconds);
+    for (const id of [1, 2]) cluster.network.cut(id, 3);
+    expect(await leadsForSeconds(writes)).toBe(seconds);
+  });
+
+  it('does not wait if the others can elect a leader without it', async () => {
+    await inZones('acc');
+    expect(await leadsForSeconds(3)).toBe(0);
+  });
+
+  it('does not wait if a peer reaches the voter that it has lost', async () => {
+    await inZones('acc');
+    cluster.network.cut(1, 3);
+    expect(await leadsForSeconds(3)).toBe(0);
   });
 });
 

@@ -134,12 +134,17 @@ function awaitsEntries({ matched, nextIdx, state }: Position, { raftLog }: Reado
  * The distant peers whose silence this leader's own entries could explain. If a line suddenly slows down, the entries in
  * flight fill a router's queue. TCP's acknowledgements wait there too, which stalls the peer's answers on all its
  * connections. So after each acknowledgement, a peer has as long as the remaining entries need on a slow line.
+ *
+ * Empty if the other running voters are a quorum. They may have better lines, and a wait would delay their election.
  */
 export function delayedPeers(raft: Readonly<Raft>, links: readonly LinkStatus[], tickMs: number): number[] {
   if (raft.role !== 'leader') return [];
-  return links.flatMap(({ id, connected, baseRttMs = 0 }) => {
+  const connected = links.filter((link) => link.connected);
+  const running = connected.flatMap((link) => [link, ...(link.distances ?? [])]).map(({ id }) => id);
+  if (raft.tracker.hasQuorum(new Set(running.filter((id) => id !== raft.id)))) return [];
+  return connected.flatMap(({ id, baseRttMs = 0 }) => {
     const progress = raft.tracker.get(id);
-    if (progress === undefined || !connected || baseRttMs < DISTANT_RTT_MS) return [];
+    if (progress === undefined || baseRttMs < DISTANT_RTT_MS) return [];
     const waitedMs = (raft.leaderTicks - progress.progressedAt) * tickMs;
     return waitedMs < Math.min(progress.ins.bytes / slowLineBytesPerMs, CONGESTED_SILENCE_MS_MAX) ? id : [];
   });
