@@ -45,8 +45,11 @@ export class BulkStream {
     return this.state?.kind === 'open' ? this.state.stream : undefined;
   }
 
-  /** Dials, pings or checks for silence. Call it at the start, and then once per ping interval. */
-  maintain(): void {
+  /**
+   * Dials, pings or checks for silence. Call it at the start, and then once per ping interval.
+   * @param isDelayed see `PeerIdentity.isDelayed`
+   */
+  maintain(isDelayed = false): void {
     const { stream, address } = this;
     if (address === undefined) {
       if (stream?.canWrite()) stream.write({ $case: 'ping', value: { nonce: 0, echo: false, elsewhere: [] } });
@@ -57,8 +60,7 @@ export class BulkStream {
     } else if (stream !== undefined) {
       this.silentIntervals = stream.receivedBytes === this.receivedBytes ? this.silentIntervals + 1 : 0;
       this.receivedBytes = stream.receivedBytes;
-      if (this.silentIntervals < silentIntervalsMax || this.context.identity.isDelayed?.(this.peer.from)) return;
-      stream.fail(status.DEADLINE_EXCEEDED, 'no answer');
+      if (this.silentIntervals >= silentIntervalsMax && !isDelayed) stream.fail(status.DEADLINE_EXCEEDED, 'no answer');
     }
   }
 

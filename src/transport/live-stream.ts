@@ -115,13 +115,14 @@ export class LiveStream {
   }
 
   private onInterval(): void {
+    const isDelayed = this.context.identity.isDelayed?.(this.hello.from) || this.lastPing?.expectsDelay;
     if (this.endReason !== undefined) {
       this.onClosed(this.endReason);
-    } else if (this.pulse.beat(this.context.identity.isDelayed?.(this.hello.from))) {
+    } else if (this.pulse.beat(isDelayed)) {
       this.stream.fail(status.DEADLINE_EXCEEDED, 'no answer');
     } else {
       this.ping();
-      this.bulk?.maintain();
+      this.bulk?.maintain(isDelayed);
       const address = this.owner.memberAddress();
       if (address !== undefined && this.stream.isOpen) this.probe.onInterval(address);
     }
@@ -200,7 +201,8 @@ export class LiveStream {
     const nonce = this.pulse.ping(clock());
     const distances = identity.distances && { peers: identity.distances };
     const state = { declinesLeadership, electionsPaused, space, committed, hasMoved, elsewhere, members, distances };
-    this.stream.write({ $case: 'ping', value: { nonce, echo: false, runId, ...state } });
+    const expectsDelay = identity.isDelayed?.(this.hello.from);
+    this.stream.write({ $case: 'ping', value: { nonce, echo: false, runId, expectsDelay, ...state } });
   }
 }
 

@@ -47,13 +47,13 @@ describe('a peer that falls silent while its connection stays open', () => {
     expect(one.link(2).connected).toBe(true);
   });
 
-  it('keeps both connections for ten intervals if entries may be delaying its answers', async () => {
-    const { one, wire } = await wired({}, { isDelayed: () => true });
+  it('stays connected longer on both sides if the leader expects a delay', async () => {
+    const { one, two, wire } = await wired({}, { isDelayed: () => true });
     const beat = vi.spyOn(Pulse.prototype, 'beat');
     wire.freeze();
-    await one.until(() => one.unreachable.length > 0);
-    expect(beat.mock.calls.filter(([isDelayed]) => isDelayed).length).toBeGreaterThanOrEqual(10);
-    expect(one.link(2)).toMatchObject({ connected: false, error: 'no answer' });
+    await one.until(() => one.unreachable.length + two.unreachable.length > 0);
+    // Both nodes beat. The control stream would otherwise end after three beats of each, and the bulk stream after six.
+    expect(beat.mock.calls.length).toBeGreaterThan(16);
   });
 
   it('times out if it never sends a hello', async () => {
