@@ -76,6 +76,11 @@ export interface Config {
    */
   readonly piggybackCommit: boolean;
   /**
+   * A granted vote also acknowledges the voter's last entry. The new leader then need not probe that voter, which saves
+   * one round trip, or two if the voter lags.
+   */
+  readonly piggybackMatch: boolean;
+  /**
    * Election timeouts after which a leader checks whether a snapshot has arrived, and sends it again if not. Use
    * NO_LIMIT if the transport always calls `reportSnapshot`.
    */
@@ -138,6 +143,7 @@ export function defaultConfig(id: number, random: Random = defaultRandom(id), lo
     disableConfChangeValidation: false,
     stepDownOnRemoval: true,
     piggybackCommit: true,
+    piggybackMatch: false,
     snapshotRetryTimeouts: 3,
     guardEntries: true,
     guardConfChanges: true,

@@ -15,7 +15,7 @@ import {
 } from './messages.js';
 import { appendEntries } from './proposals.js';
 import { type Raft, send } from './raft.js';
-import { bcastAppend } from './replication.js';
+import { sendAppendAggressively } from './replication.js';
 import { traceState } from './trace.js';
 
 /** `transfer`: the leader asked for the campaign, so it bypasses pre-vote, lease and priority. */
@@ -115,6 +115,7 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
   if (canVote && isUpToDate && !withholds && !(isRival && winsTie(raft, message))) {
     // For a pre-vote, this is the future term.
     response.term = message.term;
+    if (!preVote) attachLastEntry(raft, response);
     send(raft, response);
     if (!preVote) {
       raft.electionElapsed = 0;
@@ -131,6 +132,22 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
   if (response.term > 0) send(raft, response);
   commitByVote(raft, message);
   if (preVote && !isUpToDate && raft.config.settleRivals) hastenCampaign(raft);
+}
+
+/**
+ * Lets a vote also serve as the response to an empty append. Like that response, it is sent only after the log is
+ * durable. No leader of an earlier term can change the log after the vote.
+ */
+function attachLastEntry({ config, raftLog }: Raft, vote: Message): void {
+  if (!config.piggybackMatch) return;
+  vote.matched = raftLog.lastIndex();
+  vote.matchedTerm = raftLog.lastTerm();
+}
+
+/** Records the entry that a vote acknowledges. If the candidate has it too, the logs match up to it (Paper §5.3). */
+function recordMatch({ config, role, raftLog, tracker }: Raft, { from, reject, matched, matchedTerm }: Message): void {
+  if (!config.piggybackMatch || role !== 'candidate' || reject) return;
+  if (raftLog.matchTerm(matched, matchedTerm)) tracker.get(from)?.maybeUpdate(matched);
 }
 
 /** Whether this node has just requested pre-votes. An older campaign may be stuck and must not block others. */
@@ -176,6 +193,7 @@ function priorityOf(message: Message): number {
 /** Counts a vote, and ends the campaign if it is decided. */
 export function handleVoteResponse(raft: Raft, message: Message): void {
   raft.tracker.recordVote(message.from, !message.reject);
+  recordMatch(raft, message);
   const { result } = raft.tracker.tallyVotes();
   if (result === 'lost' || (result === 'won' && !raft.promotable)) {
     becomeFollower(raft, raft.term, INVALID_ID);
@@ -183,9 +201,14 @@ export function handleVoteResponse(raft: Raft, message: Message): void {
     campaign(raft, 'election');
   } else if (result === 'won') {
     becomeLeader(raft);
-    bcastAppend(raft);
+    sendFirstAppends(raft);
   }
   if (message.from !== raft.id) commitByVote(raft, message);
+}
+
+/** Sends each peer a probe, or a window of entries if its match index is known. */
+function sendFirstAppends(raft: Raft): void {
+  for (const [id, progress] of raft.tracker.progress) if (id !== raft.id) sendAppendAggressively(raft, id, progress);
 }
 
 /**
@@ -234,7 +257,12 @@ export function becomeCandidate(raft: Raft): void {
 export function becomeLeader(raft: Raft): void {
   assert(raft.role !== 'follower', 'a follower must campaign first');
   const electedBy = raft.tracker.grantedBy();
+  const matches = new Map(electedBy.map((id) => [id, raft.tracker.ackedIndex(id)]));
   reset(raft, raft.term);
+  for (const [id, progress] of raft.tracker.progress) {
+    // A peer whose vote has shown its match index needs no probe.
+    if (id !== raft.id && progress.maybeUpdate(matches.get(id) ?? 0)) progress.becomeReplicate();
+  }
   raft.electedBy = electedBy;
   raft.role = 'leader';
   raft.leaderId = raft.id;

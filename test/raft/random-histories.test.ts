@@ -32,6 +32,7 @@ const options = fc.record({
   preVote: fc.boolean(),
   checkQuorum: fc.boolean(),
   piggybackCommit: fc.boolean(),
+  piggybackMatch: fc.boolean(),
   batchAppend: fc.boolean(),
   skipBcastCommit: fc.boolean(),
   stepDownOnRemoval: fc.boolean(),

@@ -60,6 +60,7 @@ export function drawSettings(random: Random, steps: number): Settings {
       readOnlyOption: 'safe',
       guardEntries: chance(0.5),
       guardConfChanges: chance(0.5),
+      piggybackMatch: chance(0.5),
     },
   };
 }

@@ -28,6 +28,7 @@ export function newCore(
     leaseOutlivesRestart: true,
     preVote: true,
     settleRivals: true,
+    piggybackMatch: true,
     skipBcastCommit: true,
     // Clients follow the leader hint instead.
     disableProposalForwarding: true,
