@@ -61,7 +61,8 @@ export class Snapshots {
     this.dueBytes = Math.min(worthBytes, grownBytes + smallStateBytes);
     if (grownBytes < worthBytes) return;
     this.running = true;
-    const work = worthBytes === 0 ? this.take(this.keepEntries) : this.compactWithoutFile();
+    const commits = commitsOfOtherVoters(this.context);
+    const work = worthBytes === 0 ? this.take(this.keepEntries, commits) : this.compactWithoutFile(commits);
     work
       .catch((thrown: unknown) => {
         this.notBeforeMs = clock() + pauseAfterFailureMs;
@@ -72,14 +73,17 @@ export class Snapshots {
       });
   }
 
-  /** Takes a snapshot, and compacts the log up to `keepEntries` before it. */
-  async take(keepEntries: number): Promise<{ snapshot: SnapshotInfo; logFirst: number }> {
+  /** Takes a snapshot, and compacts the log up to `keepEntries` before it. @param commits see `commitsOfOtherVoters` */
+  async take(
+    keepEntries: number,
+    commits: readonly number[] = [],
+  ): Promise<{ snapshot: SnapshotInfo; logFirst: number }> {
     const snapshot = await this.create();
     const matches = connectedPeers(this.context).flatMap(({ state, matched, pendingSnapshot }) => {
       if (state === 'snapshot') return pendingSnapshot;
       return state === 'replicate' ? matched : [];
     });
-    await this.compact(snapshot.index - keepEntries, matches);
+    await this.compact(snapshot.index - keepEntries, [...matches, ...commits]);
     return { snapshot, logFirst: this.context.options.store.firstIndex() };
   }
 
@@ -87,10 +91,10 @@ export class Snapshots {
    * Rewriting a large state would cost more than the writes themselves, and a node restarts from its database. So the
    * file is written only if a peer needs it. There must be space for that, and the log must outlast it.
    */
-  private async compactWithoutFile(): Promise<void> {
+  private async compactWithoutFile(commits: readonly number[]): Promise<void> {
     this.requireSpace();
     const matches = connectedPeers(this.context).map(({ state, matched }) => (state === 'replicate' ? matched : 0));
-    await this.compact(this.context.options.store.flushedApplied - this.keepEntries, matches);
+    await this.compact(this.context.options.store.flushedApplied - this.keepEntries, [...matches, ...commits]);
   }
 
   /** Compacts up to an applied index. @param matches indexes after which peers need the log; heeded within a limit */
@@ -259,6 +263,17 @@ export class Snapshots {
 /** Reads a snapshot to its end. If the file is damaged, the store logs that and sets it aside. */
 async function verify(source: SnapshotSource): Promise<void> {
   for await (const _ of source.chunks());
+}
+
+/**
+ * The commit indexes of the connected voters that this follower's log could still catch up. If it is elected, its
+ * quorum may need a lagging voter. Without the entries, all writes would wait for the transfer of a snapshot.
+ */
+function commitsOfOtherVoters(context: NodeContext): number[] {
+  const { id, store, transport } = context.options;
+  if (context.isLeader || !context.isVoter(id)) return [];
+  const commits = transport.links().flatMap((link) => (context.isVoter(link.id) ? (link.commit ?? []) : []));
+  return commits.filter((commit) => commit + 1 >= store.firstIndex());
 }
 
 /** The progress of the peers that are connected to this leader. */

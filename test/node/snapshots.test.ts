@@ -11,7 +11,7 @@ import { defaultNodeConfig, type NodeConfig, noMetrics } from '../../src/node/op
 import type { LogStore, Transport } from '../../src/node/ports.js';
 import { Snapshots } from '../../src/node/snapshots.js';
 import { get, put } from './calls.js';
-import { MemoryCluster } from './memory-cluster.js';
+import { MemoryCluster, type TestNode } from './memory-cluster.js';
 
 let cluster: MemoryCluster;
 afterEach(() => cluster.close());
@@ -42,6 +42,7 @@ function snapshotsOf(store: LogStore, fakes: Fakes): Snapshots {
     [2, { state: fakes.peerState ?? 'replicate', matched: fakes.peerMatch, pendingSnapshot: 3 }],
   ]);
   const context: NodeContext = Object.create({
+    isVoter: () => false,
     options: { config, store, transport: { sendSnapshot }, clock: () => 0, logger: silentLogger, metrics: noMetrics },
     core: {
       raft: { term: 1, raftLog: { committed: fakes.commit ?? 1, unstable }, tracker: { progress } },
@@ -268,6 +269,49 @@ it('compacts a large state without a snapshot file, and writes one when a follow
   await cluster.untilCaughtUp(leader, lagging);
   expect(store.snapshots.list()).toHaveLength(1);
   expect(await get(follower, 'key-0', Consistency.LINEARIZABLE)).toBe('0');
+});
+
+/** Writes until the follower has taken two more snapshots. The compaction after the first is complete by then. */
+async function writeUntilCompaction(leader: TestNode, { store }: TestNode): Promise<void> {
+  const create = vi.spyOn(store.snapshots, 'create');
+  while (create.mock.calls.length < 2) await put(leader, 'key', 'value');
+  create.mockRestore();
+}
+
+/** Three voters, of which one stays connected but gets no more entries. */
+async function withLaggingVoter() {
+  cluster = await MemoryCluster.bootstrapped([1, 2, 3], { snapshotEntries: 10, keepEntries: 0 });
+  const leader = await cluster.leader();
+  const after = (id: number) => ({ ...cluster.at((id % 3) + 1), id: (id % 3) + 1 });
+  const follower = after(leader.id);
+  const lagging = after(follower.id);
+  await cluster.untilCaughtUp(leader, lagging.id);
+  cluster.network.lose(MessageType.APPEND, lagging.id);
+  return { leader, follower, lagging };
+}
+
+it('keeps entries for a lagging voter on a follower, so that writes need no snapshot after a failover', async () => {
+  const { leader, follower, lagging } = await withLaggingVoter();
+  const receive = vi.spyOn(lagging.store.snapshots, 'receive');
+  await writeUntilCompaction(leader, follower);
+  await cluster.crash(leader.id);
+  cluster.network.heal();
+  await put(await cluster.leader(), 'key', 'after the failover');
+  expect(receive).not.toHaveBeenCalled();
+});
+
+it('keeps no entries on a follower for a voter that is down, or that needs a snapshot anyway', async () => {
+  const { leader, follower, lagging } = await withLaggingVoter();
+  const lastIndex = lagging.store.lastIndex();
+  cluster.network.cut(follower.id, lagging.id);
+  await writeUntilCompaction(leader, follower);
+  expect(follower.store.firstIndex()).toBeGreaterThan(lastIndex + 1);
+
+  cluster.network.heal();
+  cluster.network.lose(MessageType.APPEND, lagging.id);
+  const applied = follower.store.applied.index;
+  for (let round = 0; round < 2; round++) await writeUntilCompaction(leader, follower);
+  expect(follower.store.firstIndex()).toBeGreaterThan(applied + 1);
 });
 
 it('takes no snapshot right after installing one, although its own newest file is much older', async () => {

@@ -27,7 +27,7 @@ export const storageMutants: readonly Mutant[] = [
       // A snapshot is read from the database, so its index is a second guard against this bug.
       {
         file: 'node/snapshots',
-        from: 'this.compact(snapshot.index - keepEntries, matches)',
+        from: 'this.compact(snapshot.index - keepEntries, [...matches, ...commits])',
         to: 'this.compact(this.context.options.store.applied.index, matches)',
       },
     ],
@@ -61,7 +61,7 @@ export const storageMutants: readonly Mutant[] = [
     changes: [
       {
         file: 'node/snapshots',
-        from: 'this.compact(snapshot.index - keepEntries, matches)',
+        from: 'this.compact(snapshot.index - keepEntries, [...matches, ...commits])',
         to: 'this.compact(this.context.options.store.lastIndex(), [])',
       },
       {
