@@ -4,6 +4,11 @@ import type { Http2Session } from 'node:http2';
 export interface WindowLimits {
   readonly bytesMin: number;
   readonly bytesMax: number;
+  /**
+   * A shorter round trip counts as this long. Busy event loops delay pings and window updates by more than a near
+   * sender's round trip, so its window would otherwise stay too small.
+   */
+  readonly rttMsMin?: number;
 }
 
 /** How often `FlowWindow.adjust` should be called. */
@@ -28,11 +33,11 @@ interface LineSample {
 
 /**
  * The HTTP/2 receive window of one connection. It grows with the product of the measured rate and the shortest round
- * trip. So a distant sender can fill its line, but a near or slow one cannot queue much data ahead of its pings.
+ * trip. So a distant sender can fill its line, but a slow one cannot queue much data ahead of its pings.
  */
 export class FlowWindow {
   private bytes = 0;
-  /** The shortest round trip so far. */
+  /** The shortest round trip so far, but at least `rttMsMin`. */
   private baseRttMs = Number.POSITIVE_INFINITY;
   private isPinging = false;
   private wasPingLate = false;
@@ -73,7 +78,7 @@ export class FlowWindow {
     const last = this.samples.at(-1);
     if (session.closed || session.destroyed || (last !== undefined && nowMs - last.atMs < lineSampleGapMs)) return;
     const { bytesRead } = session.socket;
-    this.baseRttMs = Math.min(this.baseRttMs, rttMs);
+    this.recordRoundTrip(rttMs);
     this.samples = [...this.samples, { atMs: nowMs, rttMs, bytesRead }].slice(-lineSampleCount);
     const [first] = this.samples;
     if (first === undefined || this.samples.length < lineSampleCount) return;
@@ -98,13 +103,17 @@ export class FlowWindow {
     session.ping((error, durationMs) => {
       this.isPinging = false;
       if (error !== null || session.closed || session.destroyed) return;
-      this.baseRttMs = Math.min(this.baseRttMs, durationMs);
+      this.recordRoundTrip(durationMs);
       // A late answer has waited in a queue or for a lost packet. Only `fitToLine` can tell which.
       this.wasPingLate = durationMs > 2 * this.baseRttMs;
       if (this.wasPingLate) return;
-      const bytesPerMs = (session.socket.bytesRead - this.bytesReadAtPing) / durationMs;
+      const bytesPerMs = (session.socket.bytesRead - this.bytesReadAtPing) / Math.max(durationMs, this.baseRttMs);
       this.resize(Math.max(this.bytes, bytesPerMs * this.baseRttMs * roundTrips));
     });
+  }
+
+  private recordRoundTrip(rttMs: number): void {
+    this.baseRttMs = Math.min(this.baseRttMs, Math.max(rttMs, this.limits.rttMsMin ?? 0));
   }
 
   private resize(wantedBytes: number): void {
