@@ -102,7 +102,9 @@ test('a client that rejects the certificate is reported, and a port probe is not
   const distrustful = connectTls({ host: '127.0.0.1', port, ca: new TestAuthority().cert });
   await once(distrustful, 'error');
   await expect.poll(() => refused).toHaveLength(1);
-  expect(refused[0]).toMatch(/^127\.0\.0\.1:\d+ it hung up .*: it may not trust the certificate of this node$/);
+  expect(refused[0]).toMatch(
+    /^127\.0\.0\.1:\d+ it hung up .*: it timed out, or may not trust the certificate of this node$/,
+  );
 });
 
 test.each([false, true])('TLS 1.2 is accepted only if it is allowed: %s', async (allowTls12) => {

@@ -195,7 +195,11 @@ export class Listener {
   /** A connection that sent nothing was only a port probe. */
   #hungUp(from: string, bytesRead: number): void {
     if (!this.#handshaking.delete(from) || bytesRead === 0) return;
-    this.onRefused(from, 'it hung up in the handshake: it may not trust the certificate of this node', 'E_TLS');
+    this.onRefused(
+      from,
+      'it hung up in the handshake: it timed out, or may not trust the certificate of this node',
+      'E_TLS',
+    );
   }
 
   #addSecured(socket: TLSSocket): void {
