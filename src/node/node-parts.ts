@@ -209,9 +209,10 @@ export class NodeParts {
     this.preferredZone.onTick();
     this.reading.onTick();
     this.updates.onTick();
-    const { core, options } = this.context;
-    core.knobs.setDelayedPeers(delayedPeers(core.raft, options.transport.links(), options.config.tickMs));
-    if (!this.context.isLeader) return;
+    const { core, options, isLeader } = this.context;
+    const { transport, config } = options;
+    core.knobs.setDelayedPeers(isLeader ? delayedPeers(core.raft, transport.links(), config.tickMs) : []);
+    if (!isLeader) return;
     this.context.progresses.observe(core.raft);
     this.pingImpatientPeers();
   }

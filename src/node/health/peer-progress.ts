@@ -138,7 +138,6 @@ function awaitsEntries({ matched, nextIdx, state }: Position, { raftLog }: Reado
  * Empty if the other running voters are a quorum. They may have better lines, and a wait would delay their election.
  */
 export function delayedPeers(raft: Readonly<Raft>, links: readonly LinkStatus[], tickMs: number): number[] {
-  if (raft.role !== 'leader') return [];
   const connected = links.filter((link) => link.connected);
   const running = connected.flatMap((link) => [link, ...(link.distances ?? [])]).map(({ id }) => id);
   if (raft.tracker.hasQuorum(new Set(running.filter((id) => id !== raft.id)))) return [];
