@@ -39,6 +39,7 @@ export const clientScenarios: Record<string, Scenario> = {
   'lost-region': lostRegion('both', 'the region of the leader is cut off'),
   'deaf-region': lostRegion('in', 'it can send, but not receive'),
   'mute-region': lostRegion('out', 'it can receive, but not send'),
+  'busy-region': lostRegion('both', 'it is cut off under the load of 64 writers of 64000 bytes', 64),
 };
 
 /** The median of five calls in a row. The first one opens the connection. */
@@ -65,7 +66,7 @@ async function download(cluster: RegionCluster): Promise<number> {
   return bytes;
 }
 
-function lostRegion(direction: string, summary: string): Scenario {
+function lostRegion(direction: string, summary: string, loadWriters = 0): Scenario {
   return {
     summary,
     prepare: async () => {},
@@ -73,6 +74,7 @@ function lostRegion(direction: string, summary: string): Scenario {
       await cluster.moveLeader(1);
       const writers = Object.entries(writersOf(cluster));
       await Promise.all(writers.map(([, write]) => write()));
+      const stopLoad = startLoad(cluster, loadWriters);
       // The nodes need time to connect again after the previous run.
       await pause(3000);
       const { memberId: oldLeader } = await cluster.status(1);
@@ -81,14 +83,29 @@ function lostRegion(direction: string, summary: string): Scenario {
       };
       network('cut', 'a', direction);
       const cutMs = performance.now();
+      const loadEnded = stopLoad();
       const timed = (work: Promise<unknown>) => work.then(() => performance.now() - cutMs);
       const elected = timed(firstSuccess(requireNewLeader));
       const delays = await Promise.all(
         writers.map(async ([name, write]) => [`then ${name}, ms`, (await timed(write())) - (await elected)]),
       );
       network('heal');
+      await loadEnded;
       return { 'new leader known in b, ms': await elected, ...Object.fromEntries(delays) };
     },
+  };
+}
+
+/** Writes large values at node 1. The returned function stops that, and waits for the calls in flight. */
+function startLoad(cluster: RegionCluster, writers: number): () => Promise<unknown> {
+  const value = valueText(64_000);
+  let isRunning = true;
+  const loops = Array.from({ length: writers }, async (_, writer) => {
+    while (isRunning) await cluster.call(1, 'write', keyOf(writer), value).catch(() => pause(writeIntervalMs));
+  });
+  return () => {
+    isRunning = false;
+    return Promise.all(loops);
   };
 }
 
