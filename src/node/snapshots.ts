@@ -1,6 +1,7 @@
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import type { SnapshotInfo } from '../gen/raftctl/v1/cluster.js';
+import { SpaceLevel } from '../gen/raftctl/v1/member.js';
 import type { Progress } from '../raft/tracker/progress.js';
 import type { NodeContext } from './context.js';
 import type { SnapshotSink, SnapshotSource } from './ports.js';
@@ -61,7 +62,7 @@ export class Snapshots {
     this.dueBytes = Math.min(worthBytes, grownBytes + smallStateBytes);
     if (grownBytes < worthBytes) return;
     this.running = true;
-    const commits = commitsOfOtherVoters(this.context);
+    const commits = this.commitsOfOtherVoters();
     const work = worthBytes === 0 ? this.take(this.keepEntries, commits) : this.compactWithoutFile(commits);
     work
       .catch((thrown: unknown) => {
@@ -99,12 +100,29 @@ export class Snapshots {
 
   /** Compacts up to an applied index. @param matches indexes after which peers need the log; heeded within a limit */
   private async compact(index: number, matches: readonly number[]): Promise<void> {
-    const { store, config } = this.context.options;
-    const logBytesMax = keptForPeersMax * Math.max(config.snapshotLogBytes, this.worthBytes);
-    const upTo = store.logBytes < logBytesMax ? Math.min(index, ...matches) : index;
+    const { store } = this.context.options;
+    const upTo = store.logBytes < this.keptBytesMax ? Math.min(index, ...matches) : index;
     if (upTo >= store.firstIndex()) await store.compact(upTo);
     this.keptBytes = store.logBytes;
     this.dueBytes = 0;
+  }
+
+  /**
+   * The commit indexes after which a follower keeps its log. If it is elected, its quorum may need a lagging voter.
+   * Without the entries, all writes would wait for the transfer of a snapshot.
+   */
+  private commitsOfOtherVoters(): number[] {
+    const { context } = this;
+    const { id, store, transport } = context.options;
+    if (context.isLeader || !context.isVoter(id)) return [];
+    // The log passes its limit before the next compaction, which also needs space for a snapshot.
+    if (!context.space.canSpare(2 * this.keptBytesMax + store.snapshots.stateBytes)) return [];
+    const voters = transport.links().filter((link) => context.isVoter(link.id) && link.space !== SpaceLevel.FULL);
+    return voters.flatMap(({ commit }) => commit ?? []);
+  }
+
+  private get keptBytesMax(): number {
+    return keptForPeersMax * Math.max(this.context.options.config.snapshotLogBytes, this.worthBytes);
   }
 
   private requireSpace(): void {
@@ -263,17 +281,6 @@ export class Snapshots {
 /** Reads a snapshot to its end. If the file is damaged, the store logs that and sets it aside. */
 async function verify(source: SnapshotSource): Promise<void> {
   for await (const _ of source.chunks());
-}
-
-/**
- * The commit indexes of the connected voters that this follower's log could still catch up. If it is elected, its
- * quorum may need a lagging voter. Without the entries, all writes would wait for the transfer of a snapshot.
- */
-function commitsOfOtherVoters(context: NodeContext): number[] {
-  const { id, store, transport } = context.options;
-  if (context.isLeader || !context.isVoter(id)) return [];
-  const commits = transport.links().flatMap((link) => (context.isVoter(link.id) ? (link.commit ?? []) : []));
-  return commits.filter((commit) => commit + 1 >= store.firstIndex());
 }
 
 /** The progress of the peers that are connected to this leader. */

@@ -300,18 +300,30 @@ it('keeps entries for a lagging voter on a follower, so that writes need no snap
   expect(receive).not.toHaveBeenCalled();
 });
 
-it('keeps no entries on a follower for a voter that is down, or that needs a snapshot anyway', async () => {
+it('keeps no entries on a follower for a voter that is down, but keeps the rest once it is back', async () => {
   const { leader, follower, lagging } = await withLaggingVoter();
-  const lastIndex = lagging.store.lastIndex();
   cluster.network.cut(follower.id, lagging.id);
   await writeUntilCompaction(leader, follower);
-  expect(follower.store.firstIndex()).toBeGreaterThan(lastIndex + 1);
+  expect(follower.store.firstIndex()).toBeGreaterThan(lagging.store.lastIndex() + 1);
 
+  // The voter may be receiving a snapshot, and then needs the entries after it.
   cluster.network.heal();
   cluster.network.lose(MessageType.APPEND, lagging.id);
-  const applied = follower.store.applied.index;
-  for (let round = 0; round < 2; round++) await writeUntilCompaction(leader, follower);
-  expect(follower.store.firstIndex()).toBeGreaterThan(applied + 1);
+  await writeUntilCompaction(leader, follower);
+  const firstIndex = follower.store.firstIndex();
+  await writeUntilCompaction(leader, follower);
+  expect(follower.store.firstIndex()).toBe(firstIndex);
+});
+
+it.each([
+  { disk: 'its own disk could become low', node: 'follower', freeBytes: 2 * defaultNodeConfig.spaceReserveBytes - 1 },
+  { disk: 'the disk of the lagging voter is full', node: 'lagging', freeBytes: 1000 },
+] as const)('keeps no entries on a follower if $disk', async ({ node, freeBytes }) => {
+  const voters = await withLaggingVoter();
+  cluster.freeBytes.set(voters[node].id, freeBytes);
+  await cluster.until(() => (voters[node].node.status().space?.freeBytes ?? Number.NaN) <= freeBytes || undefined);
+  await writeUntilCompaction(voters.leader, voters.follower);
+  expect(voters.follower.store.firstIndex()).toBeGreaterThan(voters.lagging.store.lastIndex() + 1);
 });
 
 it('takes no snapshot right after installing one, although its own newest file is much older', async () => {

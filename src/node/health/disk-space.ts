@@ -54,6 +54,12 @@ export class SpaceWatch {
     return this.level === SpaceLevel.FULL;
   }
 
+  /** Whether the disk could take this many more bytes without becoming low. */
+  canSpare(bytes: number): boolean {
+    const { freeBytes = Number.POSITIVE_INFINITY, level, options } = this;
+    return spaceLevel(freeBytes - bytes, level, options.config) === SpaceLevel.AMPLE;
+  }
+
   /** Reads the free space, and returns whether the level changed. */
   refresh(): boolean {
     const { store, config, wallClock, logger } = this.options;
