@@ -5,16 +5,18 @@ export interface WindowLimits {
   readonly bytesMin: number;
   readonly bytesMax: number;
   /**
-   * A shorter round trip counts as this long. Busy event loops delay pings and window updates by more than a near
-   * sender's round trip, so its window would otherwise stay too small.
+   * A shorter round trip is raised towards this value. Busy event loops delay pings and window updates by more than the
+   * round trip to a near region, so that window would otherwise stay too small.
    */
-  readonly rttMsMin?: number;
+  readonly busyRttMs?: number;
 }
 
 /** How often `FlowWindow.adjust` should be called. */
 export const windowSampleMs = 100;
 /** HTTP/2 returns a window in halves, so a steady rate needs two round trips of data. Four let the rate double. */
 const roundTrips = 4;
+/** Limits the effect of `busyRttMs`. Within a data centre, a large window would only delay heartbeats. */
+const busyFactorMax = 2.5;
 /** A lost packet holds back all later data for several round trips, so a lossy line needs a larger window. */
 const lossyRoundTrips = 16;
 /** A longer round trip shows a long queue in a router. A distant sender's limit is `roundTrips` base round trips. */
@@ -33,11 +35,11 @@ interface LineSample {
 
 /**
  * The HTTP/2 receive window of one connection. It grows with the product of the measured rate and the shortest round
- * trip. So a distant sender can fill its line, but a slow one cannot queue much data ahead of its pings.
+ * trip. So a distant sender can fill its line, but a near or slow one cannot queue much data ahead of its pings.
  */
 export class FlowWindow {
   private bytes = 0;
-  /** The shortest round trip so far, but at least `rttMsMin`. */
+  /** The shortest round trip so far, raised towards `busyRttMs`. */
   private baseRttMs = Number.POSITIVE_INFINITY;
   private isPinging = false;
   private wasPingLate = false;
@@ -113,7 +115,8 @@ export class FlowWindow {
   }
 
   private recordRoundTrip(rttMs: number): void {
-    this.baseRttMs = Math.min(this.baseRttMs, Math.max(rttMs, this.limits.rttMsMin ?? 0));
+    const raisedMs = Math.min(rttMs * busyFactorMax, this.limits.busyRttMs ?? 0);
+    this.baseRttMs = Math.min(this.baseRttMs, Math.max(rttMs, raisedMs));
   }
 
   private resize(wantedBytes: number): void {

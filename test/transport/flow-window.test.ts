@@ -7,7 +7,7 @@ import { afterThisTest } from '../clean-up.js';
 import { waitUntil } from '../wait-until.js';
 
 /** A real connection whose pings are answered by the test. */
-async function lineOf(rttMs: number, rttMsMin = 0) {
+async function lineOf(rttMs: number, busyRttMs = 0) {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const session = connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
@@ -26,7 +26,7 @@ async function lineOf(rttMs: number, rttMsMin = 0) {
     if (typeof onAnswer === 'function') pings.push((durationMs) => onAnswer(null, durationMs));
     return true;
   });
-  const window = new FlowWindow(session, { bytesMin: 100_000, bytesMax: 2_000_000, rttMsMin });
+  const window = new FlowWindow(session, { bytesMin: 100_000, bytesMax: 2_000_000, busyRttMs });
   pings.shift()?.(rttMs);
   let nowMs = 0;
   const send = (kilobytes: number) => {
@@ -78,15 +78,20 @@ test('a near sender keeps the small window, even if it is busy', async () => {
 });
 
 test('the window of a peer in a near region grows although busy nodes delay its pings', async () => {
-  const { windowAfter } = await lineOf(10, windowLimits.peer.rttMsMin);
+  const { windowAfter } = await lineOf(10, windowLimits.peer.busyRttMs);
   expect(await windowAfter(200, 40)).toBe(500);
   // This delay shows a queue on the line.
   expect(await windowAfter(900, 80)).toBe(500);
 });
 
 test('a short burst of a near peer does not count as its rate', async () => {
-  const { windowAfter } = await lineOf(1, windowLimits.peer.rttMsMin);
-  expect(await windowAfter(50, 1)).toBe(200);
+  const { windowAfter } = await lineOf(10, windowLimits.peer.busyRttMs);
+  expect(await windowAfter(50, 10)).toBe(200);
+});
+
+test('a busy peer in the same data centre keeps the small window', async () => {
+  const { windowAfter } = await lineOf(1, windowLimits.peer.busyRttMs);
+  expect(await windowAfter(900, 10)).toBe(100);
 });
 
 test('the burst after a lost packet does not widen the window', async () => {
