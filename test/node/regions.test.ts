@@ -221,6 +221,7 @@ describe('the successor', () => {
     await update({ id: 5, priority: 1 });
     await prefer('a');
     expect(await node(1).drain()).toMatchObject({ leader: 4 });
+    for (const id of [2, 3, 5]) await cluster.untilCaughtUp(cluster.at(4), id);
     expect(await node(4).transferLeader(0, undefined)).toMatchObject({ to: 5 });
   });
 });
