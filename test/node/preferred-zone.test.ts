@@ -46,6 +46,8 @@ describe('the preferred zone', () => {
   it('waits longer after each return', async () => {
     await inZones('abc');
     await prefer('c');
+    // Each node counts its own returns, so both step-downs must choose the same successor.
+    for (const id of [1, 2]) await cluster.untilCaughtUp(cluster.at(3), id);
     await node(3).stepDown(0);
     expect(await leaderAfter(13)).toBe(3);
     await node(3).stepDown(0);
