@@ -115,7 +115,7 @@ export class Snapshots {
     const { context } = this;
     const { id, store, transport } = context.options;
     if (context.isLeader || !context.isVoter(id)) return [];
-    // The log passes its limit before the next compaction, which also needs space for a snapshot.
+    // The log can exceed its limit until the next compaction. That compaction needs space for a snapshot too.
     if (!context.space.canSpare(2 * this.keptBytesMax + store.snapshots.stateBytes)) return [];
     const voters = transport.links().filter((link) => context.isVoter(link.id) && link.space !== SpaceLevel.FULL);
     return voters.flatMap(({ commit }) => commit ?? []);
