@@ -101,7 +101,9 @@ export class Snapshots {
   /** Compacts up to an applied index. @param matches indexes after which peers need the log; heeded within a limit */
   private async compact(index: number, matches: readonly number[]): Promise<void> {
     const { store } = this.context.options;
-    const upTo = store.logBytes < this.keptBytesMax ? Math.min(index, ...matches) : index;
+    // At the limit, the older half of the log must go. A stuck peer must not cost the other peers their entries.
+    const oldestMatch = store.logBytes < this.keptBytesMax ? 0 : (store.firstIndex() + store.lastIndex()) / 2;
+    const upTo = Math.min(index, ...matches.filter((match) => match >= oldestMatch));
     if (upTo >= store.firstIndex()) await store.compact(upTo);
     this.keptBytes = store.logBytes;
     this.dueBytes = 0;

@@ -125,6 +125,15 @@ it('keeps the entries after a snapshot that a peer is receiving', async () => {
   expect(logFirst).toBe(4);
 });
 
+it('gives up only on the stuck voter when the log reaches its limit', async () => {
+  cluster = await MemoryCluster.bootstrapped([1]);
+  const leader = await cluster.leader();
+  while (leader.store.flushedApplied < 20) await put(leader, 'key');
+  const [stuck, distant] = [3, leader.store.flushedApplied - 2];
+  const snapshots = snapshotsOf(leader.store, { config: { ...defaultNodeConfig, snapshotLogBytes: 1 } });
+  expect((await snapshots.take(0, [stuck, distant])).logFirst).toBe(distant + 1);
+});
+
 it('stops sending a snapshot when its term has ended', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   const { store } = await cluster.leader();
