@@ -1,4 +1,5 @@
 import type { Http2Session } from 'node:http2';
+import { RouteProbe, routeChangeFactor } from './route-probe.js';
 
 /** The range of a receive window. */
 export interface WindowLimits {
@@ -38,8 +39,11 @@ interface LineSample {
  * trip. So a distant sender can fill its line, but a near or slow one cannot queue much data ahead of its pings.
  */
 export class FlowWindow {
+  /** The size without the gain of a probe. */
   private bytes = 0;
-  /** The shortest round trip so far, raised towards `busyRttMs`. */
+  private announcedBytes = 0;
+  private readonly routeProbe = new RouteProbe();
+  /** The shortest round trip of the current route, raised towards `busyRttMs`. */
   private baseRttMs = Number.POSITIVE_INFINITY;
   private isPinging = false;
   private wasPingLate = false;
@@ -47,7 +51,7 @@ export class FlowWindow {
   private hasNarrowed = false;
   private checkedAtMs = Number.NEGATIVE_INFINITY;
   private bytesReadAtPing = 0;
-  /** The largest value of `bytes` so far. Only the window of a stream shrinks, not that of the connection. */
+  /** The largest size so far. Only the window of a stream shrinks, not that of the connection. */
   private connectionBytes = 0;
   private samples: LineSample[] = [];
 
@@ -58,15 +62,16 @@ export class FlowWindow {
   ) {
     // The ping goes first, so that its answer does not wait for a window of data.
     this.measure();
+    this.bytes = limits.bytesMin;
     this.announce(limits.bytesMin);
   }
 
   /** Starts a measurement if the connection is busy. */
   adjust(nowMs: number): void {
-    const { session, bytes } = this;
+    const { session, bytes, announcedBytes, limits } = this;
     if (this.isPinging || nowMs - this.checkedAtMs < windowSampleMs / 2) return;
     this.checkedAtMs = nowMs;
-    if (bytes === this.limits.bytesMax || session.closed || session.destroyed) return;
+    if (Math.min(bytes, announcedBytes) === limits.bytesMax || session.closed || session.destroyed) return;
     if (session.socket.bytesRead - this.bytesReadAtPing > bytes / 8) this.measure();
   }
 
@@ -76,7 +81,7 @@ export class FlowWindow {
    * @param rttMs the newest round trip of the control connection
    */
   fitToLine(rttMs: number, nowMs: number): void {
-    const { session, bytes } = this;
+    const { session } = this;
     const last = this.samples.at(-1);
     if (session.closed || session.destroyed || (last !== undefined && nowMs - last.atMs < lineSampleGapMs)) return;
     const { bytesRead } = session.socket;
@@ -84,6 +89,7 @@ export class FlowWindow {
     this.samples = [...this.samples, { atMs: nowMs, rttMs, bytesRead }].slice(-lineSampleCount);
     const [first] = this.samples;
     if (first === undefined || this.samples.length < lineSampleCount) return;
+    const { bytes } = this;
     const bytesPerMs = (bytesRead - first.bytesRead) / (nowMs - first.atMs);
     const rttsMs = this.samples.map((sample) => sample.rttMs);
     const limitMs = Math.max(congestedRttMs, roundTrips * this.baseRttMs);
@@ -105,28 +111,36 @@ export class FlowWindow {
     session.ping((error, durationMs) => {
       this.isPinging = false;
       if (error !== null || session.closed || session.destroyed) return;
+      const bytes = session.socket.bytesRead - this.bytesReadAtPing;
+      const ping = { sentAtMs: this.checkedAtMs, rttMs: durationMs, bytes };
+      this.baseRttMs = this.routeProbe.record(ping, this.baseRttMs, this.bytes) ?? this.baseRttMs;
       this.recordRoundTrip(durationMs);
       // A late answer has waited in a queue or for a lost packet. Only `fitToLine` can tell which.
       this.wasPingLate = durationMs > 2 * this.baseRttMs;
-      if (this.wasPingLate) return;
-      const bytesPerMs = (session.socket.bytesRead - this.bytesReadAtPing) / Math.max(durationMs, this.baseRttMs);
-      this.resize(Math.max(this.bytes, bytesPerMs * this.baseRttMs * roundTrips));
+      const bytesPerMs = bytes / Math.max(durationMs, this.baseRttMs);
+      const neededBytes = this.wasPingLate ? 0 : bytesPerMs * this.baseRttMs * roundTrips;
+      this.resize(Math.max(this.bytes, neededBytes));
     });
   }
 
   private recordRoundTrip(rttMs: number): void {
     const raisedMs = Math.min(rttMs * busyFactorMax, this.limits.busyRttMs ?? 0);
-    this.baseRttMs = Math.min(this.baseRttMs, Math.max(rttMs, raisedMs));
+    const oldMs = this.baseRttMs;
+    this.baseRttMs = Math.min(oldMs, Math.max(rttMs, raisedMs));
+    // A shorter route needs a smaller window for the same rate.
+    if (oldMs > routeChangeFactor * this.baseRttMs) this.resize((this.bytes * this.baseRttMs) / oldMs);
   }
 
   private resize(wantedBytes: number): void {
-    const bytes = Math.min(Math.max(Math.ceil(wantedBytes), this.limits.bytesMin), this.limits.bytesMax);
-    // Node closes a session that has too many unacknowledged settings.
-    if (bytes !== this.bytes && !this.session.pendingSettingsAck) this.announce(bytes);
+    const { bytesMin, bytesMax } = this.limits;
+    this.bytes = Math.min(Math.max(wantedBytes, bytesMin), bytesMax);
+    const bytes = Math.min(Math.ceil(this.bytes * this.routeProbe.gain), bytesMax);
+    // Node closes a session that has too many unacknowledged settings. The next measurement tries again.
+    if (bytes !== this.announcedBytes && !this.session.pendingSettingsAck) this.announce(bytes);
   }
 
   private announce(bytes: number): void {
-    this.bytes = bytes;
+    this.announcedBytes = bytes;
     this.session.settings({ initialWindowSize: bytes });
     this.connectionBytes = Math.max(this.connectionBytes, bytes);
     this.session.setLocalWindowSize(this.connectionBytes);

@@ -17,7 +17,8 @@ COMMAND can call this script again:
   loss PERCENT                drop a share of the packets between regions
   limit REGION REGION RATE [QUEUE]
                               limit a line, for example: limit b c 10mbit 200ms
-  heal                        undo cut, loss and limit
+  detour REGION REGION        route their packets through the third region
+  heal                        undo cut, loss, limit and detour
   congestion NAME             set congestion control for new TCP connections'
 
 declare -A subnet=([a]=10.0.1 [b]=10.0.2 [c]=10.0.3)
@@ -79,7 +80,12 @@ plug_in() {
   done
   ip link set dev "$1-$2" netns "router-$1"
   ip -n "router-$1" link set dev "$1-$2" txqueuelen 20000 up
-  ip -n "router-$1" route add "${subnet[$2]}.0/24" via "${subnet[$2]}.254" dev "$1-$2" onlink
+  route_via "$1" "$2" "$2"
+}
+
+# Sends the packets from the first region to the second over the line to the third.
+route_via() {
+  ip -n "router-$1" route replace "${subnet[$2]}.0/24" via "${subnet[$3]}.254" dev "$1-$3" onlink
 }
 
 case "${1-}:$#" in
@@ -124,10 +130,20 @@ limit:[45])
   on_router "$2" tc qdisc replace dev "$2-$3" root tbf rate "$4" burst 32k latency "${5-200ms}"
   on_router "$3" tc qdisc replace dev "$3-$2" root tbf rate "$4" burst 32k latency "${5-200ms}"
   ;;
+detour:3)
+  check_regions "$2" "$3"
+  [[ $2 != "$3" ]] || fail 'a detour needs two different regions'
+  third=$(tr -d "$2$3" <<<abc)
+  route_via "$2" "$3" "$third"
+  route_via "$3" "$2" "$third"
+  ;;
 heal:1)
   check_regions
   for region in a b c; do on_router $region nft flush chain ip faults drops; done
-  for line in a-b b-a a-c c-a b-c c-b; do on_router "${line%-*}" tc qdisc delete dev $line root 2>/dev/null || true; done
+  for line in a-b b-a a-c c-a b-c c-b; do
+    on_router "${line%-*}" tc qdisc delete dev $line root 2>/dev/null || true
+    route_via "${line%-*}" "${line#*-}" "${line#*-}"
+  done
   ;;
 congestion:2)
   check_regions

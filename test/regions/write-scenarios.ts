@@ -43,6 +43,22 @@ export const writeScenarios: Record<string, Scenario> = {
     },
     measure: (cluster) => measureWrites(cluster, 64_000, 15_000),
   },
+  detour: {
+    summary: `${writers} writers of 16000 bytes; a route of 10 ms becomes 320 ms`,
+    async prepare(cluster) {
+      await cluster.moveLeader(leader);
+      await cluster.kill(2, 5);
+    },
+    async measure(cluster) {
+      // Small values let the connections measure the short route without growing their windows.
+      await measureWrites(cluster, 100, 1000);
+      network('detour', 'a', 'b');
+      const early = await measureWrites(cluster, 16_000, 22_000);
+      const figures = await measureWrites(cluster, 16_000, 15_000);
+      network('heal');
+      return { 'writes/s in the first 25 s': early['writes/s'], ...figures };
+    },
+  },
   'distant-writer': {
     summary: 'one writer of large values, 240 ms from the leader',
     prepare: (cluster) => cluster.moveLeader(5),

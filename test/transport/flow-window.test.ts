@@ -41,16 +41,20 @@ async function lineOf(rttMs: number, busyRttMs = 0) {
     return Math.round((sender.session?.remoteSettings.initialWindowSize ?? 0) / 100_000) * 100;
   };
 
-  return {
-    /** Sends kilobytes before and during a ping, and returns the window. */
-    async windowAfter(kilobytes: number, pingMs: number) {
+  /** Sends kilobytes before and during each ping, and returns the last window. */
+  const windowAfter = async (kilobytes: number, ...pingsMs: number[]) => {
+    for (const pingMs of pingsMs) {
       await send(kilobytes);
       nowMs += 1000;
       window.adjust(nowMs);
       await send(kilobytes);
       pings.shift()?.(pingMs);
-      return windowOfSender();
-    },
+    }
+    return windowOfSender();
+  };
+
+  return {
+    windowAfter,
     /** Sends kilobytes before each round trip of the control connection, and returns the window after each. */
     async windowsAfter(kilobytes: number, roundTripsMs: number[], intervalMs = 1000) {
       const windows: number[] = [];
@@ -131,4 +135,18 @@ test('a short queue or a lost packet does not narrow the window', async () => {
   expect(await windowsAfter(300, [900, 900, 900, 3000, 3000, 250])).toEqual(Array(6).fill(2000));
   // These pings were sent together, and have waited for the same packet.
   expect(await windowsAfter(1, [3000, 3000, 3000, 3000, 3000], 100)).toEqual(Array(5).fill(2000));
+});
+
+test('the window follows a detour, and shrinks with a shorter route', async () => {
+  const { windowAfter } = await lineOf(25);
+  expect(await windowAfter(50, ...Array(8).fill(250))).toBe(200);
+  expect(await windowAfter(75, ...Array(9).fill(250))).toBe(300);
+  expect(await windowAfter(450, 250)).toBe(1800);
+  expect(await windowAfter(225, 125)).toBe(900);
+});
+
+test('the window of a full line returns to its size after a probe', async () => {
+  const { windowAfter } = await lineOf(25);
+  expect(await windowAfter(50, ...Array(8).fill(250))).toBe(200);
+  expect(await windowAfter(75, ...Array(9).fill(375))).toBe(100);
 });
