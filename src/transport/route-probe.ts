@@ -8,8 +8,9 @@ export interface PingSample {
 
 /** A summary of consecutive pings. */
 interface Round {
-  /** The shortest round trip. */
+  /** The third shortest round trip. TCP's pacing can delay half of the pings, and one or two are often early. */
   readonly rttMs: number;
+  /** Whether the shortest round trip is close to it. */
   readonly isSteady: boolean;
   readonly bytesPerMs: number;
 }
@@ -17,14 +18,13 @@ interface Round {
 /** Round trips that differ by more than this factor belong to different routes, or one includes a queue. */
 export const routeChangeFactor = 1.5;
 const pingsPerRound = 9;
-/** A round is steady if this many pings are as fast as its fastest. TCP's pacing delays the others. */
-const steadyPingsMin = 3;
-/** Round trips that differ by at most this share count as equal. */
-const jitterShare = 0.05;
+const steadyFactorMax = 1.1;
 /** Busy event loops explain a shorter round trip. A longer one is a queue, which a probe must not add to. */
 const routeRttMs = { min: 20, max: 500 };
 const probeGain = 1.5;
+/** A probe succeeds if the rate grows by this factor, and the round trip changes by at most `rttChangeShareMax`. */
 const rateGainMin = 1.2;
+const rttChangeShareMax = 0.05;
 const pauseAfterFailureMs = 10_000;
 
 /**
@@ -57,22 +57,18 @@ export class RouteProbe {
     }
     this.baseline = undefined;
     const isFaster = round.bytesPerMs >= rateGainMin * baseline.bytesPerMs;
-    if (isFaster && round.isSteady && isSameRoundTrip(round, baseline)) return round.rttMs;
+    const hasSameRtt = Math.abs(round.rttMs - baseline.rttMs) <= rttChangeShareMax * baseline.rttMs;
+    if (isFaster && hasSameRtt && round.isSteady) return round.rttMs;
     this.notBeforeMs = ping.sentAtMs + pauseAfterFailureMs;
     return undefined;
   }
 }
 
 function summarise(pings: readonly PingSample[]): Round {
-  const rttMs = Math.min(...pings.map((ping) => ping.rttMs));
+  const [shortestMs = 0, , rttMs = 0] = pings.map((ping) => ping.rttMs).sort((one, other) => one - other);
   const bytes = pings.reduce((sum, ping) => sum + ping.bytes, 0);
   const durationMs = pings.reduce((sum, ping) => sum + ping.rttMs, 0);
-  const isSteady = pings.filter((ping) => isSameRoundTrip(ping, { rttMs })).length >= steadyPingsMin;
-  return { rttMs, isSteady, bytesPerMs: bytes / durationMs };
-}
-
-function isSameRoundTrip(one: { rttMs: number }, other: { rttMs: number }): boolean {
-  return Math.abs(one.rttMs - other.rttMs) <= jitterShare * other.rttMs;
+  return { rttMs, isSteady: rttMs <= steadyFactorMax * shortestMs, bytesPerMs: bytes / durationMs };
 }
 
 function suggestsLongerRoute({ rttMs, isSteady, bytesPerMs }: Round, baseRttMs: number, windowBytes: number): boolean {

@@ -25,6 +25,10 @@ test('a longer route is confirmed, even if pacing delays every second ping', () 
   expect(observe(paced).confirmedMs).toBe(250);
 });
 
+test('a longer route is confirmed, even if a few pings are early', () => {
+  expect(observe((bytes, count) => ({ rttMs: count % 5 === 0 ? 320 : 345, bytes: bytes / 2 })).confirmedMs).toBe(345);
+});
+
 test.each([1, 2, 4, 8])('the queue of %i connections on a full line is not a longer route', (connections) => {
   const queued: Line = (bytes) => ({ rttMs: (200 * (bytes / windowBytes + connections - 1)) / connections, bytes });
   const { confirmedMs, probingShare } = observe(queued);
