@@ -1,5 +1,5 @@
 import type { Http2Session } from 'node:http2';
-import { RouteProbe, routeChangeFactor } from './route-probe.js';
+import { type PingSample, RouteProbe, routeChangeFactor } from './route-probe.js';
 
 /** The range of a receive window. */
 export interface WindowLimits {
@@ -10,6 +10,11 @@ export interface WindowLimits {
    * round trip to a near region, so that window would otherwise stay too small.
    */
   readonly busyRttMs?: number;
+  /**
+   * Whether to probe for a longer route. The connection must have one stream and get calls of `fitToLine`, so that a
+   * wrong result can be undone. Many clients on one full line would get wrong results.
+   */
+  readonly followsDetours?: boolean;
 }
 
 /** How often `FlowWindow.adjust` should be called. */
@@ -34,6 +39,13 @@ interface LineSample {
   readonly bytesRead: number;
 }
 
+/** A longer route that a probe has confirmed, and the values to restore after it. */
+interface Detour {
+  readonly rttMs: number;
+  readonly oldBaseRttMs: number;
+  readonly oldBytes: number;
+}
+
 /**
  * The HTTP/2 receive window of one connection. It grows with the product of the measured rate and the shortest round
  * trip. So a distant sender can fill its line, but a near or slow one cannot queue much data ahead of its pings.
@@ -43,6 +55,7 @@ export class FlowWindow {
   private bytes = 0;
   private announcedBytes = 0;
   private readonly routeProbe = new RouteProbe();
+  private detour: Detour | undefined;
   /** The shortest round trip of the current route, raised towards `busyRttMs`. */
   private baseRttMs = Number.POSITIVE_INFINITY;
   private isPinging = false;
@@ -89,9 +102,10 @@ export class FlowWindow {
     this.samples = [...this.samples, { atMs: nowMs, rttMs, bytesRead }].slice(-lineSampleCount);
     const [first] = this.samples;
     if (first === undefined || this.samples.length < lineSampleCount) return;
-    const { bytes } = this;
     const bytesPerMs = (bytesRead - first.bytesRead) / (nowMs - first.atMs);
     const rttsMs = this.samples.map((sample) => sample.rttMs);
+    this.checkDetour(Math.min(...rttsMs));
+    const { bytes } = this;
     const limitMs = Math.max(congestedRttMs, roundTrips * this.baseRttMs);
     if (rttMs <= 1.5 * this.baseRttMs && Math.max(...rttsMs) <= 2 * this.baseRttMs) {
       this.hasNarrowed = false;
@@ -112,8 +126,7 @@ export class FlowWindow {
       this.isPinging = false;
       if (error !== null || session.closed || session.destroyed) return;
       const bytes = session.socket.bytesRead - this.bytesReadAtPing;
-      const ping = { sentAtMs: this.checkedAtMs, rttMs: durationMs, bytes };
-      this.baseRttMs = this.routeProbe.record(ping, this.baseRttMs, this.bytes) ?? this.baseRttMs;
+      this.probeRoute({ sentAtMs: this.checkedAtMs, rttMs: durationMs, bytes });
       this.recordRoundTrip(durationMs);
       // A late answer has waited in a queue or for a lost packet. Only `fitToLine` can tell which.
       this.wasPingLate = durationMs > 2 * this.baseRttMs;
@@ -123,12 +136,26 @@ export class FlowWindow {
     });
   }
 
+  private probeRoute(ping: PingSample): void {
+    if (!this.limits.followsDetours || this.detour !== undefined) return;
+    const rttMs = this.routeProbe.record(ping, this.baseRttMs, this.bytes);
+    if (rttMs === undefined) return;
+    this.detour = { rttMs, oldBaseRttMs: this.baseRttMs, oldBytes: this.bytes };
+    this.baseRttMs = rttMs;
+  }
+
+  /** Ends a detour if the round trip has changed. A longer one counts too, because a queue can hide the short route. */
+  private checkDetour(rttMs: number): void {
+    const { detour } = this;
+    if (detour === undefined || Math.max(rttMs / detour.rttMs, detour.rttMs / rttMs) <= routeChangeFactor) return;
+    this.detour = undefined;
+    this.baseRttMs = Math.min(this.baseRttMs, detour.oldBaseRttMs);
+    this.resize(detour.oldBytes);
+  }
+
   private recordRoundTrip(rttMs: number): void {
     const raisedMs = Math.min(rttMs * busyFactorMax, this.limits.busyRttMs ?? 0);
-    const oldMs = this.baseRttMs;
-    this.baseRttMs = Math.min(oldMs, Math.max(rttMs, raisedMs));
-    // A shorter route needs a smaller window for the same rate.
-    if (oldMs > routeChangeFactor * this.baseRttMs) this.resize((this.bytes * this.baseRttMs) / oldMs);
+    this.baseRttMs = Math.min(this.baseRttMs, Math.max(rttMs, raisedMs));
   }
 
   private resize(wantedBytes: number): void {

@@ -2,12 +2,12 @@ import { once } from 'node:events';
 import { connect, createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { expect, test, vi } from 'vitest';
-import { FlowWindow, windowLimits } from '../../src/transport/index.js';
+import { FlowWindow, type WindowLimits, windowLimits } from '../../src/transport/index.js';
 import { afterThisTest } from '../clean-up.js';
 import { waitUntil } from '../wait-until.js';
 
 /** A real connection whose pings are answered by the test. */
-async function lineOf(rttMs: number, busyRttMs = 0) {
+async function lineOf(rttMs: number, limits: Partial<WindowLimits> = {}) {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const session = connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
@@ -26,7 +26,7 @@ async function lineOf(rttMs: number, busyRttMs = 0) {
     if (typeof onAnswer === 'function') pings.push((durationMs) => onAnswer(null, durationMs));
     return true;
   });
-  const window = new FlowWindow(session, { bytesMin: 100_000, bytesMax: 2_000_000, busyRttMs });
+  const window = new FlowWindow(session, { ...limits, bytesMin: 100_000, bytesMax: 2_000_000 });
   pings.shift()?.(rttMs);
   let nowMs = 0;
   const send = (kilobytes: number) => {
@@ -82,19 +82,19 @@ test('a near sender keeps the small window, even if it is busy', async () => {
 });
 
 test('the window of a peer in a near region grows although busy nodes delay its pings', async () => {
-  const { windowAfter } = await lineOf(10, windowLimits.peer.busyRttMs);
+  const { windowAfter } = await lineOf(10, windowLimits.peer);
   expect(await windowAfter(200, 40)).toBe(500);
   // This delay shows a queue on the line.
   expect(await windowAfter(900, 80)).toBe(500);
 });
 
 test('a short burst of a near peer does not count as its rate', async () => {
-  const { windowAfter } = await lineOf(10, windowLimits.peer.busyRttMs);
+  const { windowAfter } = await lineOf(10, windowLimits.peer);
   expect(await windowAfter(50, 10)).toBe(200);
 });
 
 test('a busy peer in the same data centre keeps the small window', async () => {
-  const { windowAfter } = await lineOf(1, windowLimits.peer.busyRttMs);
+  const { windowAfter } = await lineOf(1, windowLimits.peer);
   expect(await windowAfter(900, 10)).toBe(100);
 });
 
@@ -137,16 +137,25 @@ test('a short queue or a lost packet does not narrow the window', async () => {
   expect(await windowsAfter(1, [3000, 3000, 3000, 3000, 3000], 100)).toEqual(Array(5).fill(2000));
 });
 
-test('the window follows a detour, and shrinks with a shorter route', async () => {
-  const { windowAfter } = await lineOf(25);
+test.each([
+  { event: 'the round trip falls', roundTripsMs: [220, 180, 150] },
+  { event: 'a queue could hide the short route', roundTripsMs: [600, 600, 600] },
+])('the window of a peer follows a detour until $event', async ({ roundTripsMs }) => {
+  const { windowAfter, windowsAfter } = await lineOf(25, windowLimits.peer);
   expect(await windowAfter(50, ...Array(8).fill(250))).toBe(200);
   expect(await windowAfter(75, ...Array(9).fill(250))).toBe(300);
-  expect(await windowAfter(450, 250)).toBe(1800);
-  expect(await windowAfter(225, 125)).toBe(900);
+  expect(await windowAfter(900, 250)).toBe(2000);
+  expect(await windowsAfter(1, [250, 250, ...roundTripsMs])).toEqual([2000, 2000, 2000, 2000, 100]);
+  expect(await windowAfter(300, 250)).toBe(100);
 });
 
 test('the window of a full line returns to its size after a probe', async () => {
-  const { windowAfter } = await lineOf(25);
+  const { windowAfter } = await lineOf(25, windowLimits.peer);
   expect(await windowAfter(50, ...Array(8).fill(250))).toBe(200);
   expect(await windowAfter(75, ...Array(9).fill(375))).toBe(100);
+});
+
+test('a client gets no probe, because the queue of many clients looks like a detour', async () => {
+  const { windowAfter } = await lineOf(25, windowLimits.client);
+  expect(await windowAfter(50, ...Array(8).fill(250))).toBe(100);
 });
