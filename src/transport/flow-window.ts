@@ -11,8 +11,8 @@ export interface WindowLimits {
    */
   readonly busyRttMs?: number;
   /**
-   * Whether to probe for a longer route. The connection must have one stream and get calls of `fitToLine`, so that a
-   * wrong result can be undone. Many clients on one full line would get wrong results.
+   * Whether to probe for a longer route. Only `fitToLine` ends a detour. Clients get no probe, because the queue of
+   * many clients looks like a detour.
    */
   readonly followsDetours?: boolean;
 }
@@ -104,14 +104,15 @@ export class FlowWindow {
     if (first === undefined || this.samples.length < lineSampleCount) return;
     const bytesPerMs = (bytesRead - first.bytesRead) / (nowMs - first.atMs);
     const rttsMs = this.samples.map((sample) => sample.rttMs);
-    this.checkDetour(Math.min(...rttsMs));
+    const shortestMs = Math.min(...rttsMs);
+    this.maybeEndDetour(shortestMs);
     const { bytes } = this;
     const limitMs = Math.max(congestedRttMs, roundTrips * this.baseRttMs);
     if (rttMs <= 1.5 * this.baseRttMs && Math.max(...rttsMs) <= 2 * this.baseRttMs) {
       this.hasNarrowed = false;
       const lossyBytes = bytesPerMs * this.baseRttMs * lossyRoundTrips;
       if (this.wasPingLate && lossyBytes > bytes) this.resize(Math.min(lossyBytes, 2 * bytes));
-    } else if (Math.min(...rttsMs) > limitMs && !this.hasNarrowed) {
+    } else if (shortestMs > limitMs && !this.hasNarrowed) {
       this.resize(Math.min(bytes, bytesPerMs * limitMs));
       this.hasNarrowed = this.bytes < bytes;
     }
@@ -144,8 +145,8 @@ export class FlowWindow {
     this.baseRttMs = rttMs;
   }
 
-  /** Ends a detour if the round trip has changed. A longer one counts too, because a queue can hide the short route. */
-  private checkDetour(rttMs: number): void {
+  /** Ends a detour if the round trip has fallen or risen. A rise may be a queue on the short route. */
+  private maybeEndDetour(rttMs: number): void {
     const { detour } = this;
     if (detour === undefined || Math.max(rttMs / detour.rttMs, detour.rttMs / rttMs) <= routeChangeFactor) return;
     this.detour = undefined;

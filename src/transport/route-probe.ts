@@ -10,7 +10,7 @@ export interface PingSample {
 interface Round {
   /** The third shortest round trip. TCP's pacing can delay half of the pings, and one or two are often early. */
   readonly rttMs: number;
-  /** Whether the shortest round trip is close to it. */
+  /** Whether the shortest round trip is close to `rttMs`. */
   readonly isSteady: boolean;
   readonly bytesPerMs: number;
 }
