@@ -1,5 +1,5 @@
 import type { Http2Session } from 'node:http2';
-import { type PingSample, RouteProbe, routeChangeFactor } from './route-probe.js';
+import { type Round, RouteProbe, routeChangeFactor } from './route-probe.js';
 
 /** The range of a receive window. */
 export interface WindowLimits {
@@ -10,11 +10,6 @@ export interface WindowLimits {
    * round trip to a near region, so that window would otherwise stay too small.
    */
   readonly busyRttMs?: number;
-  /**
-   * Whether to probe for a longer route. Only `fitToLine` ends a detour. Clients get no probe, because the queue of
-   * many clients looks like a detour.
-   */
-  readonly followsDetours?: boolean;
 }
 
 /** How often `FlowWindow.adjust` should be called. */
@@ -100,19 +95,17 @@ export class FlowWindow {
     const { bytesRead } = session.socket;
     this.recordRoundTrip(rttMs);
     this.samples = [...this.samples, { atMs: nowMs, rttMs, bytesRead }].slice(-lineSampleCount);
-    const [first] = this.samples;
-    if (first === undefined || this.samples.length < lineSampleCount) return;
-    const bytesPerMs = (bytesRead - first.bytesRead) / (nowMs - first.atMs);
-    const rttsMs = this.samples.map((sample) => sample.rttMs);
-    const shortestMs = Math.min(...rttsMs);
-    this.maybeEndDetour(shortestMs);
+    const round = roundOf(this.samples);
+    if (round === undefined) return;
+    this.followRoute(round);
+    const { bytesPerMs, rttMinMs, rttMaxMs } = round;
     const { bytes } = this;
     const limitMs = Math.max(congestedRttMs, roundTrips * this.baseRttMs);
-    if (rttMs <= 1.5 * this.baseRttMs && Math.max(...rttsMs) <= 2 * this.baseRttMs) {
+    if (rttMs <= 1.5 * this.baseRttMs && rttMaxMs <= 2 * this.baseRttMs) {
       this.hasNarrowed = false;
       const lossyBytes = bytesPerMs * this.baseRttMs * lossyRoundTrips;
       if (this.wasPingLate && lossyBytes > bytes) this.resize(Math.min(lossyBytes, 2 * bytes));
-    } else if (shortestMs > limitMs && !this.hasNarrowed) {
+    } else if (rttMinMs > limitMs && !this.hasNarrowed) {
       this.resize(Math.min(bytes, bytesPerMs * limitMs));
       this.hasNarrowed = this.bytes < bytes;
     }
@@ -127,7 +120,6 @@ export class FlowWindow {
       this.isPinging = false;
       if (error !== null || session.closed || session.destroyed) return;
       const bytes = session.socket.bytesRead - this.bytesReadAtPing;
-      this.probeRoute({ sentAtMs: this.checkedAtMs, rttMs: durationMs, bytes });
       this.recordRoundTrip(durationMs);
       // A late answer has waited in a queue or for a lost packet. Only `fitToLine` can tell which.
       this.wasPingLate = durationMs > 2 * this.baseRttMs;
@@ -137,21 +129,22 @@ export class FlowWindow {
     });
   }
 
-  private probeRoute(ping: PingSample): void {
-    if (!this.limits.followsDetours || this.detour !== undefined) return;
-    const rttMs = this.routeProbe.record(ping, this.baseRttMs, this.bytes);
-    if (rttMs === undefined) return;
-    this.detour = { rttMs, oldBaseRttMs: this.baseRttMs, oldBytes: this.bytes };
-    this.baseRttMs = rttMs;
-  }
-
-  /** Ends a detour if the round trip has fallen or risen. A rise may be a queue on the short route. */
-  private maybeEndDetour(rttMs: number): void {
-    const { detour } = this;
-    if (detour === undefined || Math.max(rttMs / detour.rttMs, detour.rttMs / rttMs) <= routeChangeFactor) return;
-    this.detour = undefined;
-    this.baseRttMs = Math.min(this.baseRttMs, detour.oldBaseRttMs);
-    this.resize(detour.oldBytes);
+  /** Starts or ends a detour. This connection's own pings cannot show one: they wait in the sender's TCP buffer. */
+  private followRoute(round: Round): void {
+    const { detour, baseRttMs, bytes } = this;
+    const rttMs = round.rttMinMs;
+    if (detour === undefined) {
+      if (this.routeProbe.record(round, baseRttMs, bytes)) {
+        this.detour = { rttMs, oldBaseRttMs: baseRttMs, oldBytes: bytes };
+        this.baseRttMs = rttMs;
+      }
+      this.resize(bytes);
+    } else if (rttMs < detour.rttMs / routeChangeFactor || rttMs > congestedRttMs) {
+      // A long queue may hide the return to the short route. A shorter queue is normal on a full detour.
+      this.detour = undefined;
+      this.baseRttMs = Math.min(baseRttMs, detour.oldBaseRttMs);
+      this.resize(detour.oldBytes);
+    }
   }
 
   private recordRoundTrip(rttMs: number): void {
@@ -173,4 +166,19 @@ export class FlowWindow {
     this.connectionBytes = Math.max(this.connectionBytes, bytes);
     this.session.setLocalWindowSize(this.connectionBytes);
   }
+}
+
+/** Returns undefined if there are too few samples. */
+function roundOf(samples: readonly LineSample[]): Round | undefined {
+  const first = samples[0];
+  const last = samples[lineSampleCount - 1];
+  if (first === undefined || last === undefined) return undefined;
+  const rttsMs = samples.map((sample) => sample.rttMs);
+  return {
+    startMs: first.atMs,
+    endMs: last.atMs,
+    rttMinMs: Math.min(...rttsMs),
+    rttMaxMs: Math.max(...rttsMs),
+    bytesPerMs: (last.bytesRead - first.bytesRead) / (last.atMs - first.atMs),
+  };
 }

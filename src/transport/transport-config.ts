@@ -36,7 +36,7 @@ export const FRAME_BYTES_MAX = 4 * 1024 * 1024;
 /** The HTTP/2 receive windows, by the purpose of the connection. A client's is at most one message of full size. */
 export const windowLimits = {
   client: { bytesMin: 256 * 1024, bytesMax: FRAME_BYTES_MAX },
-  peer: { bytesMin: 256 * 1024, bytesMax: 16 * 1024 * 1024, busyRttMs: 25, followsDetours: true },
+  peer: { bytesMin: 256 * 1024, bytesMax: 16 * 1024 * 1024, busyRttMs: 25 },
   snapshot: { bytesMin: 1024 * 1024, bytesMax: 16 * 1024 * 1024 },
 };
 

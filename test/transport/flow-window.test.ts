@@ -137,25 +137,37 @@ test('a short queue or a lost packet does not narrow the window', async () => {
   expect(await windowsAfter(1, [3000, 3000, 3000, 3000, 3000], 100)).toEqual(Array(5).fill(2000));
 });
 
+/** A line whose round trip has grown from 25 to 250 ms, and whose window has followed. */
+async function detouredLine() {
+  const line = await lineOf(25, windowLimits.peer);
+  // This ping waits in the sender's TCP buffer, and must not affect the probe.
+  await line.windowAfter(50, 900);
+  expect(await line.windowsAfter(200, [250, 250, 250])).toEqual([100, 100, 200]);
+  await line.windowsAfter(300, [250, 250, 250]);
+  expect(await line.windowAfter(900, 250)).toBe(2000);
+  return line;
+}
+
 test.each([
   { event: 'the round trip falls', roundTripsMs: [220, 180, 150] },
-  { event: 'a queue could hide the short route', roundTripsMs: [600, 600, 600] },
+  { event: 'a long queue could hide the short route', roundTripsMs: [1200, 1200, 1200] },
 ])('the window of a peer follows a detour until $event', async ({ roundTripsMs }) => {
-  const { windowAfter, windowsAfter } = await lineOf(25, windowLimits.peer);
-  expect(await windowAfter(50, ...Array(8).fill(250))).toBe(200);
-  expect(await windowAfter(75, ...Array(9).fill(250))).toBe(300);
-  expect(await windowAfter(900, 250)).toBe(2000);
-  expect(await windowsAfter(1, [250, 250, ...roundTripsMs])).toEqual([2000, 2000, 2000, 2000, 100]);
+  const { windowAfter, windowsAfter } = await detouredLine();
+  expect(await windowsAfter(1, roundTripsMs)).toEqual([2000, 2000, 100]);
   expect(await windowAfter(300, 250)).toBe(100);
 });
 
-test('the window of a full line returns to its size after a probe', async () => {
-  const { windowAfter } = await lineOf(25, windowLimits.peer);
-  expect(await windowAfter(50, ...Array(8).fill(250))).toBe(200);
-  expect(await windowAfter(75, ...Array(9).fill(375))).toBe(100);
+test('the window keeps its size when it fills a detour', async () => {
+  const { windowsAfter } = await detouredLine();
+  expect(await windowsAfter(300, [700, 900, 800, 700])).toEqual([2000, 2000, 2000, 2000]);
 });
 
-test('a client gets no probe, because the queue of many clients looks like a detour', async () => {
-  const { windowAfter } = await lineOf(25, windowLimits.client);
-  expect(await windowAfter(50, ...Array(8).fill(250))).toBe(100);
+test('the window of a full line returns to its size after a probe', async () => {
+  const { windowsAfter } = await lineOf(25, windowLimits.peer);
+  expect(await windowsAfter(200, [250, 250, 250, 375, 375, 375])).toEqual([100, 100, 200, 200, 200, 100]);
+});
+
+test('a connection without control pings gets no probe, because nothing would end its detour', async () => {
+  const { windowAfter } = await lineOf(25, windowLimits.peer);
+  for (let ping = 0; ping < 12; ping++) expect(await windowAfter(50, 250)).toBe(100);
 });
