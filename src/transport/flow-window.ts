@@ -139,8 +139,9 @@ export class FlowWindow {
         this.baseRttMs = rttMs;
       }
       this.resize(bytes);
-    } else if (rttMs < detour.rttMs / routeChangeFactor || rttMs > congestedRttMs) {
-      // A long queue may hide the return to the short route. A shorter queue is normal on a full detour.
+    } else if (Math.max(rttMs / detour.rttMs, detour.rttMs / rttMs) > routeChangeFactor) {
+      // A queue could hide a return to the short route. The old window drains it.
+      if (rttMs > detour.rttMs) this.routeProbe.recheck(detour.rttMs, round.endMs);
       this.detour = undefined;
       this.baseRttMs = Math.min(baseRttMs, detour.oldBaseRttMs);
       this.resize(detour.oldBytes);

@@ -21,24 +21,35 @@ const rateGainMin = 1.2;
 const rttChangeShareMax = 0.05;
 /** The pause after a probe that has found a queue. */
 const pauseMs = 10_000;
+/** The time for a queue to drain, and for a ping to show it. */
+const recheckMs = 6000;
 
 /**
  * Tells a longer route from a queue, if all pings have become slow. A probe widens the window for one round. On a longer
- * route, that raises the rate. On a full line, it only raises the round trip.
+ * route, that raises the rate. In a queue of this cluster, it raises the round trip. A steady queue of other traffic
+ * cannot be told from a longer route.
  */
 export class RouteProbe {
   /** The round before the running probe. */
   private baseline: Round | undefined;
   private notBeforeMs = Number.NEGATIVE_INFINITY;
+  private expected: { readonly rttMs: number; readonly untilMs: number } | undefined;
 
   /** The factor by which the caller must widen its window. */
   get gain(): number {
     return this.baseline === undefined ? 1 : probeGain;
   }
 
+  /** Confirms a known route without a probe, if its round trip returns soon. */
+  recheck(rttMs: number, nowMs: number): void {
+    this.expected = { rttMs, untilMs: nowMs + recheckMs };
+    this.notBeforeMs = this.expected.untilMs;
+  }
+
   /** Returns true if this round confirms a longer route. Rounds may overlap. */
   record(round: Round, baseRttMs: number, windowBytes: number): boolean {
-    const { baseline } = this;
+    const { baseline, expected } = this;
+    if (expected !== undefined && round.endMs <= expected.untilMs) return hasRtt(round, expected.rttMs);
     if (baseline === undefined) {
       if (round.startMs > this.notBeforeMs && suggestsLongerRoute(round, baseRttMs, windowBytes)) this.baseline = round;
       return false;
@@ -46,12 +57,15 @@ export class RouteProbe {
     if (round.startMs <= baseline.endMs) return false;
     this.baseline = undefined;
     const isFaster = round.bytesPerMs >= rateGainMin * baseline.bytesPerMs;
-    const hasSameRtt = Math.abs(round.rttMinMs - baseline.rttMinMs) <= rttChangeShareMax * baseline.rttMinMs;
-    const isQueue = !hasSameRtt || !isSteady(round);
+    const isQueue = !hasRtt(round, baseline.rttMinMs) || !isSteady(round);
     // TCP may need some seconds to adapt to the route, so a probe without any effect is repeated at once.
     this.notBeforeMs = round.endMs + (isQueue ? pauseMs : 0);
     return isFaster && !isQueue;
   }
+}
+
+function hasRtt(round: Round, rttMs: number): boolean {
+  return Math.abs(round.rttMinMs - rttMs) <= rttChangeShareMax * rttMs;
 }
 
 function isSteady({ rttMinMs, rttMaxMs }: Round): boolean {

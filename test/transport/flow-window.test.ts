@@ -137,29 +137,34 @@ test('a short queue or a lost packet does not narrow the window', async () => {
   expect(await windowsAfter(1, [3000, 3000, 3000, 3000, 3000], 100)).toEqual(Array(5).fill(2000));
 });
 
-/** A line whose round trip has grown from 25 to 250 ms, and whose window has followed. */
-async function detouredLine() {
-  const line = await lineOf(25, windowLimits.peer);
+/** Lets a probe confirm a round trip of 250 ms, and returns the window after a burst. */
+async function confirmDetour({ windowAfter, windowsAfter }: Awaited<ReturnType<typeof lineOf>>) {
   // This ping waits in the sender's TCP buffer, and must not affect the probe.
-  await line.windowAfter(50, 900);
-  expect(await line.windowsAfter(200, [250, 250, 250])).toEqual([100, 100, 200]);
-  await line.windowsAfter(300, [250, 250, 250]);
-  expect(await line.windowAfter(900, 250)).toBe(2000);
-  return line;
+  await windowAfter(50, 900);
+  expect(await windowsAfter(200, [250, 250, 250])).toEqual([100, 100, 200]);
+  await windowsAfter(300, [250, 250, 250]);
+  return windowAfter(900, 250);
 }
 
 test.each([
   { event: 'the round trip falls', roundTripsMs: [220, 180, 150] },
-  { event: 'a long queue could hide the short route', roundTripsMs: [1200, 1200, 1200] },
+  { event: 'a queue could hide the short route', roundTripsMs: [450, 450, 450] },
 ])('the window of a peer follows a detour until $event', async ({ roundTripsMs }) => {
-  const { windowAfter, windowsAfter } = await detouredLine();
-  expect(await windowsAfter(1, roundTripsMs)).toEqual([2000, 2000, 100]);
-  expect(await windowAfter(300, 250)).toBe(100);
+  const line = await lineOf(25, windowLimits.peer);
+  expect(await confirmDetour(line)).toBe(2000);
+  expect(await line.windowsAfter(1, roundTripsMs)).toEqual([2000, 2000, 100]);
+  expect(await line.windowAfter(300, 250)).toBe(100);
 });
 
-test('the window keeps its size when it fills a detour', async () => {
-  const { windowsAfter } = await detouredLine();
-  expect(await windowsAfter(300, [700, 900, 800, 700])).toEqual([2000, 2000, 2000, 2000]);
+test.each([
+  { outcome: 'resumes if its round trip returns', roundTripsMs: [400, 255], window: 2000 },
+  { outcome: 'stays ended if the short route is back', roundTripsMs: [400, 90], window: 100 },
+  { outcome: 'needs a new probe after a long time', roundTripsMs: [...Array(6).fill(400), 255], window: 100 },
+])('after a queue, a detour $outcome', async ({ roundTripsMs, window }) => {
+  const line = await lineOf(25, windowLimits.peer);
+  await confirmDetour(line);
+  await line.windowsAfter(1, [700, 900, 800, ...roundTripsMs]);
+  expect(await line.windowAfter(900, 250)).toBe(window);
 });
 
 test('the window of a full line returns to its size after a probe', async () => {
