@@ -138,6 +138,7 @@ export class FlowWindow {
         this.detour = { rttMs, oldBaseRttMs: baseRttMs, oldBytes: bytes };
         this.baseRttMs = rttMs;
       }
+      // The probe's gain may have changed.
       this.resize(bytes);
     } else if (Math.max(rttMs / detour.rttMs, detour.rttMs / rttMs) > routeChangeFactor) {
       // A queue could hide a return to the short route. The old window drains it.

@@ -26,8 +26,8 @@ const recheckMs = 6000;
 
 /**
  * Tells a longer route from a queue, if all pings have become slow. A probe widens the window for one round. On a longer
- * route, that raises the rate. In a queue of this cluster, it raises the round trip. A steady queue of other traffic
- * cannot be told from a longer route.
+ * route, that raises the rate. If this cluster fills the line, it raises the round trip instead. A steady queue of
+ * other traffic can look like a longer route.
  */
 export class RouteProbe {
   /** The round before the running probe. */
