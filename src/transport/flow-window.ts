@@ -1,5 +1,5 @@
 import type { Http2Session } from 'node:http2';
-import { type Round, RouteProbe, routeChangeFactor } from './route-probe.js';
+import { type Round, Route } from './route.js';
 
 /** The range of a receive window. */
 export interface WindowLimits {
@@ -16,8 +16,6 @@ export interface WindowLimits {
 export const windowSampleMs = 100;
 /** HTTP/2 returns a window in halves, so a steady rate needs two round trips of data. Four let the rate double. */
 const roundTrips = 4;
-/** Limits the effect of `busyRttMs`. Within a data centre, a large window would only delay heartbeats. */
-const busyFactorMax = 2.5;
 /** A lost packet holds back all later data for several round trips, so a lossy line needs a larger window. */
 const lossyRoundTrips = 16;
 /** A longer round trip shows a long queue in a router. A distant sender's limit is `roundTrips` base round trips. */
@@ -34,13 +32,6 @@ interface LineSample {
   readonly bytesRead: number;
 }
 
-/** A longer route that a probe has confirmed, and the values to restore after it. */
-interface Detour {
-  readonly rttMs: number;
-  readonly oldBaseRttMs: number;
-  readonly oldBytes: number;
-}
-
 /**
  * The HTTP/2 receive window of one connection. It grows with the product of the measured rate and the shortest round
  * trip. So a distant sender can fill its line, but a near or slow one cannot queue much data ahead of its pings.
@@ -49,10 +40,7 @@ export class FlowWindow {
   /** The size without the gain of a probe. */
   private bytes = 0;
   private announcedBytes = 0;
-  private readonly routeProbe = new RouteProbe();
-  private detour: Detour | undefined;
-  /** The shortest round trip of the current route, raised towards `busyRttMs`. */
-  private baseRttMs = Number.POSITIVE_INFINITY;
+  private readonly route: Route;
   private isPinging = false;
   private wasPingLate = false;
   /** If other traffic causes the queue, a narrower window only lowers the rate. So it narrows once for each queue. */
@@ -68,6 +56,7 @@ export class FlowWindow {
     private readonly session: Http2Session,
     private readonly limits: WindowLimits,
   ) {
+    this.route = new Route(limits.busyRttMs);
     // The ping goes first, so that its answer does not wait for a window of data.
     this.measure();
     this.bytes = limits.bytesMin;
@@ -93,17 +82,19 @@ export class FlowWindow {
     const last = this.samples.at(-1);
     if (session.closed || session.destroyed || (last !== undefined && nowMs - last.atMs < lineSampleGapMs)) return;
     const { bytesRead } = session.socket;
-    this.recordRoundTrip(rttMs);
+    this.route.recordRoundTrip(rttMs);
     this.samples = [...this.samples, { atMs: nowMs, rttMs, bytesRead }].slice(-lineSampleCount);
     const round = roundOf(this.samples);
     if (round === undefined) return;
-    this.followRoute(round);
+    // This connection's own pings cannot show a detour: they wait in the sender's TCP buffer.
+    this.resize(this.route.recordRound(round, this.bytes));
     const { bytesPerMs, rttMinMs, rttMaxMs } = round;
     const { bytes } = this;
-    const limitMs = Math.max(congestedRttMs, roundTrips * this.baseRttMs);
-    if (rttMs <= 1.5 * this.baseRttMs && rttMaxMs <= 2 * this.baseRttMs) {
+    const { baseRttMs } = this.route;
+    const limitMs = Math.max(congestedRttMs, roundTrips * baseRttMs);
+    if (rttMs <= 1.5 * baseRttMs && rttMaxMs <= 2 * baseRttMs) {
       this.hasNarrowed = false;
-      const lossyBytes = bytesPerMs * this.baseRttMs * lossyRoundTrips;
+      const lossyBytes = bytesPerMs * baseRttMs * lossyRoundTrips;
       if (this.wasPingLate && lossyBytes > bytes) this.resize(Math.min(lossyBytes, 2 * bytes));
     } else if (rttMinMs > limitMs && !this.hasNarrowed) {
       this.resize(Math.min(bytes, bytesPerMs * limitMs));
@@ -120,44 +111,20 @@ export class FlowWindow {
       this.isPinging = false;
       if (error !== null || session.closed || session.destroyed) return;
       const bytes = session.socket.bytesRead - this.bytesReadAtPing;
-      this.recordRoundTrip(durationMs);
+      this.route.recordRoundTrip(durationMs);
+      const { baseRttMs } = this.route;
       // A late answer has waited in a queue or for a lost packet. Only `fitToLine` can tell which.
-      this.wasPingLate = durationMs > 2 * this.baseRttMs;
-      const bytesPerMs = bytes / Math.max(durationMs, this.baseRttMs);
-      const neededBytes = this.wasPingLate ? 0 : bytesPerMs * this.baseRttMs * roundTrips;
+      this.wasPingLate = durationMs > 2 * baseRttMs;
+      const bytesPerMs = bytes / Math.max(durationMs, baseRttMs);
+      const neededBytes = this.wasPingLate ? 0 : bytesPerMs * baseRttMs * roundTrips;
       this.resize(Math.max(this.bytes, neededBytes));
     });
-  }
-
-  /** Starts or ends a detour. This connection's own pings cannot show one: they wait in the sender's TCP buffer. */
-  private followRoute(round: Round): void {
-    const { detour, baseRttMs, bytes } = this;
-    const rttMs = round.rttMinMs;
-    if (detour === undefined) {
-      if (this.routeProbe.record(round, baseRttMs, bytes)) {
-        this.detour = { rttMs, oldBaseRttMs: baseRttMs, oldBytes: bytes };
-        this.baseRttMs = rttMs;
-      }
-      // The probe's gain may have changed.
-      this.resize(bytes);
-    } else if (Math.max(rttMs / detour.rttMs, detour.rttMs / rttMs) > routeChangeFactor) {
-      // A queue could hide a return to the short route. The old window drains it.
-      if (rttMs > detour.rttMs) this.routeProbe.recheck(detour.rttMs, round.endMs);
-      this.detour = undefined;
-      this.baseRttMs = Math.min(baseRttMs, detour.oldBaseRttMs);
-      this.resize(detour.oldBytes);
-    }
-  }
-
-  private recordRoundTrip(rttMs: number): void {
-    const raisedMs = Math.min(rttMs * busyFactorMax, this.limits.busyRttMs ?? 0);
-    this.baseRttMs = Math.min(this.baseRttMs, Math.max(rttMs, raisedMs));
   }
 
   private resize(wantedBytes: number): void {
     const { bytesMin, bytesMax } = this.limits;
     this.bytes = Math.min(Math.max(wantedBytes, bytesMin), bytesMax);
-    const bytes = Math.min(Math.ceil(this.bytes * this.routeProbe.gain), bytesMax);
+    const bytes = Math.min(Math.ceil(this.bytes * this.route.gain), bytesMax);
     // Node closes a session that has too many unacknowledged settings. The next measurement tries again.
     if (bytes !== this.announcedBytes && !this.session.pendingSettingsAck) this.announce(bytes);
   }

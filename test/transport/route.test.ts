@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { RouteProbe } from '../../src/transport/route-probe.js';
+import { Route } from '../../src/transport/route.js';
 
 const windowBytes = 256_000;
 
@@ -8,12 +8,13 @@ type Line = (bytes: number, second: number) => { rttMs: number; bytes: number };
 
 /** Pings once a second, for up to five minutes. Returns when a route was confirmed, and how long the probes ran. */
 function observe(line: Line, baseRttMs = 10) {
-  const probe = new RouteProbe();
+  const route = new Route();
+  route.recordRoundTrip(baseRttMs);
   let rttsMs: number[] = [];
   let probingSeconds = 0;
   for (let second = 1; second <= 300; second++) {
-    const { rttMs, bytes } = line(windowBytes * probe.gain, second);
-    if (probe.gain > 1) probingSeconds++;
+    const { rttMs, bytes } = line(windowBytes * route.gain, second);
+    if (route.gain > 1) probingSeconds++;
     rttsMs = [...rttsMs, rttMs].slice(-3);
     if (rttsMs.length < 3) continue;
     const round = {
@@ -23,7 +24,8 @@ function observe(line: Line, baseRttMs = 10) {
       rttMaxMs: Math.max(...rttsMs),
       bytesPerMs: bytes / rttMs,
     };
-    if (probe.record(round, baseRttMs, windowBytes)) return { confirmedAtSecond: second, probingSeconds };
+    route.recordRound(round, windowBytes);
+    if (route.baseRttMs > baseRttMs) return { confirmedAtSecond: second, probingSeconds };
   }
   return { confirmedAtSecond: undefined, probingSeconds };
 }
