@@ -5,7 +5,15 @@ import { counted } from '../base/words.js';
 import { SpaceLevel } from '../gen/raftctl/v1/member.js';
 import { type CheckInput, fail, maxLagOf, ok, type Verdict, warn } from './check-input.js';
 import { flappingLinksOf, idsIn, isSplit } from './placement/distances.js';
-import { dialFailures, expected, preferredVoters, successor } from './placement/successors.js';
+import {
+  atHandOver,
+  describeTooFar,
+  dialFailures,
+  expected,
+  isTooFarToWin,
+  preferredVoters,
+  successor,
+} from './placement/successors.js';
 import { lagOf, type PlanningFacts } from './planning-facts.js';
 import { except, memberIds } from './target.js';
 import { evenVotersWarning, quorumMargin, quorumSets, STOPPED, voterSets } from './tolerance.js';
@@ -208,9 +216,9 @@ export function leaderRemoved(input: CheckInput): Verdict {
       const message = `${does}; ${name}, the successor, declines leadership`;
       return stays ? warnOfAll(message) : fail(message);
     }
-    const cutOff = dialFailures(expected(input), transferee).map(({ from }) => from);
-    if (cutOff.length > 0) {
-      const message = `${does}; ${nounWithIds('node', cutOff)} cannot connect to ${name}, the successor`;
+    const obstacle = handOverObstacle(input, transferee);
+    if (obstacle !== undefined) {
+      const message = `${does}; ${obstacle}`;
       return transferee === input.request.leaderAfter ? fail(message) : warnOfAll(message);
     }
     return pass(
@@ -219,6 +227,15 @@ export function leaderRemoved(input: CheckInput): Verdict {
   }
   if (stays) return pass(does);
   return fail(`${does}, and none of those that could take over, ${listIds(target.voters)}, is live and willing`);
+}
+
+/** The fault of the network for which the leader would refuse this successor, if there is one. */
+function handOverObstacle(input: CheckInput, id: number): string | undefined {
+  const succession = atHandOver(input);
+  const name = `${nodeName(input.facts, id)}, the successor`;
+  const cutOff = dialFailures(succession, id).map(({ from }) => from);
+  if (cutOff.length > 0) return `${nounWithIds('node', cutOff)} cannot connect to ${name}`;
+  return isTooFarToWin(succession, id) ? `${name}, ${describeTooFar(succession, id)}` : undefined;
 }
 
 function zoneLosses(input: CheckInput): string[] {

@@ -34,14 +34,22 @@ export {
   brokenLinksOf,
   idsIn,
   isSplit,
-  isTooFar,
   isUndialable,
   lacksRoundTrips,
   reachesMajority,
   unreached,
 } from './placement/distances.js';
 export { judgeMove, roundTripLimits } from './placement/election-timeout.js';
-export { countCutOff, dialFailures, isDialUntested, rankSuccessors, type Succession } from './placement/successors.js';
+export {
+  countCutOff,
+  describeTooFar,
+  dialFailures,
+  isDialUntested,
+  isTooFarToWin,
+  rankSuccessors,
+  reportedTimeoutMs,
+  type Succession,
+} from './placement/successors.js';
 export { type PlannedChange, planChange } from './plan-change.js';
 export type { PlanningFacts, SaidFacts } from './planning-facts.js';
 export { differingOptions, sparesOf, waitsForPromotion, watchedVoters } from './promotion.js';

@@ -3,7 +3,7 @@ import { counted } from '../base/words.js';
 import { type ConfChangeSingle, ConfChangeType } from '../gen/raft/v1/raft.js';
 import { ChangePhase, type PlanStep } from '../gen/raftctl/v1/member.js';
 import { type CheckInput, maxLagOf } from './check-input.js';
-import { successor } from './placement/successors.js';
+import { handsOverFirst, successor } from './placement/successors.js';
 import { promotionText, watchedVoters } from './promotion.js';
 import { changedFields, except, memberIds, type TargetSets } from './target.js';
 import { braces, listIds, nodeName, nounWithIds } from './words.js';
@@ -37,9 +37,7 @@ function changeSteps(input: CheckInput): PlanStep[] {
   const text = `${what}: one ${changes.joint ? 'joint' : 'simple'} change, committed by ${quorum(now.voters)}`;
   if (!changes.joint) {
     const change = { phase: ChangePhase.CHANGING, text };
-    // Only a current voter can take over before the change.
-    const transfersFirst = request.leaderAfter === undefined || now.voters.includes(request.leaderAfter);
-    return transfersFirst ? [...transfer, change] : [change, ...transfer];
+    return handsOverFirst(input) ? [...transfer, change] : [change, ...transfer];
   }
   const both = `${quorum(now.voters)} AND ${quorum(target.voters)}`;
   const how = request.explicitLeave ? 'when it is asked for: raftctl member change leave' : 'automatic';

@@ -53,12 +53,14 @@ test('status names a broken link that keeps the leader elsewhere', () => {
   expect(found(view)).toContain('n1 leads outside the preferred zone b: its voters have broken links');
 });
 
-test('status says that the preferred zone is too far away', () => {
+test('status says that the preferred zone is too far away, until its voter has a longer timeout', () => {
   const view = steady();
   view.leader!.preferredZone = 'b';
   const link = { ...view.leader!.links[0]!, baseRttMs: 1200 };
   view.nodes[2]!.status!.links = [1, 2].map((id) => ({ ...link, id }));
   expect(found(view).join('\n')).toContain('zone b: its voters are too far from a majority');
+  view.nodes[2]!.status!.electionTimeoutMs = 3000;
+  expect(found(view).join('\n')).toContain('zone b: it hands over once');
 });
 
 test('status reports an unfinished change of the tick', () => {

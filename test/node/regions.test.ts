@@ -4,6 +4,7 @@ import { ChangePhase, PromoteWhen } from '../../src/gen/raftctl/v1/member.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import { get, put } from './calls.js';
 import { begin, change, ended, lead, peers, sets, shape } from './changes/changes.js';
+import { tickMs } from './cluster-clock.js';
 import { bootstrap, cluster, inZones, leaderAfter, leads, node, prefer, update } from './zones.js';
 
 afterEach(() => cluster.close());
@@ -223,6 +224,34 @@ describe('the successor', () => {
     expect(await node(1).drain()).toMatchObject({ leader: 4 });
     for (const id of [2, 3, 5]) await cluster.untilCaughtUp(cluster.at(4), id);
     expect(await node(4).transferLeader(0, undefined)).toMatchObject({ to: 5 });
+  });
+});
+
+describe('a voter that is too far from a majority to win an election', () => {
+  beforeEach(async () => {
+    await inZones('aaaa');
+    await update({ id: 4, priority: 9 });
+    cluster.network.rttMs = (from, to) => ([from, to].includes(4) ? 20 * tickMs : 1);
+  });
+
+  it('is passed over by the plan, as it is by the change', async () => {
+    const [first] = await change(cluster.at(1), { voters: sets(2, 3, 4), dryRun: true });
+    expect(first?.plan?.latency?.leaderAfter).toBe(2);
+    await begin(cluster.at(1), { voters: sets(2, 3, 4) });
+    expect(await leaderAfter(5)).toBe(2);
+  });
+
+  it('is refused as the leader after a change, until it restarts with a longer election timeout', async () => {
+    const wanted = { voters: sets(2, 3, 4), leaderAfter: 4 };
+    await expect(change(cluster.at(1), wanted)).rejects.toMatchObject({
+      facts: [expect.stringContaining('n4, the successor, might not win an election')],
+    });
+    cluster.configs.set(4, { electionTicks: 30 });
+    await cluster.crash(4);
+    await cluster.start(4);
+    await leaderAfter(1);
+    await begin(cluster.at(1), wanted);
+    await leads(4);
   });
 });
 

@@ -69,9 +69,11 @@ function whyOutside(facts: Facts, zone: string): Pick<Finding, 'severity' | 'wha
 
 /** Applies the leader's check to the links that the nodes report to this client. */
 function cannotTakeOver(id: number, { view, data }: Facts): boolean {
-  const distances = new Map(statusesOf(view).map((node) => [node.id, node.links.filter(({ connected }) => connected)]));
+  const statuses = statusesOf(view);
+  const distances = new Map(statuses.map((node) => [node.id, node.links.filter(({ connected }) => connected)]));
   const topology = { members: view.leader?.members ?? [], live: situationOf(view).live, distances };
-  return isTooFar(topology, { leader: id, voters: data.config.voters }, view.leader?.electionTimeoutMs ?? Infinity);
+  const timeoutMs = (statuses.find((node) => node.id === id) ?? view.leader)?.electionTimeoutMs ?? Infinity;
+  return isTooFar(topology, { leader: id, voters: data.config.voters }, timeoutMs);
 }
 
 /** The steps that give the preferred zone a voter. Ending the preference comes last. */

@@ -1,7 +1,9 @@
-import type { PlanLatency } from '../../gen/raftctl/v1/member.js';
+import { formatDuration } from '../../base/words.js';
+import type { NodeAbilities, PlanLatency } from '../../gen/raftctl/v1/member.js';
 import type { CheckInput } from '../check-input.js';
 import { lagOf } from '../planning-facts.js';
 import { memberIds } from '../target.js';
+import type { VoterSets } from '../tolerance.js';
 import {
   brokenLinksOf,
   commitMs,
@@ -27,6 +29,27 @@ export interface Succession extends Topology {
   readonly maxLag: number;
   /** The present leader. */
   readonly leader: number;
+  /** The voters at the time of the hand-over. The successor needs the votes of a majority of each set. */
+  readonly electors: VoterSets;
+  /** The election timeout of a node. The timeouts differ during a rolling change of `--tick`. */
+  electionTimeoutMsOf(id: number): number;
+}
+
+/** The election timeout in milliseconds that a node has reported, if any. */
+export function reportedTimeoutMs(abilities: NodeAbilities | undefined): number | undefined {
+  const { tickMs, electionTicks } = abilities ?? {};
+  return tickMs && electionTicks ? tickMs * electionTicks : undefined;
+}
+
+/** Whether the votes for a successor would arrive after its election timeout. */
+export function isTooFarToWin(facts: Succession, leader: number): boolean {
+  return facts.electors.some((voters) => isTooFar(facts, { leader, voters }, facts.electionTimeoutMsOf(leader)));
+}
+
+/** The words for `isTooFarToWin`. They follow the name of the node. */
+export function describeTooFar(facts: Succession, id: number): string {
+  const timeout = formatDuration(facts.electionTimeoutMsOf(id));
+  return `might not win an election: its round trip to a majority exceeds its election timeout of ${timeout}`;
 }
 
 /** The links that the live members report, except members that leave. */
@@ -84,8 +107,9 @@ export function countCutOff(facts: Succession, leader: number): number {
 const noiseMs = 5;
 
 /**
- * Orders possible leaders, best first. Every hand-over uses this order: able to take over now, fewest nodes cut off,
- * fewest failed dials to or from it, in the preferred zone, highest priority, nearest majority, least lag, lowest id.
+ * Orders possible leaders, best first. Every plan and hand-over uses this order: near enough to win, able to take over
+ * now, fewest nodes cut off, fewest failed dials to or from it, in the preferred zone, highest priority, nearest
+ * majority, least lag, lowest id.
  */
 export function rankSuccessors(facts: Succession, candidates: readonly number[]): number[] {
   const { voters, members } = facts;
@@ -95,6 +119,7 @@ export function rankSuccessors(facts: Succession, candidates: readonly number[])
   return candidates
     .map((id, at) => ({
       id,
+      tooFar: Number(isTooFarToWin(facts, id)),
       unfit: Number(facts.lag(id) > facts.maxLag || !reachesMajority(facts, { leader: id, voters })),
       cutOff: countCutOff(facts, id),
       failedDials: failed.filter(({ from, to }) => from === id || to === id).length,
@@ -105,6 +130,7 @@ export function rankSuccessors(facts: Succession, candidates: readonly number[])
     }))
     .sort(
       (a, b) =>
+        a.tooFar - b.tooFar ||
         a.unfit - b.unfit ||
         a.cutOff - b.cutOff ||
         a.failedDials - b.failedDials ||
@@ -128,7 +154,7 @@ export function successor(input: CheckInput): number | undefined {
   if (request.leaderAfter !== undefined) return request.leaderAfter === leader ? undefined : request.leaderAfter;
   if (target.voters.includes(leader)) return undefined;
   // New voters can take over in a joint configuration, but not before a simple change.
-  return rankTarget(input).find((id) => changes.joint || now.voters.includes(id));
+  return rankTarget(input, atHandOver(input)).find((id) => changes.joint || now.voters.includes(id));
 }
 
 /** The voters of the target that are in the preferred zone. */
@@ -142,16 +168,26 @@ export function plannedLatency(input: CheckInput): PlanLatency {
   const next = successor(input) ?? facts.leader;
   const preferred = preferredVoters(input);
   const isPinned = request.leaderAfter !== undefined || (facts.isPinned && next === facts.leader);
-  const isNear = (leader: number) =>
-    !isTooFar(expected(input), { leader, voters: target.voters }, facts.electionTimeoutMs);
-  const canReturn = (id: number) => preferred.includes(id) && countCutOff(expected(input), id) === 0 && isNear(id);
-  const returned = isPinned || preferred.includes(next) ? next : rankTarget(input).find(canReturn);
-  const after = { leader: returned ?? next, voters: target.voters };
-  return writeLatency(expected(input), { leader: facts.leader, voters: now.voters }, after);
+  const after = expected(input);
+  const canReturn = (id: number) => preferred.includes(id) && countCutOff(after, id) === 0 && !isTooFarToWin(after, id);
+  const returned = isPinned || preferred.includes(next) ? next : rankTarget(input, after).find(canReturn);
+  const before = { leader: facts.leader, voters: now.voters };
+  return writeLatency(after, before, { leader: returned ?? next, voters: target.voters });
 }
 
-function rankTarget(input: CheckInput): number[] {
-  const after = expected(input);
+/** Whether a simple change hands over before it takes effect. Only a current voter can take over that early. */
+export function handsOverFirst({ request, now }: CheckInput): boolean {
+  return request.leaderAfter === undefined || now.voters.includes(request.leaderAfter);
+}
+
+/** The cluster when the leader hands over. The old voters may still be needed for the election. */
+export function atHandOver(input: CheckInput): Succession {
+  const { now, target, changes } = input;
+  if (changes.joint) return { ...expected(input), electors: [now.voters, target.voters] };
+  return { ...expected(input), electors: [handsOverFirst(input) ? now.voters : target.voters] };
+}
+
+function rankTarget(input: CheckInput, after: Succession): number[] {
   const isAble = (id: number) => after.live.has(id) && !input.facts.said.get(id)?.declinesLeadership;
   return rankSuccessors(after, after.voters.filter(isAble));
 }
@@ -168,5 +204,7 @@ export function expected({ facts, target, awaited }: CheckInput): Succession {
     live: new Set([...facts.live, ...awaited]),
     distances: new Map([...facts.distances].map(([id, peers]) => [id, [...peers, ...joined]])),
     lag: (id) => Math.min(lagOf(facts, id) ?? Infinity, awaited.includes(id) ? facts.maxLag : Number.MAX_SAFE_INTEGER),
+    electors: [target.voters],
+    electionTimeoutMsOf: (id) => reportedTimeoutMs(facts.said.get(id)?.abilities) ?? facts.electionTimeoutMs,
   };
 }

@@ -1,17 +1,10 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { PreferZoneResponse } from '../../gen/raftctl/v1/leader.js';
-import { countCutOff, dialFailures, idsIn, isDialUntested } from '../../membership/index.js';
+import { countCutOff, dialFailures, idsIn, isDialUntested, isTooFarToWin } from '../../membership/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { Control } from '../state/keyspace.js';
-import {
-  bestSuccessor,
-  checkTarget,
-  isTooFarToWin,
-  successionOf,
-  transferLeadership,
-  untilLinked,
-} from './transfer.js';
+import { bestSuccessor, checkTarget, successionOf, transferLeadership, untilLinked } from './transfer.js';
 
 /** Election timeouts for which a voter must be healthy before the leadership returns to it. */
 const healthyElections = 10;
@@ -130,7 +123,7 @@ export class PreferredZone {
       const { connected, declinesLeadership, lastSeenMs = 0 } = context.linkTo(id) ?? {};
       if (!voters.includes(id) || !connected || declinesLeadership || lastSeenMs > context.electionTimeoutMs)
         return false;
-      if (isTooFarToWin(context, id, facts)) return false;
+      if (isTooFarToWin(facts, id)) return false;
       return context.matchOf(id) >= index && countCutOff(facts, id) === 0;
     });
   }

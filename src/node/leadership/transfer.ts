@@ -3,9 +3,11 @@ import { formatDuration, nameOrDefault } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import {
-  isTooFar,
+  describeTooFar,
+  isTooFarToWin,
   rankSuccessors,
   reachesMajority,
+  reportedTimeoutMs,
   type Succession,
   unreached,
   voterSets,
@@ -98,9 +100,7 @@ export function successors(context: NodeContext, among?: readonly number[], goal
   const facts = successionOf(context, goal);
   const isWilling = (link?: LinkStatus) => link?.connected && !link.declinesLeadership;
   const isAble = (id: number) => id !== context.options.id && context.isVoter(id) && isWilling(context.linkTo(id));
-  const ranked = rankSuccessors(facts, (among ?? facts.voters).filter(isAble));
-  const tooFar = ranked.filter((id) => isTooFarToWin(context, id, facts));
-  return [...ranked.filter((id) => !tooFar.includes(id)), ...tooFar];
+  return rankSuccessors(facts, (among ?? facts.voters).filter(isAble));
 }
 
 /** This leader's input for the choice of a successor. */
@@ -123,6 +123,8 @@ export function successionOf(context: NodeContext, goal: ConfState = context.app
     },
     maxLag: config.maxLagEntries,
     leader: self,
+    electors: voterSets(context.applied.confState),
+    electionTimeoutMsOf: (id) => reportedTimeoutMs(context.linkTo(id)?.abilities) ?? context.electionTimeoutMs,
   };
 }
 
@@ -171,9 +173,9 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
 
 /** Throws if `target` would probably lose its election, or could commit nothing after it. */
 function checkProspects(context: NodeContext, target: number): void {
-  if (isTooFarToWin(context, target)) {
-    const timeout = `its election timeout of ${formatDuration(electionTimeoutOf(context, target))}`;
-    const message = `node ${target} might not win an election: its round trip to a majority exceeds ${timeout}`;
+  const succession = successionOf(context);
+  if (isTooFarToWin(succession, target)) {
+    const message = `node ${target} ${describeTooFar(succession, target)}`;
     throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl check net' });
   }
   const disks = blockingDisks(context, context.linkTo(target));
@@ -182,18 +184,6 @@ function checkProspects(context: NodeContext, target: number): void {
     const facts = [`no entries are stored by ${nounWithIds('node', disks)}`];
     throw new RaftctlError('E_REFUSED', message, { facts, hint: 'raftctl doctor' });
   }
-}
-
-/** Whether the votes for a voter would arrive after its election timeout. */
-export function isTooFarToWin(context: NodeContext, leader: number, facts = successionOf(context)): boolean {
-  const timeoutMs = electionTimeoutOf(context, leader);
-  return voterSets(context.applied.confState).some((voters) => isTooFar(facts, { leader, voters }, timeoutMs));
-}
-
-/** A peer's election timeout in milliseconds. It differs from this node's during a rolling change of `--tick`. */
-function electionTimeoutOf(context: NodeContext, peer: number): number {
-  const { tickMs, electionTicks } = context.linkTo(peer)?.abilities ?? {};
-  return tickMs && electionTicks ? tickMs * electionTicks : context.electionTimeoutMs;
 }
 
 /**
@@ -226,7 +216,7 @@ export async function untilLinked(context: NodeContext, candidates = successors(
 /** The voters that `leader` does not reach, if it has no majority without them. Otherwise empty. */
 function missingLinks(context: NodeContext, leader: number): number[] {
   const facts = successionOf(context);
-  const voters = voterSets(context.applied.confState).find((voters) => !reachesMajority(facts, { leader, voters }));
+  const voters = facts.electors.find((voters) => !reachesMajority(facts, { leader, voters }));
   return voters === undefined ? [] : unreached(facts, { leader, voters });
 }
 
@@ -264,7 +254,8 @@ function noSuccessorError(context: NodeContext, failures: readonly string[]): Ra
     return declinesLeadership ? `node ${id} does not want to lead: ${whyDeclines(context, id).reason}` : [];
   });
   const declining = voters.find(({ connected, declinesLeadership }) => connected && declinesLeadership);
-  const isAnyTooFar = voters.some(({ id }) => isTooFarToWin(context, id));
+  const succession = successionOf(context);
+  const isAnyTooFar = voters.some(({ id }) => isTooFarToWin(succession, id));
   const otherHint = isAnyTooFar ? 'raftctl check net' : 'raftctl status';
   const hint = declining ? whyDeclines(context, declining.id).hint : otherHint;
   const message = `there is no other voter that node ${options.id} could hand over to: it remains the leader`;
