@@ -46,6 +46,7 @@ export const FAULTS: readonly (readonly [weight: number, action: Action])[] = [
   [2, cutOneLink],
   [3, heal],
   [1, reportUnreachable],
+  [1, delayPeers],
 ];
 
 /** Picks an action by weight. */
@@ -147,6 +148,19 @@ function transfer(world: World): string | undefined {
 function reportUnreachable(world: World): string | undefined {
   const id = randomInt(world.random, 1, world.nodes.length + 1);
   return onOne(world, `report ${id} unreachable on`, (node) => node.input((raw) => raw.reportUnreachable(id)));
+}
+
+/** Cuts a leader off, and lets it take all peers for delayed. It keeps leading, but must commit and confirm nothing. */
+function delayPeers({ random, nodes, network }: World): string | undefined {
+  const leader = anyOf(
+    random,
+    nodes.filter(({ alive }) => alive?.raft.role === 'leader'),
+  );
+  if (leader === undefined) return undefined;
+  const peers = nodes.map(({ id }) => id).filter((id) => id !== leader.id);
+  network.partition([leader.id], peers);
+  leader.input((raw) => raw.knobs.setDelayedPeers(peers));
+  return `delay the peers of ${leader.id}`;
 }
 
 function changeMembers(world: World): string | undefined {

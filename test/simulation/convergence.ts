@@ -22,6 +22,7 @@ export function awaitConvergence(simulation: Simulation): void {
   network.faults = { lose: 0, duplicate: 0, reorder: 0 };
   for (const node of nodes) {
     node.input((raw) => raw.knobs.setMaxCommittedSizePerReady(NO_LIMIT));
+    node.input((raw) => raw.knobs.setDelayedPeers([]));
     if (node.alive === undefined) node.start();
   }
   electWithBareQuorum(simulation);
