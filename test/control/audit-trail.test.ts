@@ -238,6 +238,20 @@ describe('every change but those of the state machine leaves a record', () => {
   });
 
   test.each([
+    ['c1', { target: 'voters 1 -> 1,2', result: 'E_OUTCOME_UNKNOWN' }],
+    ['c2', { target: 'voters 1,2,3 -> 1,2', result: 'E_NO_LEADER' }],
+  ])('as failed during an election, unless it repeats a change that has begun: %s', async (requestId, audit) => {
+    node.listChanges = () => [ChangeRecord.fromPartial({ id: 'c1', from: { voters: [1] }, to: { voters: [1, 2] } })];
+    node.changeMembers = () => {
+      throw new RaftctlError('E_NO_LEADER', 'the voters are holding an election');
+    };
+    const request = ChangeMembersRequest.fromPartial({ voters: { ids: [1, 2] }, requestId });
+    await failure(stream(control.client(MemberServiceClient).changeMembers(request)));
+    await waitUntil(() => records.length === 1);
+    expect(records[0]).toMatchObject({ audit });
+  });
+
+  test.each([
     [ChangePhase.DONE, 'ok'],
     [ChangePhase.FAILED, 'E_CHANGE_FAILED'],
     [ChangePhase.ABORTED, 'E_ABORTED'],

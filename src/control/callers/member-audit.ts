@@ -25,11 +25,14 @@ export function auditedChange(
   const outcome: AuditedRequest['outcome'] = (ended) => {
     const last = lastResponse();
     const result = ended === 'ok' ? (outcomeOf(last, explicitLeave) ?? ended) : ended;
-    const change = node.listChanges(0).find(({ id }) => id === last?.changeId);
+    // The caller's retry can arrive during an election. That error says nothing about the change, which goes on.
+    const isLeaderless = result === 'E_NO_LEADER' || result === 'E_NO_QUORUM';
+    const changeId = last?.changeId ?? (isLeaderless ? requestId : undefined);
+    const change = node.listChanges(0).find(({ id }) => id === changeId);
     if (change === undefined) return { result, changeId: result === 'E_OUTCOME_UNKNOWN' ? requestId : '' };
     // The change goes on at the next leader if this node stops.
     return {
-      result: result === 'E_STOPPED' ? 'E_OUTCOME_UNKNOWN' : result,
+      result: result === 'E_STOPPED' || isLeaderless ? 'E_OUTCOME_UNKNOWN' : result,
       target: describeTransition(change.from, change.to),
       changeId: change.id,
     };
