@@ -229,13 +229,14 @@ export function leaderRemoved(input: CheckInput): Verdict {
   return fail(`${does}, and none of those that could take over, ${listIds(target.voters)}, is live and willing`);
 }
 
-/** The fault of the network for which the leader would refuse this successor, if there is one. */
+/** The fault of the network that makes this successor a bad leader, if there is one. */
 function handOverObstacle(input: CheckInput, id: number): string | undefined {
   const succession = atHandOver(input);
   const name = `${nodeName(input.facts, id)}, the successor`;
   const cutOff = dialFailures(succession, id).map(({ from }) => from);
   if (cutOff.length > 0) return `${nounWithIds('node', cutOff)} cannot connect to ${name}`;
-  return isTooFarToWin(succession, id) ? `${name}, ${describeTooFar(succession, id)}` : undefined;
+  if (!isTooFarToWin(succession, id)) return undefined;
+  return `${name}, ${describeTooFar(succession, id)}; another voter may lead instead; see raftctl check net`;
 }
 
 function zoneLosses(input: CheckInput): string[] {

@@ -95,7 +95,7 @@ function goForward(situation: ChangeSituation): NextStep {
   const next = changes.learnersFirst.find((add) => add.changes.some(({ nodeId }) => !members.includes(nodeId)));
   if (next !== undefined)
     return propose(ChangePhase.ADDING_LEARNERS, next, `adding learner ${next.changes[0]?.nodeId}`);
-  if (changes.final === undefined) return done(record);
+  if (changes.final === undefined) return done(situation);
   const isHeld = !isReleased(record);
   // Ready learners are checked again only at their promotion, so a spare may be down in between.
   if (isHeld && record.phase === ChangePhase.READY) return waitForPromotion(record, changes.catchUp);
@@ -192,11 +192,16 @@ function verify(situation: ChangeSituation): NextStep {
     const text = `waiting until ${listIds(spares)}, which ${spares.length === 1 ? 'stays a learner, has' : 'stay learners, have'} caught up`;
     return { kind: 'wait', for: 'catching-up', phase: ChangePhase.CATCHING_UP, text };
   }
-  return done(record);
+  return done(situation);
 }
 
-function done(record: ChangeRecord): NextStep {
-  const text = record.abortRequested ? 'done: the abort came too late' : 'done';
+function done({ record, leader }: ChangeSituation): NextStep {
+  const wanted = record.request?.leaderAfter ?? leader;
+  const remarks = [
+    ...(record.abortRequested ? ['the abort came too late'] : []),
+    ...(wanted === leader ? [] : [`node ${leader} leads instead of node ${wanted}`]),
+  ];
+  const text = remarks.length === 0 ? 'done' : `done: ${remarks.join('; ')}`;
   return { kind: 'end', result: ChangeResult.DONE, errorCode: '', text };
 }
 

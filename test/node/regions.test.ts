@@ -241,6 +241,18 @@ describe('a voter that is too far from a majority to win an election', () => {
     expect(await leaderAfter(5)).toBe(2);
   });
 
+  it('does not lead if that risk is accepted, and the change says so', async () => {
+    const id = await begin(cluster.at(1), { voters: sets(2, 3, 4), leaderAfter: 4, acceptRisks: ['leader-removed'] });
+    expect((await ended(cluster, id)).text).toBe('done: node 2 leads instead of node 4');
+  });
+
+  it('fails no check if there is nothing to change, because the leader then stays', async () => {
+    const [first] = await change(cluster.at(1), { voters: sets(1, 2, 3, 4), leaderAfter: 4, dryRun: true });
+    expect(first?.plan?.checks.find(({ id }) => id === 'leader-removed')?.message).toBe(
+      'the leader, n1, stays a voter',
+    );
+  });
+
   it('is refused as the leader after a change, until it restarts with a longer election timeout', async () => {
     const wanted = { voters: sets(2, 3, 4), leaderAfter: 4 };
     await expect(change(cluster.at(1), wanted)).rejects.toMatchObject({
@@ -253,6 +265,17 @@ describe('a voter that is too far from a majority to win an election', () => {
     await begin(cluster.at(1), wanted);
     await leads(4);
   });
+});
+
+it('a voter that a simple change would leave too far from a majority does not take over', async () => {
+  await inZones('aabbc');
+  await update({ id: 5, priority: 9 });
+  cluster.network.rttMs = (from, to) => (Math.max(from, to) === 5 && Math.min(from, to) > 2 ? 20 * tickMs : 1);
+  const wanted = { voters: sets(2, 3, 4, 5), learners: sets(1) };
+  const [first] = await change(cluster.at(1), { ...wanted, dryRun: true });
+  expect(first?.plan?.latency?.leaderAfter).toBe(2);
+  await begin(cluster.at(1), wanted);
+  expect(await leaderAfter(5)).toBe(2);
 });
 
 it('a leader with a longer timeout keeps its followers, and holds no lease beyond their timeout', async () => {

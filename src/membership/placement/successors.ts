@@ -29,7 +29,7 @@ export interface Succession extends Topology {
   readonly maxLag: number;
   /** The present leader. */
   readonly leader: number;
-  /** The voters at the time of the hand-over. The successor needs the votes of a majority of each set. */
+  /** The sets of voters that must elect the successor at the hand-over. They may differ from `voters`. */
   readonly electors: VoterSets;
   /** The election timeout of a node. The timeouts differ during a rolling change of `--tick`. */
   electionTimeoutMsOf(id: number): number;
@@ -41,9 +41,10 @@ export function reportedTimeoutMs(abilities: NodeAbilities | undefined): number 
   return tickMs && electionTicks ? tickMs * electionTicks : undefined;
 }
 
-/** Whether the votes for a successor would arrive after its election timeout. */
+/** Whether the votes for a successor would arrive after its election timeout, at the hand-over or after the change. */
 export function isTooFarToWin(facts: Succession, leader: number): boolean {
-  return facts.electors.some((voters) => isTooFar(facts, { leader, voters }, facts.electionTimeoutMsOf(leader)));
+  const timeoutMs = facts.electionTimeoutMsOf(leader);
+  return [...facts.electors, facts.voters].some((voters) => isTooFar(facts, { leader, voters }, timeoutMs));
 }
 
 /** The words for `isTooFarToWin`. They follow the name of the node. */
@@ -150,7 +151,8 @@ export function rankSuccessors(facts: Succession, candidates: readonly number[])
 export function successor(input: CheckInput): number | undefined {
   const { facts, request, now, target, changes } = input;
   const { leader } = facts;
-  if (leader === 0) return undefined;
+  const isUnchanged = changes.final === undefined && changes.learnersFirst.length === 0;
+  if (leader === 0 || isUnchanged) return undefined;
   if (request.leaderAfter !== undefined) return request.leaderAfter === leader ? undefined : request.leaderAfter;
   if (target.voters.includes(leader)) return undefined;
   // New voters can take over in a joint configuration, but not before a simple change.
@@ -182,9 +184,8 @@ export function handsOverFirst({ request, now }: CheckInput): boolean {
 
 /** The cluster when the leader hands over. The old voters may still be needed for the election. */
 export function atHandOver(input: CheckInput): Succession {
-  const { now, target, changes } = input;
-  if (changes.joint) return { ...expected(input), electors: [now.voters, target.voters] };
-  return { ...expected(input), electors: [handsOverFirst(input) ? now.voters : target.voters] };
+  const after = expected(input);
+  return input.changes.joint || handsOverFirst(input) ? { ...after, electors: [input.now.voters] } : after;
 }
 
 function rankTarget(input: CheckInput, after: Succession): number[] {
