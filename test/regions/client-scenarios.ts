@@ -40,6 +40,8 @@ export const clientScenarios: Record<string, Scenario> = {
   'deaf-region': lostRegion('in', 'it can send, but not receive'),
   'mute-region': lostRegion('out', 'it can receive, but not send'),
   'busy-region': lostRegion('both', 'it is cut off under the load of 64 writers of 64000 bytes', 64),
+  'busy-deaf': lostRegion('in', 'it cannot receive, under that load', 64),
+  'busy-mute': lostRegion('out', 'it cannot send, under that load', 64),
 };
 
 /** The median of five calls in a row. The first one opens the connection. */
