@@ -229,7 +229,7 @@ export function leaderRemoved(input: CheckInput): Verdict {
   return fail(`${does}, and none of those that could take over, ${listIds(target.voters)}, is live and willing`);
 }
 
-/** The fault of the network that makes this successor a bad leader, if there is one. */
+/** Describes the problem if members cannot connect to the successor, or if it is too far from a majority. */
 function handOverObstacle(input: CheckInput, id: number): string | undefined {
   const succession = atHandOver(input);
   const name = `${nodeName(input.facts, id)}, the successor`;

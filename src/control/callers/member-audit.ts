@@ -25,7 +25,7 @@ export function auditedChange(
   const outcome: AuditedRequest['outcome'] = (ended) => {
     const last = lastResponse();
     const result = ended === 'ok' ? (outcomeOf(last, explicitLeave) ?? ended) : ended;
-    // The caller's retry can arrive during an election. That error says nothing about the change, which goes on.
+    // A retry fails while there is no leader, but a change that has begun continues.
     const isLeaderless = result === 'E_NO_LEADER' || result === 'E_NO_QUORUM';
     const changeId = last?.changeId ?? (isLeaderless ? requestId : undefined);
     const change = node.listChanges(0).find(({ id }) => id === changeId);

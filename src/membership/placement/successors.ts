@@ -47,7 +47,7 @@ export function isTooFarToWin(facts: Succession, leader: number): boolean {
   return [...facts.electors, facts.voters].some((voters) => isTooFar(facts, { leader, voters }, timeoutMs));
 }
 
-/** The words for `isTooFarToWin`. They follow the name of the node. */
+/** Explains why a node is too far to win. The caller puts the node's name in front. */
 export function describeTooFar(facts: Succession, id: number): string {
   const timeout = formatDuration(facts.electionTimeoutMsOf(id));
   return `might not win an election: its round trip to a majority exceeds its election timeout of ${timeout}`;
