@@ -11,6 +11,8 @@ export interface ClockReading {
   readonly aheadMs: number;
   /** The possible error from reading it over the network. */
   readonly uncertainMs: number;
+  /** The longest delay of a reading that was sent one way. The clock can be ahead of the reading by this much. */
+  readonly delayMsMax?: number;
 }
 
 /** The clock that defines the zero, usually the leader's. */
@@ -34,7 +36,8 @@ export function trustedClock(readings: readonly ClockReading[]): ClockReading {
 /** For example `700ms behind`. Undefined if the two clocks may be close enough. */
 export function describeSkew(clock: ClockReading, trusted: ClockReading): string | undefined {
   const aheadMs = clock.aheadMs - trusted.aheadMs;
-  const provenMs = Math.abs(aheadMs) - clock.uncertainMs - trusted.uncertainMs;
+  const { delayMsMax = 0 } = aheadMs > 0 ? trusted : clock;
+  const provenMs = Math.abs(aheadMs) - clock.uncertainMs - trusted.uncertainMs - delayMsMax;
   if (provenMs <= CLOCK_SKEW_MS_MAX) return undefined;
   return `${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
 }

@@ -12,6 +12,9 @@ export const DISTANT_RTT_MS = 20;
 /** 24 days. A longer timeout overflows Node's timers, and the 32 bits in which a grpc-js server holds it. */
 export const TIMEOUT_MS_MAX = 24 * 86_400_000;
 
+/** The deadline of a node's announcement. Each one connects anew, which takes four round trips with TLS. */
+export const ANNOUNCE_TIMEOUT_MS = 4000;
+
 /** Connected nodes send each other a ping this often. */
 export const PING_INTERVAL_MS = 1000;
 /** After this much silence, a peer has missed a ping. */

@@ -2,6 +2,7 @@ import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { type ClientUnaryCall, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { isDialable } from '../base/address.js';
 import { identityIn } from '../base/certificate-identity.js';
+import { ANNOUNCE_TIMEOUT_MS } from '../base/limits.js';
 import type { Logger } from '../base/logger.js';
 import { errorDetailKey, instanceKey } from '../control/index.js';
 import type { LeaseLine } from '../etcd-api/index.js';
@@ -27,8 +28,6 @@ interface AnnouncerOptions {
   readonly memberIntervalMs?: number;
 }
 
-/** Each announcement connects anew, which takes four round trips with TLS. */
-const announceTimeoutMs = 4000;
 /** Only a node that belongs to a cluster answers an announcement with these errors. */
 const codesOfMembers = ['E_NOT_LEADER', 'E_NO_LEADER', 'E_NO_QUORUM', 'E_REFUSED'];
 
@@ -106,7 +105,7 @@ export class Announcer {
   }
 
   #ask(address: string): Promise<AnnounceResponse | ServiceError> {
-    const deadline = Date.now() + announceTimeoutMs;
+    const deadline = Date.now() + ANNOUNCE_TIMEOUT_MS;
     const client = new MemberServiceClient(...channelTo(address, this.options.tls()));
     this.#client = client;
     return new Promise((resolve) => {

@@ -1,6 +1,7 @@
 /** Checks of the identity and resources of each node. A fact that is unknown never fails a check. */
 
 import { describeSkew, trustedClock, ZERO_CLOCK } from '../base/clock-skew.js';
+import { ANNOUNCE_TIMEOUT_MS } from '../base/limits.js';
 import { DATA_FORMAT, describeFormat, type Feature, formatMismatch, sameReleaseHint } from '../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../base/words.js';
 import type { ChangeMembersRequest } from '../gen/raftctl/v1/member.js';
@@ -16,9 +17,6 @@ const DISK_TRAFFIC_WARN_BYTES = 64 * 1024 * 1024;
 
 /** A receiver needs space for two snapshots: the loaded data, and a file of its own. */
 const SNAPSHOTS_FREE_MIN = 2;
-
-/** The assumed round trip of a node that has only announced itself. It may include connecting and TLS. */
-const ANNOUNCEMENT_RTT_MS = 1000;
 
 /**
  * A removed voter may return only with its old data directory, which the transport then enforces. With an empty disk it
@@ -131,8 +129,11 @@ export function diskSpace(input: CheckInput): Verdict {
 /** Members that leave help to tell which clock is wrong, but cause no warning. */
 export function clockSkew({ facts, now, target }: CheckInput): Verdict {
   const readings = [...new Set([now, target].flatMap(memberIds))].flatMap((id) => {
-    const { clockOffsetMs: aheadMs, rttMs = ANNOUNCEMENT_RTT_MS } = facts.said.get(id) ?? {};
-    return aheadMs === undefined ? [] : { id, aheadMs, uncertainMs: id === facts.leader ? 0 : rttMs / 2 };
+    const { clockOffsetMs: aheadMs, rttMs } = facts.said.get(id) ?? {};
+    if (aheadMs === undefined) return [];
+    // A node reads its clock for an announcement before it connects.
+    const delayMsMax = rttMs === undefined && id !== facts.leader ? ANNOUNCE_TIMEOUT_MS : 0;
+    return { id, aheadMs, uncertainMs: (rttMs ?? 0) / 2, delayMsMax };
   });
   const trusted = trustedClock(readings);
   const others = trusted === ZERO_CLOCK ? "the leader's" : 'the others';

@@ -299,12 +299,27 @@ export const nodeCheckRows: CheckRow[] = [
   [
     'clock-skew',
     three,
-    { said: new Map([0, -5000, -5000].map((clockOffsetMs, at) => [at + 1, { clockOffsetMs }])) },
+    { said: new Map([0, -5000, -5000].map((clockOffsetMs, at) => [at + 1, { clockOffsetMs, rttMs: 2 }])) },
     { voters: [1, 3] },
     'warn: the clock of n1 is 5.0s ahead of the others: timestamps will be inconsistent',
   ],
   ['clock-skew', three, {}, { voters: [1, 3] }, 'ok: 0 clocks compared, no skew found'],
-  ['clock-skew', three, says(3, { clockOffsetMs: 999 }), { voters: [1, 3] }, 'ok: 1 clock compared, no skew found'],
+  // A slow announcement makes a correct clock seem behind, but never ahead.
+  ['clock-skew', three, says(3, { clockOffsetMs: -3900 }), { voters: [1, 3] }, 'ok: 1 clock compared, no skew found'],
+  [
+    'clock-skew',
+    three,
+    says(3, { clockOffsetMs: 900 }),
+    { voters: [1, 3] },
+    "warn: the clock of n3 is 900ms ahead of the leader's: timestamps will be inconsistent",
+  ],
+  [
+    'clock-skew',
+    three,
+    says(3, { clockOffsetMs: -1300, rttMs: 2 }),
+    { voters: [1, 3] },
+    "warn: the clock of n3 is 1.3s behind the leader's: timestamps will be inconsistent",
+  ],
   [
     'clock-skew',
     three,
