@@ -367,7 +367,7 @@ describe('the exit code of --dry-run', () => {
 test('a plan fits a terminal of 80 columns', async () => {
   const message = 'failure tolerance drops 1 -> 0: with voters 1,3 the loss of 1 alone, 3 alone stops writes';
   const checks = [...plan.checks, { id: 'tolerance-loss', status: CheckStatus.WARN, message }];
-  const data = toChangeData({ ...plan, checks }, event(ChangePhase.PLANNED, 'planned'), true);
+  const data = toChangeData({ ...plan, checks }, event(ChangePhase.PLANNED, 'planned'), { dryRun: true, peers: [] });
   const text = await planText(data, { headers: true, width: 80, style: plainStyle });
   expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
   expect(text).toContain(

@@ -128,3 +128,36 @@ describe('a script that changes the members', () => {
     expect(await member('remove', '4', '--ignore-missing')).toMatchObject({ unchanged: true });
   });
 });
+
+describe('a suggested change works as printed', () => {
+  let cluster: InProcessCluster;
+  const change = (flags: string) => cluster.succeed<Change>(['member', 'change', '--yes', ...flags.split(' ')], [1]);
+  const members = async () => {
+    const { members } = await cluster.succeed<{ members: { id: number; zone: string | null }[] }>(
+      ['member', 'list'],
+      [1],
+    );
+    return members.map(({ id, zone }) => (zone === null ? `${id}` : `${id}@${zone}`)).join(' ');
+  };
+  beforeAll(async () => {
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3, 4, 5], voters: [1, 2, 3] });
+  });
+  afterAll(() => cluster.close());
+
+  test('if a plan offers a better target with a new node', async () => {
+    const peer = `4=${cluster.address(4)}@paris`;
+    const plan = ['member', 'plan', '--voters', '1,3', '--learners', '4', '--peer', peer];
+    const { instead } = await cluster.succeed<{ instead: string }>(plan, [1]);
+    await change(instead);
+    expect(await members()).toBe('1 3 4@paris');
+  });
+
+  test('if a late revert would bring back a removed learner', async () => {
+    await change(`--learners 5 --peer 5=${cluster.address(5)}@rome`);
+    const { id } = await change('--learners none');
+    await change('--voters 1,3 --learners 4');
+    const { json } = await cluster.run(['member', 'change', 'revert', id, '--yes'], [1]);
+    await change(String(json.errors[0]?.hint).replace(/.* member change /, ''));
+    expect(await members()).toBe('1 3 4@paris 5@rome');
+  });
+});

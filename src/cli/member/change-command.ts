@@ -72,7 +72,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     const { plan, last, detached } = await this.#follow((signal) => client.changeMembers(asked, signal), request);
     if (last === undefined) throw new RaftctlError('E_CONN_TIMEOUT', 'timed out waiting for the plan');
     if (plan === undefined) return this.#fromRecord(request.requestId, detached);
-    const data = toChangeData(plan, last, request.dryRun);
+    const data = toChangeData(plan, last, request);
     if (data.unchanged && request.leaderAfter) await this.#warnOfOtherLeader(request.leaderAfter);
     return request.dryRun ? this.output(data) : this.#ended(data, detached);
   }
@@ -83,7 +83,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     const asked = { requestId: id, dryRun: false, explicitLeave: request?.explicitLeave ?? false };
     const { plan, last, detached } = await this.#follow((signal) => client.changes.watch(id, signal), asked);
     if (plan === undefined || last === undefined) return this.#fromRecord(id, detached);
-    return this.#ended(toChangeData({ ...plan, from, to }, last, false), detached);
+    return this.#ended(toChangeData({ ...plan, from, to }, last, { dryRun: false, peers: [] }), detached);
   }
 
   /** The output for a change. For a dry run, this also sets the exit code. */
@@ -182,9 +182,10 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     if (this.#changeFlags.yes) return true;
     if (!canAsk()) return false;
     const client = await this.connect();
-    for await (const event of client.changeMembers({ ...request, dryRun: true })) {
+    const trial = { ...request, dryRun: true };
+    for await (const event of client.changeMembers(trial)) {
       if (event.plan === undefined || event.unchanged) return false;
-      const data = toChangeData(event.plan, event, true);
+      const data = toChangeData(event.plan, event, trial);
       if (isRefused(event.plan) || !data.checks.some(({ status }) => status === 'warn')) return false;
       process.stderr.write(`${await this.#planText(data)}\n`);
       this.#hasShownPlan = true;

@@ -1,6 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import type {
   CatchUp,
+  ChangeMembersRequest,
   ChangeMembersResponse,
   ChangePlan,
   ChangeRecord,
@@ -9,6 +10,7 @@ import type {
 import { checkNames, phaseNames, promoteWhenNames, resultNames } from '../../client/wire-names.js';
 import { settledSets } from '../../membership/index.js';
 import { nodeName } from '../../membership/words.js';
+import { shellWord } from '../terminal/shell.js';
 import { isoTime } from '../terminal/units.js';
 
 /** `data` of the commands that plan or run a change. */
@@ -19,7 +21,11 @@ export type ChangeRecordData = ReturnType<typeof toRecordData>;
 export type ChangeStatusData = ReturnType<typeof toChangeStatusData>;
 
 /** Combines a plan with the last event of its change. */
-export function toChangeData(plan: ChangePlan, last: ChangeMembersResponse, dryRun: boolean) {
+export function toChangeData(
+  plan: ChangePlan,
+  last: ChangeMembersResponse,
+  { dryRun, peers }: Pick<ChangeMembersRequest, 'dryRun' | 'peers'>,
+) {
   return {
     id: plan.changeId,
     phase: last.unchanged ? 'done' : phaseNames[last.phase],
@@ -52,11 +58,24 @@ export function toChangeData(plan: ChangePlan, last: ChangeMembersResponse, dryR
         }
       : null,
     /** A better target, as flags. */
-    instead: plan.instead || null,
+    instead: plan.instead === '' ? null : [plan.instead, ...peers.map(peerFlag)].join(' '),
     configIndexBefore: plan.configIndex,
     configIndexAfter: dryRun ? null : last.configIndex || plan.configIndex,
     planHash: plan.hash || null,
   };
+}
+
+/** The `--peer` of a suggested command. The plan needs the zone to check the placement, and to choose a leader. */
+export function peerFlag({
+  id,
+  address,
+  zone,
+}: {
+  id: number | string;
+  address: string;
+  zone?: string | null | undefined;
+}): string {
+  return `--peer ${shellWord(zone ? `${id}=${address}@${zone}` : `${id}=${address}`)}`;
 }
 
 /** The same shape, from the cluster's record. A record has no checks. */

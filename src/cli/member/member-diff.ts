@@ -3,6 +3,7 @@ import { nodeList } from '../../base/words.js';
 import { isJoinerName } from '../../membership/single-steps/goal.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, type Style } from '../terminal/style.js';
+import { peerFlag } from './change-data.js';
 import { type DescribedMember, isEtcd, type MemberFile, matchMembers, type SpecId } from './member-file.js';
 import type { MemberListData } from './members.js';
 
@@ -154,9 +155,7 @@ function changeCommands(
   const ids = (set: string) => [...wanted].flatMap(([id, member]) => (member.set === set ? word(id) : [])).sort(byId);
   const peers = differences.flatMap(({ id, kind, wanted: next }) => {
     if ((kind !== 'add' && !joiners.has(id)) || !next?.address) return [];
-    // The plan needs the zone to check the placement, and to choose the next leader.
-    const place = next.zone ? `${next.address}@${next.zone}` : next.address;
-    return `--peer ${shellWord(`${word(id)}=${place}`)}`;
+    return peerFlag({ id: word(id), address: next.address, zone: next.zone });
   });
   const sets = `--voters ${shellWord(ids('voter').join(','))} --learners ${shellWord(ids('learner').join(',') || 'none')}`;
   return [['raftctl member change', sets, ...peers].join(' '), ...newcomers(differences)];

@@ -18,7 +18,7 @@ export async function makePlan(client: Client, request: ChangeMembersRequest) {
   const startHint = await checkNewNodes(client, request);
   for await (const event of client.changeMembers(request)) {
     if (event.plan === undefined) continue;
-    const data = toChangeData(event.plan, event, true);
+    const data = toChangeData(event.plan, event, request);
     const { clusterId } = await client.listMembers();
     return { data, startHint, file: toPlanFile(request, data, event.plan.hash, clusterId, new Date()) };
   }

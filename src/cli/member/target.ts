@@ -12,6 +12,7 @@ import {
 } from '../../membership/index.js';
 import { findDuplicate } from '../command/flag-values.js';
 import { idFlag, idSetFlag, joinerFlag, zonedAddressFlag } from '../command/flags.js';
+import { peerFlag } from './change-data.js';
 import { type ChangeTarget, type PlanFlagValues, type spareFlag, toRequest } from './change-flags.js';
 import { resolveJoiner } from './joiner.js';
 
@@ -235,15 +236,15 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
       hint: 'set them again: raftctl member update --help',
     });
   }
+  const ids = [...before.voters, ...before.learners];
+  const peers = members.filter(({ id }) => ids.includes(id) && !current.members.some((known) => known.id === id));
   const isAsLeft = record.configIndex === current.configIndex || (isDone && sameSets(now, wanted));
   if (!isAsLeft && !sameSets(now, before)) {
     throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${id}`, {
       facts: [`its target   ${setsWords(wanted)}`, `they are now ${setsWords(now)}`],
-      hint: `if that is what you want: raftctl member change ${asFlags(before)}`,
+      hint: `if that is what you want: raftctl member change ${asFlags(before, peers)}`,
     });
   }
-  const ids = [...before.voters, ...before.learners];
-  const peers = members.filter(({ id }) => ids.includes(id) && !current.members.some((known) => known.id === id));
   return {
     voters: { ids: [...before.voters] },
     learners: { ids: [...before.learners] },
@@ -260,9 +261,9 @@ export async function begunReversal(client: Client, requestId: string | undefine
   return sameSets(settledSets(last.to), settledSets(undone.from)) ? last : undefined;
 }
 
-/** `--voters 1,2 --learners none`. */
-function asFlags({ voters, learners }: TargetSets): string {
-  return `--voters ${voters.join(',')} --learners ${learners.length === 0 ? 'none' : learners.join(',')}`;
+/** `--voters 1,2 --learners none --peer 2=10.0.0.2:7400`. */
+function asFlags({ voters, learners }: TargetSets, peers: readonly Member[]): string {
+  return [`--voters ${voters.join()} --learners ${learners.join() || 'none'}`, ...peers.map(peerFlag)].join(' ');
 }
 
 function setsWords({ voters, learners }: TargetSets): string {
