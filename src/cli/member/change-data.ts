@@ -66,15 +66,8 @@ export function toChangeData(
 }
 
 /** The `--peer` of a suggested command. The plan needs the zone to check the placement, and to choose a leader. */
-export function peerFlag({
-  id,
-  address,
-  zone,
-}: {
-  id: number | string;
-  address: string;
-  zone?: string | null | undefined;
-}): string {
+export function peerFlag(node: { id: number | string; address: string; zone?: string | null | undefined }): string {
+  const { id, address, zone } = node;
   return `--peer ${shellWord(zone ? `${id}=${address}@${zone}` : `${id}=${address}`)}`;
 }
 
