@@ -48,7 +48,7 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
       return { data: { result: 'planned', steps, members: toSizes(view) }, text };
     }
     if (yes) this.progress(`${text}\n`);
-    else process.stderr.write(`${text}\n\n`);
+    else this.showAlways(`${text}\n`);
     if (!yes) await confirm('Run these steps?');
     await runMaintenance(steps, { cluster, databases, timeoutMs, progress: this.progress });
     const members = toSizes(view, await this.view().catch(rethrowAfterChanges));

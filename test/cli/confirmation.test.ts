@@ -91,6 +91,15 @@ describe('a membership change with a warning', () => {
     expect(await change()).toMatchObject({ exitCode: 10, stderr: expect.not.stringContaining('[y/N]') });
   });
 
+  test('suggests a better target on the cluster that was named', async () => {
+    const instead = '--voters 1,3,4,5 --learners none';
+    nodes[0]?.onStream('changeMembers', () =>
+      telling(event(ChangePhase.PLANNED, 'planned', { plan: { ...plan, instead } })),
+    );
+    sitAt(streams, 'n\n');
+    expect((await change()).stderr).toContain(`raftctl member change ${instead} -e ${nodes[0]?.address}\n`);
+  });
+
   test('shows the plan and prompts on a terminal, also with -q', async () => {
     sitAt(streams, 'n\n');
     const no = await change('-q');

@@ -148,8 +148,13 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
 
   /** Prints a line on stderr, unless `-q` is given. */
   protected readonly progress = (line: string): void => {
-    if (!this.quiet) process.stderr.write(`${this.suggest(line)}\n`);
+    if (!this.quiet) this.showAlways(line);
   };
+
+  /** Like `progress`, but also with `-q`. It is for a plan that the user must confirm. */
+  protected showAlways(text: string): void {
+    process.stderr.write(`${this.suggest(text)}\n`);
+  }
 
   /** The context in use, if any. */
   protected get context(): Context | undefined {

@@ -187,7 +187,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
       if (event.plan === undefined || event.unchanged) return false;
       const data = toChangeData(event.plan, event, trial);
       if (isRefused(event.plan) || !data.checks.some(({ status }) => status === 'warn')) return false;
-      process.stderr.write(`${await this.#planText(data)}\n`);
+      this.showAlways(await this.#planText(data));
       this.#hasShownPlan = true;
       this.#showStartHint();
       await confirm(`Apply to ${this.context?.name ?? 'this cluster'}?`);

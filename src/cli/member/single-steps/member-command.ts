@@ -164,7 +164,7 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
   async #confirm(text: string, cluster: Pick<Roster, 'clusterId'>, reason: string): Promise<void> {
     this.requireReason(reason);
     if (this.#flags.yes) return this.progress(text);
-    process.stderr.write(`${text}\n`);
+    this.showAlways(text);
     await confirm(`Change ${await this.clusterLine(cluster.clusterId)}?`);
   }
 
