@@ -1,5 +1,6 @@
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
 import { promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
+import { withOwnNames } from '../../src/cli/member/joiner.js';
 import { setFlags, targetOf } from '../../src/cli/member/target.js';
 
 export default class MemberChange extends ChangeCommand<typeof MemberChange> {
@@ -17,6 +18,6 @@ export default class MemberChange extends ChangeCommand<typeof MemberChange> {
     const target = targetOf(this.flags);
     const steps = await this.singleSteps();
     if (steps !== undefined) return this.changeInSteps(steps, 'change');
-    return this.change(target);
+    return this.change(await withOwnNames(await this.connect(), target));
   }
 }

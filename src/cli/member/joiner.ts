@@ -8,6 +8,7 @@ import {
   type ListMembersResponse,
   type Member,
 } from '../../client/index.js';
+import type { ChangeTarget } from './change-flags.js';
 
 /** A new node, as the command line describes it. */
 export interface Joiner {
@@ -50,6 +51,17 @@ export async function resolveJoiner(client: Client, given: Joiner, current: List
   const zone = given.zone ?? (old && (known?.zone || old.zone));
   const priority = old && (known?.priority ?? old.priority);
   return { id, name, address, addedIndex: 0, zone, priority };
+}
+
+/** Gives the new nodes of `--peer` the names that they were started with. Without `--join`, the leader lacks them. */
+export async function withOwnNames(client: Client, target: ChangeTarget): Promise<ChangeTarget> {
+  if (!target.peers?.length) return target;
+  const { members } = await client.listMembersOfLeader();
+  const named = target.peers.map(async (peer) => {
+    if (members.some(({ id }) => id === peer.id)) return peer;
+    return { ...peer, name: (await client.statusIfUp(peer.address, peer.id))?.name ?? '' };
+  });
+  return { ...target, peers: await Promise.all(named) };
 }
 
 /** The most addresses in a suggested `--join`. */

@@ -14,7 +14,7 @@ import { findDuplicate } from '../command/flag-values.js';
 import { idFlag, idSetFlag, joinerFlag, zonedAddressFlag } from '../command/flags.js';
 import { peerFlag } from './change-data.js';
 import { type ChangeTarget, type PlanFlagValues, type spareFlag, toRequest } from './change-flags.js';
-import { resolveJoiner } from './joiner.js';
+import { resolveJoiner, withOwnNames } from './joiner.js';
 
 /** Flags of `member change`. A list that is not given stays the same. */
 export const setFlags = {
@@ -204,7 +204,7 @@ export function plannedVerb(flags: TargetFlagValues) {
 /** The target of `member plan`, for flags that `plannedVerb` accepts. */
 export async function plannedTarget(client: Client, flags: TargetFlagValues) {
   const { voters, learners, add, promote, demote, remove, replace } = flags;
-  if (voters ?? learners) return targetOf(flags);
+  if (voters ?? learners) return withOwnNames(client, targetOf(flags));
   const current = await client.listMembersOfLeader();
   if (promote !== undefined) return promotion(current, promote);
   if (demote !== undefined) return demotion(current, demote);
