@@ -14,12 +14,13 @@ import { planText } from '../../src/cli/member/plan-text.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ConfState } from '../../src/gen/raft/v1/raft.js';
 import {
-  type ChangeMembersRequest,
+  ChangeMembersRequest,
   ChangePhase,
   ChangeResult,
   CheckStatus,
   ListChangesResponse,
   ListMembersResponse,
+  PromoteWhen,
   type UpdateMemberRequest,
 } from '../../src/gen/raftctl/v1/member.js';
 import { FakeNode, startTrio } from '../client/fake-node.js';
@@ -364,10 +365,20 @@ describe('the exit code of --dry-run', () => {
   });
 });
 
+test('a better target keeps the limits of the request, but not its id or accepted risks', () => {
+  const limits = { maxLag: 5, maxRounds: 2, stallMs: 1500, ifConfigIndex: 7 };
+  const promotion = { when: PromoteWhen.VOTER_DOWN, voterDownMs: 30_000 };
+  const request = ChangeMembersRequest.fromPartial({ ...limits, promotion, requestId: 'r', acceptRisks: ['id-reuse'] });
+  const { instead } = toChangeData({ ...plan, instead: '--voters 1' }, event(ChangePhase.PLANNED, 'planned'), request);
+  expect(instead).toBe(
+    "--voters 1 --promote-when 'voter-down>30s' --max-lag 5 --max-rounds 2 --stall 1500ms --if-config-index 7",
+  );
+});
+
 test('a plan fits a terminal of 80 columns', async () => {
   const message = 'failure tolerance drops 1 -> 0: with voters 1,3 the loss of 1 alone, 3 alone stops writes';
   const checks = [...plan.checks, { id: 'tolerance-loss', status: CheckStatus.WARN, message }];
-  const data = toChangeData({ ...plan, checks }, event(ChangePhase.PLANNED, 'planned'), { dryRun: true, peers: [] });
+  const data = toChangeData({ ...plan, checks }, event(ChangePhase.PLANNED, 'planned'), { dryRun: true });
   const text = await planText(data, { headers: true, width: 80, style: plainStyle });
   expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
   expect(text).toContain(

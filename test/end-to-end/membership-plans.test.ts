@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ClusterStatus } from './documents.js';
 import { InProcessCluster } from './in-process-cluster.js';
 
@@ -159,5 +159,33 @@ describe('a suggested change works as printed', () => {
     const { json } = await cluster.run(['member', 'change', 'revert', id, '--yes'], [1]);
     await change(String(json.errors[0]?.hint).replace(/.* member change /, ''));
     expect(await members()).toBe('1 3 4@paris 5@rome');
+  });
+});
+
+describe('a new node that was started without --join', () => {
+  let cluster: InProcessCluster;
+  const member = (command: string) =>
+    cluster.succeed<Change & { instead: string; members: { name: string }[] }>(['member', ...command.split(' ')], [1]);
+  beforeEach(async () => {
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
+    await cluster.stop(4);
+    await cluster.startNode(4, { name: 'oslo' });
+  });
+  afterEach(() => cluster.close());
+
+  test('keeps its name, and the command can be repeated', async () => {
+    const target = `--learners 4 --peer 4=${cluster.address(4)} --request-id grow`;
+    expect((await member(`plan ${target}`)).members.at(-1)?.name).toBe('oslo');
+    await member(`change ${target} --yes`);
+    expect((await member('list')).members.at(-1)?.name).toBe('oslo');
+    expect(await member(`change ${target} --yes`)).toMatchObject({ phase: 'done' });
+  });
+
+  test('waits for the operator in a better target, if it does in the request', async () => {
+    const target = `--voters 1,3 --learners 4 --peer 4=${cluster.address(4)}`;
+    const { instead } = await member(`plan ${target} --explicit-leave --leader-after 3`);
+    expect(await member(`change ${instead} --yes`)).toMatchObject({ phase: 'joint' });
+    await member('change leave');
+    expect(await cluster.succeed(['status'], [1])).toMatchObject({ leader: { id: 3 }, config: { voters: [1, 3, 4] } });
   });
 });

@@ -38,7 +38,7 @@ const asJson = (value: unknown) => JSON.stringify(value);
 /** All file formats that users pass to commands and nodes. */
 async function kindsOf(): Promise<Readonly<Record<string, Kind>>> {
   const request = ChangeMembersRequest.fromPartial({ requestId: 'r', voters: { ids: [1, 3] }, peers: [], maxLag: 10 });
-  const plan = toChangeData(changePlan, event(ChangePhase.PLANNED, 'planned'), { dryRun: true, peers: [] });
+  const plan = toChangeData(changePlan, event(ChangePhase.PLANNED, 'planned'), { dryRun: true });
   const now = new Date(0);
   const planFile = toPlanFile(request, plan, 'ab', 'c'.repeat(32), now);
   const facts = sealDocument('RecoveryFacts', collected({ id: 1, terms: [1, 1, 2], commit: 2 }));

@@ -83,7 +83,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     const asked = { requestId: id, dryRun: false, explicitLeave: request?.explicitLeave ?? false };
     const { plan, last, detached } = await this.#follow((signal) => client.changes.watch(id, signal), asked);
     if (plan === undefined || last === undefined) return this.#fromRecord(id, detached);
-    return this.#ended(toChangeData({ ...plan, from, to }, last, { dryRun: false, peers: [] }), detached);
+    return this.#ended(toChangeData({ ...plan, from, to }, last, request ?? {}), detached);
   }
 
   /** The output for a change. For a dry run, this also sets the exit code. */

@@ -21,11 +21,8 @@ export type ChangeRecordData = ReturnType<typeof toRecordData>;
 export type ChangeStatusData = ReturnType<typeof toChangeStatusData>;
 
 /** Combines a plan with the last event of its change. */
-export function toChangeData(
-  plan: ChangePlan,
-  last: ChangeMembersResponse,
-  { dryRun, peers }: Pick<ChangeMembersRequest, 'dryRun' | 'peers'>,
-) {
+export function toChangeData(plan: ChangePlan, last: ChangeMembersResponse, request: Partial<ChangeMembersRequest>) {
+  const { dryRun = false } = request;
   return {
     id: plan.changeId,
     phase: last.unchanged ? 'done' : phaseNames[last.phase],
@@ -58,11 +55,34 @@ export function toChangeData(
         }
       : null,
     /** A better target, as flags. */
-    instead: plan.instead === '' ? null : [plan.instead, ...peers.map(peerFlag)].join(' '),
+    instead: plan.instead === '' ? null : [plan.instead, ...keptFlags(request)].join(' '),
     configIndexBefore: plan.configIndex,
     configIndexAfter: dryRun ? null : last.configIndex || plan.configIndex,
     planHash: plan.hash || null,
   };
+}
+
+/**
+ * The flags of a request that also apply to a better target. Without them, the suggested change would skip a wait that
+ * the operator asked for. Accepted risks are left out, because they were judged for another target.
+ */
+function keptFlags(request: Partial<ChangeMembersRequest>): string[] {
+  const { peers = [], explicitLeave, promotion, stallMs } = request;
+  const exact = (ms: number) => (ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`);
+  const when = promotion && promoteWhenNames[promotion.when];
+  const values = {
+    'leader-after': request.leaderAfter,
+    'promote-when': promotion?.voterDownMs ? `${when}>${exact(promotion.voterDownMs)}` : when,
+    'max-lag': request.maxLag,
+    'max-rounds': request.maxRounds,
+    stall: stallMs !== undefined && exact(stallMs),
+    'if-config-index': request.ifConfigIndex,
+  };
+  return [
+    ...peers.map(peerFlag),
+    ...(explicitLeave ? ['--explicit-leave'] : []),
+    ...Object.entries(values).flatMap(([flag, value]) => (value ? `--${flag} ${shellWord(String(value))}` : [])),
+  ];
 }
 
 /** The `--peer` of a suggested command. The plan needs the zone to check the placement, and to choose a leader. */
