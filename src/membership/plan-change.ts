@@ -2,10 +2,12 @@ import { messageOf, RaftctlError } from '../base/errors.js';
 import {
   type ChangeMembersRequest,
   type ChangePlan,
+  CheckStatus,
   type Member,
   type PlanSafety,
   SpaceLevel,
 } from '../gen/raftctl/v1/member.js';
+import type { CheckInput } from './check-input.js';
 import { checkAcceptedRisks, refusalOf, runChecks } from './checks.js';
 import { brokenLinksOf, flappingLinksOf } from './placement/distances.js';
 import { plannedLatency } from './placement/successors.js';
@@ -45,14 +47,11 @@ export interface PlannedChange extends Transition {
 export function planChange(facts: PlanningFacts, request: ChangeMembersRequest): PlannedChange {
   const target = targetOf(facts, request);
   checkSuccessor(request, target);
-  const now = settledSets(facts.confState);
+  const input = checkInputOf(facts, request, target);
+  const { now, changes, safety } = input;
   const isJoint = facts.confState.votersOutgoing.length > 0;
   const unchanged = !isJoint && sameSets(now, target) && target.members.length === 0;
   if (!unchanged) checkPromotion(request, now, target);
-  const changes = transition(now, target, target.members, request.explicitLeave);
-  const awaited = awaitedVoters(request, now, target);
-  const safety = [currentPhase(facts), ...phasesAhead(facts, request, now, target, changes.joint)].map(safetyOf);
-  const input = { facts, request, now, target, changes, awaited, safety };
   const checks = runChecks(input);
   checkAcceptedRisks(request.acceptRisks, checks, unchanged);
   // If there is nothing to do, only a wrong configuration index or a spare that is not ready can refuse the request.
@@ -72,11 +71,19 @@ export function planChange(facts: PlanningFacts, request: ChangeMembersRequest):
     safety,
     checks,
     members: namedMembers(facts, target),
-    instead: unchanged ? '' : betterTarget(facts, request, now, target),
+    instead: unchanged ? '' : betterTarget(input),
     hash: '',
     latency: unchanged ? undefined : plannedLatency(input),
   };
   return { ...changes, plan, target, unchanged, refusal: refusalOf(input, decisive) };
+}
+
+function checkInputOf(facts: PlanningFacts, request: ChangeMembersRequest, target: Target) {
+  const now = settledSets(facts.confState);
+  const changes = transition(now, target, target.members, request.explicitLeave);
+  const awaited = awaitedVoters(request, now, target);
+  const safety = [currentPhase(facts), ...phasesAhead(facts, request, now, target, changes.joint)].map(safetyOf);
+  return { facts, request, now, target, changes, awaited, safety } satisfies CheckInput;
 }
 
 /**
@@ -153,24 +160,23 @@ const LEARNERS_TRIED_MAX = 10;
 
 /**
  * If the target lowers the failure tolerance, suggests one that does better by promoting as few of its learners as
- * possible. Returns command-line flags, or an empty string.
+ * possible. Returns command-line flags, or an empty string. A target that fails a check is not suggested.
  */
-function betterTarget(
-  facts: PlanningFacts,
-  request: ChangeMembersRequest,
-  now: TargetSets,
-  target: TargetSets,
-): string {
+function betterTarget({ facts, request, now, target }: CheckInput): string {
+  // A spare must stay a learner, and a risk was accepted only for the requested target.
+  if (request.keepSpare || request.acceptRisks.length > 0) return '';
   const today = toleratedFailures(currentPhase(facts));
   let best = { target, worst: worstOf(facts, request, now, target) };
   if (best.worst >= today || target.learners.length > LEARNERS_TRIED_MAX) return '';
-  for (const other of promotions(target)) {
+  const down = now.learners.filter((id) => !facts.live.has(id));
+  for (const other of promotions(target, except(target.learners, down))) {
     const worst = worstOf(facts, request, now, other);
     const isBetter = worst > best.worst || (worst === best.worst && other.voters.length < best.target.voters.length);
     if (isBetter && !sameSets(other, now)) best = { target: other, worst };
   }
-  const { voters, learners } = best.target;
-  return best.target === target ? '' : `--voters ${voters.join()} --learners ${learners.join() || 'none'}`;
+  if (best.target === target) return '';
+  if (runChecks(checkInputOf(facts, request, best.target)).some(({ status }) => status === CheckStatus.FAIL)) return '';
+  return `--voters ${best.target.voters.join()} --learners ${best.target.learners.join() || 'none'}`;
 }
 
 function worstOf(facts: PlanningFacts, request: ChangeMembersRequest, now: TargetSets, target: TargetSets): number {
@@ -178,13 +184,10 @@ function worstOf(facts: PlanningFacts, request: ChangeMembersRequest, now: Targe
   return Math.min(...ahead.map(toleratedFailures));
 }
 
-/** The target with each non-empty subset of its learners promoted. */
-function* promotions({ voters, learners }: TargetSets): Iterable<TargetSets> {
-  for (let choice = 1; choice < 2 ** learners.length; choice += 1) {
-    const isChosen = (_: number, at: number) => (choice & (1 << at)) !== 0;
-    yield {
-      voters: ascending([...voters, ...learners.filter(isChosen)]),
-      learners: learners.filter((id, at) => !isChosen(id, at)),
-    };
+/** The target with each non-empty subset of the candidates promoted. */
+function* promotions(target: Target, candidates: readonly number[]): Iterable<Target> {
+  for (let choice = 1; choice < 2 ** candidates.length; choice += 1) {
+    const chosen = candidates.filter((_, at) => (choice & (1 << at)) !== 0);
+    yield { ...target, voters: ascending([...target.voters, ...chosen]), learners: except(target.learners, chosen) };
   }
 }

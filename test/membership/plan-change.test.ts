@@ -127,6 +127,27 @@ describe('a better target', () => {
     expect(plan(facts, { voters: [1, 3], learners: [4, 5] }).plan.instead).toBe('--voters 1,3,5 --learners 4');
   });
 
+  it('does not count on such a learner either if the request has its address', () => {
+    const facts = healthy({ voters: [1, 2, 3], learners: [4, 5] }, { live: new Set([1, 2, 3, 5]) });
+    const { instead } = plan(facts, { voters: [1, 3], learners: [4, 5], peers: [4, 5] }).plan;
+    expect(instead).toBe('--voters 1,3,5 --learners 4');
+  });
+
+  it('is not suggested if a check would refuse it', () => {
+    const facts = healthy({ voters: [1, 2, 3], learners: [4] });
+    expect(plan(facts, { voters: [1, 3] }).plan.instead).not.toBe('');
+    expect(plan(facts, { voters: [1, 3], ifConfigIndex: 99 }).plan.instead).toBe('');
+  });
+
+  it('does not promote a spare', () => {
+    expect(plan(healthy(three), { voters: [1, 3], learners: [4], peers: [4], keepSpare: true }).plan.instead).toBe('');
+  });
+
+  it('is not suggested if the request accepts a risk', () => {
+    const facts = healthy({ voters: [1, 2, 3], learners: [4, 5] }, { live: new Set([1, 2, 3, 5]) });
+    expect(plan(facts, { voters: [1, 2, 3, 4], acceptRisks: ['learner-ready'] }).plan.instead).toBe('');
+  });
+
   it('says that no learner is left', () => {
     const facts = healthy({ voters: [1, 2, 3] });
     expect(plan(facts, { voters: [1, 3], learners: [4], peers: [4] }).plan.instead).toBe(
