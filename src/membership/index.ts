@@ -53,5 +53,13 @@ export {
 export { type PlannedChange, planChange } from './plan-change.js';
 export type { PlanningFacts, SaidFacts } from './planning-facts.js';
 export { differingOptions, sparesOf, waitsForPromotion, watchedVoters } from './promotion.js';
-export { addressConflict, describeTransition, sameSets, settledSets, type TargetSets, wantedSets } from './target.js';
+export {
+  addressConflict,
+  describeTransition,
+  memberIds,
+  sameSets,
+  settledSets,
+  type TargetSets,
+  wantedSets,
+} from './target.js';
 export { minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets, voterSets } from './tolerance.js';

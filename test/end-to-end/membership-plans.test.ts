@@ -181,6 +181,14 @@ describe('a new node that was started without --join', () => {
     expect(await member(`change ${target} --yes`)).toMatchObject({ phase: 'done' });
   });
 
+  test('gets its own name only if the member that has it leaves', async () => {
+    await member('update 2 --name oslo');
+    const nameWith = async (sets: string) =>
+      (await member(`plan ${sets} --peer 4=${cluster.address(4)}`)).members.at(-1)?.name;
+    expect(await nameWith('--learners 4')).toBe('');
+    expect(await nameWith('--voters 1,3,4')).toBe('oslo');
+  });
+
   test('waits for the operator in a better target, if it does in the request', async () => {
     const target = `--voters 1,3 --learners 4 --peer 4=${cluster.address(4)}`;
     const { instead } = await member(`plan ${target} --explicit-leave --leader-after 3`);

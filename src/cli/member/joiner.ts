@@ -8,6 +8,7 @@ import {
   type ListMembersResponse,
   type Member,
 } from '../../client/index.js';
+import { memberIds, settledSets, wantedSets } from '../../membership/index.js';
 import type { ChangeTarget } from './change-flags.js';
 
 /** A new node, as the command line describes it. */
@@ -53,15 +54,23 @@ export async function resolveJoiner(client: Client, given: Joiner, current: List
   return { id, name, address, addedIndex: 0, zone, priority };
 }
 
-/** Gives the new nodes of `--peer` the names that they were started with. Without `--join`, the leader lacks them. */
+/**
+ * Gives the new nodes of `--peer` the names that they were started with. Without `--join`, the leader lacks them.
+ * A name that is taken is ignored, because `--peer` has no syntax for choosing another one.
+ */
 export async function withOwnNames(client: Client, target: ChangeTarget): Promise<ChangeTarget> {
   if (!target.peers?.length) return target;
-  const { members } = await client.listMembersOfLeader();
-  const named = target.peers.map(async (peer) => {
-    if (members.some(({ id }) => id === peer.id)) return peer;
-    return { ...peer, name: (await client.statusIfUp(peer.address, peer.id))?.name ?? '' };
+  const { members, confState } = await client.listMembersOfLeader();
+  const staying = memberIds(wantedSets(settledSets(confState), target));
+  const taken = new Set(members.filter(({ id }) => staying.includes(id)).map(({ name }) => name));
+  const ownName = async ({ id, address }: Member) =>
+    members.some((member) => member.id === id) ? undefined : (await client.statusIfUp(address, id))?.name;
+  const names = await Promise.all(target.peers.map(ownName));
+  const peers = target.peers.map((peer, at) => {
+    const name = names[at];
+    return name && !taken.has(name) && names.indexOf(name) === at ? { ...peer, name } : peer;
   });
-  return { ...target, peers: await Promise.all(named) };
+  return { ...target, peers };
 }
 
 /** The most addresses in a suggested `--join`. */
