@@ -365,13 +365,13 @@ describe('the exit code of --dry-run', () => {
   });
 });
 
-test('a better target keeps the limits of the request, but not its id or accepted risks', () => {
+test('a better target keeps the limits and the reason of the request, but not its id', () => {
   const limits = { maxLag: 5, maxRounds: 2, stallMs: 1500, ifConfigIndex: 7 };
   const promotion = { when: PromoteWhen.VOTER_DOWN, voterDownMs: 30_000 };
-  const request = ChangeMembersRequest.fromPartial({ ...limits, promotion, requestId: 'r', acceptRisks: ['id-reuse'] });
+  const request = ChangeMembersRequest.fromPartial({ ...limits, promotion, requestId: 'r', reason: 'move.' });
   const { instead } = toChangeData({ ...plan, instead: '--voters 1' }, event(ChangePhase.PLANNED, 'planned'), request);
   expect(instead).toBe(
-    "--voters 1 --promote-when 'voter-down>30s' --max-lag 5 --max-rounds 2 --stall 1500ms --if-config-index 7",
+    "--voters 1 --promote-when 'voter-down>30s' --max-lag 5 --max-rounds 2 --stall 1500ms --if-config-index 7 --reason 'move.'",
   );
 });
 

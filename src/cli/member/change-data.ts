@@ -10,7 +10,7 @@ import type {
 import { checkNames, phaseNames, promoteWhenNames, resultNames } from '../../client/wire-names.js';
 import { settledSets } from '../../membership/index.js';
 import { nodeName } from '../../membership/words.js';
-import { shellWord } from '../terminal/shell.js';
+import { quotedWord, shellWord } from '../terminal/shell.js';
 import { isoTime } from '../terminal/units.js';
 
 /** `data` of the commands that plan or run a change. */
@@ -62,12 +62,9 @@ export function toChangeData(plan: ChangePlan, last: ChangeMembersResponse, requ
   };
 }
 
-/**
- * The flags of a request that also apply to a better target. Without them, the suggested change would skip a wait that
- * the operator asked for. Accepted risks are left out, because they were judged for another target.
- */
+/** The flags that a better target keeps. Without them, it could skip a wait that the operator asked for. */
 function keptFlags(request: Partial<ChangeMembersRequest>): string[] {
-  const { peers = [], explicitLeave, promotion, stallMs } = request;
+  const { peers = [], explicitLeave, promotion, stallMs, reason } = request;
   const exact = (ms: number) => (ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`);
   const when = promotion && promoteWhenNames[promotion.when];
   const values = {
@@ -82,6 +79,7 @@ function keptFlags(request: Partial<ChangeMembersRequest>): string[] {
     ...peers.map(peerFlag),
     ...(explicitLeave ? ['--explicit-leave'] : []),
     ...Object.entries(values).flatMap(([flag, value]) => (value ? `--${flag} ${shellWord(String(value))}` : [])),
+    ...(reason ? [`--reason ${quotedWord(reason)}`] : []),
   ];
 }
 

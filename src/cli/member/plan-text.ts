@@ -25,7 +25,7 @@ export async function planText(data: ChangeData, options: TableOptions & { reado
       ? ['  This change has begun already: the command would follow it.']
       : [await safetyTable(data.safety.map(safetyRow), table, width), checksText(data, style, width)]),
   ];
-  if (data.instead !== null) blocks.push(`  instead:  raftctl member change ${data.instead}`);
+  if (data.instead !== null) blocks.push(`  instead:  raftctl member change ${escapeControl(data.instead)}`);
   return blocks.join('\n\n');
 }
 
