@@ -155,6 +155,15 @@ describe('the report', () => {
     expect(frames.at(-1)).toContain('learner 4 is added');
   });
 
+  test('keeps a long command whole, and erases all its rows', () => {
+    const command = `raftctl member promote 4 --context ${'x'.repeat(60)}`;
+    const events = [event(ChangePhase.READY, `waiting: ${command}`)];
+    const [, first = '', last = ''] = written(true, {}, { events }).split('\u001b[0J');
+    expect(last).toContain(command);
+    const lineCount = first.split('\n').length - 1;
+    expect(first).toContain(`\u001b[${lineCount + 1}A`);
+  });
+
   test('erases no line of ndjson', () => {
     expect(written(true, {}, { format: 'ndjson' })).not.toContain('\u001b');
   });

@@ -38,6 +38,9 @@ test('a hint repeats the typed cluster, and a report gets one note about it', as
   nodes[2].stop();
   const report = await runCommand(Doctor, 'doctor', ['-e', address]);
   expect(report.stderr).toContain(`add -e ${address} to the commands above: without it they go to 127.0.0.1:2`);
+  nodes[0].on('get', () => new RaftctlError('E_NOT_FOUND', 'not found; see raftctl kv list'));
+  const quiet = await runCommand(KvGet, 'kv:get', ['key', '-e', address, '-q']);
+  expect(quiet.stderr).toContain(`add -e ${address} to the commands above`);
 });
 
 describe('every command that fails ends the same in text and in JSON', () => {

@@ -100,6 +100,14 @@ describe('a membership change with a warning', () => {
     expect((await change()).stderr).toContain(`raftctl member change ${instead} -e ${nodes[0]?.address}\n`);
   });
 
+  test('names that cluster in the commands of its progress too', async () => {
+    const ready = event(ChangePhase.READY, 'waiting: raftctl member promote 4');
+    nodes[0]?.onStream('changeMembers', () => telling(event(ChangePhase.PLANNED, 'planned', { plan }), ready));
+    sitAt([]);
+    const { stderr } = await change('--yes', '--promote-when', 'manual');
+    expect(stderr).toContain(`waiting: raftctl member promote 4 -e ${nodes[0]?.address}\n`);
+  });
+
   test('shows the plan and prompts on a terminal, also with -q', async () => {
     sitAt(streams, 'n\n');
     const no = await change('-q');

@@ -151,7 +151,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     if (!this.quiet) this.showAlways(line);
   };
 
-  /** Like `progress`, but also with `-q`. It is for a plan that the user must confirm. */
+  /** Like `progress`, but also with `-q`. It is for plans to confirm, and for advice on an error. */
   protected showAlways(text: string): void {
     process.stderr.write(`${this.suggest(text)}\n`);
   }

@@ -220,7 +220,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     if (typed === '' || untyped?.endpoints.some((endpoint) => endpoints.includes(endpoint))) return;
     const other = untyped?.context === undefined ? untyped?.endpoints.join(', ') : `context ${untyped.context.name}`;
     const otherwise = other === undefined ? '' : `: without it they go to ${escapeControl(other)}`;
-    this.progress(fitMessage(`add ${typed} to the commands above${otherwise}`, 2));
+    this.showAlways(fitMessage(`add ${typed} to the commands above${otherwise}`, 2));
   }
 
   /** Asks all nodes, and records the source and the cluster for the document. */

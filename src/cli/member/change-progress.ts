@@ -120,7 +120,9 @@ export function changeBlock(progress: ChangeProgress, nowMs: number, terminal: {
     const reached = steps.findLastIndex(({ phase }) => seen.some((past) => past.phase === phase));
     for (const { phase, text } of steps.slice(reached + 1)) lines.push(row(sign.ahead, phase, text));
   }
-  return lines.flatMap((line) => line.split('\n')).map((line) => line.trimEnd().slice(0, width));
+  // The terminal wraps a long command. If it were cut, it could name another cluster.
+  const cut = (line: string) => (line.includes('raftctl ') ? line : line.slice(0, width));
+  return lines.flatMap((line) => line.split('\n')).map((line) => cut(line.trimEnd()));
 }
 
 /** The line for a new phase. */

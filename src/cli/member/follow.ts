@@ -58,7 +58,7 @@ export async function followChange(
       }
       // Print warnings about the plan first, because the report redraws its own lines.
       if (event.plan !== undefined) options.onPlan?.(event.plan);
-      report.see(event);
+      report.see(withSuggestions(event, options.suggest));
       for (const document of eventDocuments(event)) await options.emit(document);
       // The change has started only after the event with the plan.
       if (event.plan !== undefined) plan = event.plan;
@@ -72,6 +72,12 @@ export async function followChange(
   }
   const phase = last === undefined || last.unchanged ? 'done' : phaseNames[last.phase];
   return { plan, last, detached: !hasEnded(phase) && !restsIn.includes(phase) };
+}
+
+/** Adds the connection flags to the commands in the texts of an event. */
+function withSuggestions(event: ChangeMembersResponse, suggest: FollowOptions['suggest']): ChangeMembersResponse {
+  const inText = <T extends { text: string }>(part: T): T => ({ ...part, text: suggest(part.text) });
+  return { ...inText(event), plan: event.plan && { ...event.plan, steps: event.plan.steps.map(inText) } };
 }
 
 /** The value of `restsIn` for a request. */
@@ -143,7 +149,7 @@ function blockReport(progress: ChangeProgress, stream: ReportStream, unicode: bo
   const replace = (lines: readonly string[]) => {
     const cursorUp = height === 0 ? '' : `\r\u001b[${height}A`;
     stream.write(`${cursorUp}\u001b[0J${lines.map((line) => `${line}\n`).join('')}`);
-    height = lines.length;
+    height = lines.reduce((rows, line) => rows + (Math.ceil(line.length / (stream.columns || 80)) || 1), 0);
   };
   // Some terminals wrap as soon as the last column is written.
   const width = () => Math.max(20, (stream.columns ?? 80) - 1);
