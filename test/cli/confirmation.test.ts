@@ -100,7 +100,7 @@ describe('a membership change with a warning', () => {
     expect((await change()).stderr).toContain(`raftctl member change ${instead} -e ${nodes[0]?.address}\n`);
   });
 
-  test('names that cluster in the commands of its progress too', async () => {
+  test('adds the typed endpoint to the commands in its progress', async () => {
     const ready = event(ChangePhase.READY, 'waiting: raftctl member promote 4');
     nodes[0]?.onStream('changeMembers', () => telling(event(ChangePhase.PLANNED, 'planned', { plan }), ready));
     sitAt([]);

@@ -189,7 +189,7 @@ describe('a new node that was started without --join', () => {
     expect(await nameWith('--voters 1,3,4')).toBe('oslo');
   });
 
-  test('waits for the operator in a better target, if it does in the request', async () => {
+  test('is promoted by a better target that keeps --explicit-leave and --leader-after', async () => {
     const target = `--voters 1,3 --learners 4 --peer 4=${cluster.address(4)}`;
     const { instead } = await member(`plan ${target} --explicit-leave --leader-after 3`);
     expect(await member(`change ${instead} --yes`)).toMatchObject({ phase: 'joint' });

@@ -127,7 +127,7 @@ describe('a better target', () => {
     expect(plan(facts, { voters: [1, 3], learners: [4, 5] }).plan.instead).toBe('--voters 1,3,5 --learners 4');
   });
 
-  it('does not count on such a learner either if the request has its address', () => {
+  it('does not promote a learner that is down, even if --peer names it', () => {
     const facts = healthy({ voters: [1, 2, 3], learners: [4, 5] }, { live: new Set([1, 2, 3, 5]) });
     const { instead } = plan(facts, { voters: [1, 3], learners: [4, 5], peers: [4, 5] }).plan;
     expect(instead).toBe('--voters 1,3,5 --learners 4');

@@ -55,8 +55,8 @@ export async function resolveJoiner(client: Client, given: Joiner, current: List
 }
 
 /**
- * Gives the new nodes of `--peer` the names that they were started with. Without `--join`, the leader lacks them.
- * A name that is taken is ignored, because `--peer` has no syntax for choosing another one.
+ * Asks the new nodes of `--peer` for their names. The leader knows a name only if the node was started with `--join`.
+ * A name that is taken is ignored, because `--peer` cannot set another one.
  */
 export async function withOwnNames(client: Client, target: ChangeTarget): Promise<ChangeTarget> {
   if (!target.peers?.length) return target;
