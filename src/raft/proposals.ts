@@ -6,7 +6,7 @@ import { ProposalDroppedError, RaftError } from './errors.js';
 import { withBase } from './guarded-changes.js';
 import { EMPTY, isConfChangeEntry, newEntry, newMessage, payloadSize } from './messages.js';
 import { forward, type Raft, send } from './raft.js';
-import { bcastAppend } from './replication.js';
+import { bcastAppend, sendAppendAggressively } from './replication.js';
 import { traceChangeConf, traceReplicate } from './trace.js';
 
 /**
@@ -55,6 +55,9 @@ function proposeAsLeader(raft: Raft, entries: Entry[]): void {
   for (const change of changes) traceChangeConf(raft, change);
   appendEntries(raft, entries);
   bcastAppend(raft);
+  if (entries.length === 1) return;
+  // A batch may need several appends. In etcd and raft-rs, the later ones wait a round trip for an acknowledgement.
+  for (const [id, progress] of raft.tracker.progress) if (id !== raft.id) sendAppendAggressively(raft, id, progress);
 }
 
 function readConfChange(entry: Entry): ConfChangeV2 {

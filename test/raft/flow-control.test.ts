@@ -68,9 +68,15 @@ describe('a stream of appends', () => {
   test('messages are cut by encoded size, and hold one entry at least', () => {
     const { peer, appends } = leading({ maxSizePerMsg: 0 });
     peer.node.proposeBatch(Array.from({ length: 3 }, () => ({ context: EMPTY, data: bytes('data') })));
-    expect(lengths(appends())).toEqual([1]);
-    acknowledge(peer, 2);
-    expect(lengths(appends().filter(({ entries }) => entries.length > 0))).toEqual([1, 1]);
+    expect(lengths(appends())).toEqual([1, 1, 1]);
+  });
+
+  test('a batch of several appends fills the window, and only the rest waits for an acknowledgement', () => {
+    const { peer, appends } = leading({ maxSizePerMsg: 0, maxInflightMsgs: 3 });
+    peer.node.proposeBatch(Array.from({ length: 5 }, () => ({ context: EMPTY, data: bytes('data') })));
+    expect(lengths(appends())).toEqual([1, 1, 1]);
+    acknowledge(peer, 4);
+    expect(lengths(appends())).toEqual([1, 1]);
   });
 
   test('a batch goes as one append', () => {
