@@ -9,6 +9,9 @@ export const CLIENT_ID_BYTES_MAX = 64;
 /** From this round trip on, two nodes count as being in different regions. */
 export const DISTANT_RTT_MS = 20;
 
+/** From this round trip on, a write spends most of its time on the network. */
+export const NETWORK_BOUND_RTT_MS = 50;
+
 /** 24 days. A longer timeout overflows Node's timers, and the 32 bits in which a grpc-js server holds it. */
 export const TIMEOUT_MS_MAX = 24 * 86_400_000;
 

@@ -1,5 +1,6 @@
 import { status } from '@grpc/grpc-js';
 import { messageOf } from '../base/errors.js';
+import { NETWORK_BOUND_RTT_MS } from '../base/limits.js';
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
 import { type EntryId, type PeerHello, PeerLane, type PeerPing } from '../gen/raftctl/v1/transport.js';
 import { BulkStream } from './bulk-stream.js';
@@ -10,6 +11,11 @@ import type { Lane, PeerQueue } from './peer-queue.js';
 import type { PeerStream } from './peer-stream.js';
 import { Pulse, type Silences } from './pulse.js';
 import type { CallStatus } from './status-error.js';
+
+/** The minimum time between two repeated acknowledgements, which limits their cost under load. */
+const repeatGapMs = 10;
+
+const isAcknowledgement = ({ msgType, reject }: Message) => msgType === MessageType.APPEND_RESPONSE && !reject;
 
 /** The link that owns the stream. */
 interface Owner {
@@ -41,6 +47,7 @@ export class LiveStream {
   /** An echo and a ping that wait for buffer space. */
   private pendingEcho: PeerPing | undefined;
   private isPingDue = false;
+  private repeatedAt = Number.NEGATIVE_INFINITY;
   /** The index of the last configuration whose members were sent to the peer. */
   private sentConfigIndex: number | undefined;
 
@@ -56,7 +63,7 @@ export class LiveStream {
     if (hello.lane === PeerLane.CONTROL) {
       this.bulk = new BulkStream(hello, owner.address, context, {
         deliver: (messages) => {
-          this.pulse.heardEntries();
+          if (!messages.every(isAcknowledgement)) this.pulse.heardEntries();
           this.deliver(messages);
         },
         flush: () => owner.flush(),
@@ -110,8 +117,23 @@ export class LiveStream {
   private flushLane(lane: Lane, stream: PeerStream | undefined): void {
     const { queue } = this.owner;
     while (queue.has(lane) && stream?.canWrite()) {
-      stream.write({ $case: 'batch', value: { messages: queue.takeBatch(lane, this.context.config.batchBytesMax) } });
+      const messages = queue.takeBatch(lane, this.context.config.batchBytesMax);
+      stream.write({ $case: 'batch', value: { messages } });
+      if ((this.pulse.baseRttMs ?? 0) >= NETWORK_BOUND_RTT_MS) this.repeatAcknowledgement(messages);
     }
+  }
+
+  /**
+   * Sends the last acknowledgement on the bulk stream too; it covers the earlier ones. A lost packet or a pause of TCP
+   * stalls a connection for a round trip or more, but rarely stalls both.
+   */
+  private repeatAcknowledgement(sent: readonly Message[]): void {
+    const last = sent.findLast(isAcknowledgement);
+    const stream = this.bulk?.stream;
+    const nowMs = this.context.clock();
+    if (last === undefined || nowMs - this.repeatedAt < repeatGapMs || !stream?.canWrite()) return;
+    this.repeatedAt = nowMs;
+    stream.write({ $case: 'batch', value: { messages: [last] } });
   }
 
   private onInterval(): void {

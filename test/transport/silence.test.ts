@@ -90,6 +90,42 @@ describe('a link that keeps breaking', () => {
   });
 });
 
+describe('the acknowledgements of a follower whose control connection stalls', () => {
+  const response = (index: number, reject = false) =>
+    message(1, 2, { msgType: MessageType.APPEND_RESPONSE, index, reject });
+
+  /** Node 1 is the follower. Its pings report this round trip. */
+  async function stalled(baseRttMs: number) {
+    vi.spyOn(Pulse.prototype, 'echoed').mockImplementation(function (this: Pulse) {
+      this.baseRttMs = baseRttMs;
+      return undefined;
+    });
+    const { one, two, wire } = await wired();
+    await one.until(() => one.link(2).baseRttMs === baseRttMs);
+    wire.freezeOldestOneWay();
+    return { one, two };
+  }
+
+  it.each([
+    { rttMs: 240, arrived: [6] },
+    { rttMs: 10, arrived: [] },
+  ])('over a round trip of $rttMs ms, $arrived arrive on the other connection', async ({ rttMs, arrived }) => {
+    const { one, two } = await stalled(rttMs);
+    // The append follows the copies on their connection.
+    one.transport.send([response(5), response(6), response(9, true), append(1, 2, 100, 10)]);
+    await two.until(() => two.received.at(-1)?.index === 100);
+    expect(two.received.map(({ index }) => index)).toEqual([...arrived, 100]);
+  });
+
+  it('do not delay the replacement of that connection', async () => {
+    const { one, two } = await stalled(240);
+    const heardEntries = vi.spyOn(Pulse.prototype, 'heardEntries');
+    one.transport.send([response(5)]);
+    await two.until(() => two.received.length > 0);
+    expect(heardEntries).not.toHaveBeenCalled();
+  });
+});
+
 describe('the connection for appends', () => {
   it('is replaced if it goes silent', async () => {
     const { one, two, wire } = await wired();

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { NETWORK_BOUND_RTT_MS } from '../../base/limits.js';
 import { cutHint } from '../../base/lost-quorum.js';
 import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import { type Member, SpaceLevel } from '../../gen/raftctl/v1/member.js';
@@ -13,9 +14,7 @@ interface QuorumContext {
   readonly preference: { readonly zone: string };
 }
 
-/** From this round trip on, a write spends most of its time on the network. */
-const networkBoundRttMs = 50;
-const isNear = ({ baseRttMs = 0 }: LinkStatus) => baseRttMs < networkBoundRttMs;
+const isNear = ({ baseRttMs = 0 }: LinkStatus) => baseRttMs < NETWORK_BOUND_RTT_MS;
 
 /** The quorum as seen over this node's links. Every call asks, so the answers are cached until `invalidate`. */
 export class QuorumWatch {
