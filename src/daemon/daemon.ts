@@ -23,7 +23,7 @@ import { listenOn } from './connections/listener.js';
 import { Credentials } from './credentials.js';
 import { type CheckedOptions, checkOptions, type DaemonOptions, programVersion, withPort } from './daemon-options.js';
 import { describeSettings, LogTail } from './diagnostics.js';
-import { IntervalTicker, monotonicClock, processMemoryBytes, processorTimeMs } from './host.js';
+import { IntervalTicker, monotonicClock, processMemoryBytes, processorTimeMs, sendBufferBytes } from './host.js';
 import { loadStateMachine } from './load-state-machine.js';
 import { openTraceFile, type TraceFile } from './log.js';
 import { type MonitoringServer, monitoringServer } from './monitoring/http-server.js';
@@ -274,6 +274,7 @@ class RunningDaemon implements Daemon {
       metrics: this.#prometheus ?? noMetrics,
       cpuMs: processorTimeMs,
       memoryBytes: processMemoryBytes,
+      sendBufferBytes,
       certificate: this.credentials.certificate,
       trace: this.#trace?.tracer,
       credentials: () => this.credentials.status(),

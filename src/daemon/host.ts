@@ -57,6 +57,15 @@ export function openFilesMax(): number {
   }
 }
 
+/** The size to which the send buffer of a TCP connection can grow. Undefined if it is unknown, as outside Linux. */
+export function sendBufferBytes(): number | undefined {
+  try {
+    return Number(readFileSync('/proc/sys/net/ipv4/tcp_wmem', 'utf8').split(/\s+/)[2]) || undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** Memory of this process. On Linux it excludes mapped files such as the database. */
 export function processMemoryBytes(): number {
   try {

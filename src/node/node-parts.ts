@@ -11,7 +11,7 @@ import { StateHashing } from './calls/state-hashing.js';
 import { MembershipChanges } from './changes/changes.js';
 import { forbidsTransfer } from './changes/refusals.js';
 import { NodeContext } from './context.js';
-import { delayedPeers } from './health/peer-progress.js';
+import { delayedPeers, fitWindows } from './health/peer-progress.js';
 import { HistoryFeed } from './history/feed.js';
 import { HistoryRecording } from './history/recording.js';
 import { Candidacy } from './leadership/candidacy.js';
@@ -213,6 +213,7 @@ export class NodeParts {
     const { transport, config } = options;
     core.knobs.setDelayedPeers(isLeader ? delayedPeers(core.raft, transport.links(), config.tickMs) : []);
     if (!isLeader) return;
+    if (this.context.ticks % config.electionTicks === 0) fitWindows(core, transport.links(), options);
     this.context.progresses.observe(core.raft);
     this.pingImpatientPeers();
   }

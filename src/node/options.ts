@@ -42,6 +42,8 @@ export interface NodeOptions {
   readonly cpuMs?: () => number;
   /** Memory that the process uses, in bytes, if possible without file-backed pages. */
   readonly memoryBytes?: () => number;
+  /** The size to which the send buffer of a TCP connection can grow, if known. An operator may change it at any time. */
+  readonly sendBufferBytes?: () => number | undefined;
   /** Receives the core's events, for trace validation. */
   readonly trace?: Tracer | undefined;
 }

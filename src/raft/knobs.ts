@@ -88,6 +88,20 @@ export class Knobs {
     if (progress.state === 'replicate') progress.msgAppFlowPaused = progress.ins.full();
   }
 
+  /**
+   * Replaces `Config.maxInflightBytes` and `Config.maxSizePerMsg` for one peer. Appends that were sent without a byte
+   * limit do not count. Ignores an unknown peer.
+   */
+  adjustMaxInflightBytes(peer: number, maxInflightBytes: number, maxSizePerMsg: number): void {
+    checkCount('bytes in flight', maxInflightBytes);
+    checkCount('bytes of a message', maxSizePerMsg);
+    const progress = this.raft.tracker.get(peer);
+    if (progress === undefined) return;
+    progress.maxSizePerMsg = maxSizePerMsg;
+    progress.ins.setBytesCap(maxInflightBytes);
+    if (progress.state === 'replicate') progress.msgAppFlowPaused = progress.ins.full();
+  }
+
   /** Frees the buffers of empty in-flight windows. */
   maybeFreeInflightBuffers(): void {
     for (const progress of this.raft.tracker.progress.values()) progress.ins.maybeFreeBuffer();

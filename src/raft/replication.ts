@@ -1,5 +1,4 @@
 import { type Entry, type Message, MessageType } from '../gen/raft/v1/raft.js';
-import { NO_LIMIT } from './counts.js';
 import { CompactedError, LogTemporarilyUnavailableError } from './errors.js';
 import { newMessage, payloadSize, snapshotIndex } from './messages.js';
 import { type Raft, send } from './raft.js';
@@ -23,9 +22,10 @@ export function maybeSendAppend(raft: Raft, to: number, progress: Progress, allo
   // With a full window the append stays empty: its response shows whether the earlier ones were lost.
   const isFull = progress.state === 'replicate' && progress.ins.full();
   const context = { kind: 'send-append', to, term: raft.term, aggressively: !allowEmpty } as const;
+  const maxSize = progress.maxSizePerMsg ?? raft.config.maxSizePerMsg;
   let entries: Entry[];
   try {
-    entries = isFull ? [] : raftLog.entries(progress.nextIdx, raft.config.maxSizePerMsg, context);
+    entries = isFull ? [] : raftLog.entries(progress.nextIdx, maxSize, context);
   } catch (thrown) {
     if (thrown instanceof LogTemporarilyUnavailableError) return false;
     if (thrown instanceof CompactedError) return allowEmpty && maybeSendSnapshot(raft, to, progress);
@@ -41,7 +41,7 @@ export function maybeSendAppend(raft: Raft, to: number, progress: Progress, allo
     message.commit = raftLog.committed;
     send(raft, message);
   }
-  progress.sentEntries(entries.length, raft.config.maxInflightBytes < NO_LIMIT ? payloadSize(entries) : 0);
+  progress.sentEntries(entries.length, progress.ins.limitsBytes ? payloadSize(entries) : 0);
   progress.sentCommit(raftLog.committed);
   return true;
 }

@@ -1,5 +1,7 @@
 import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { sendBufferBytes } from '../../src/daemon/host.js';
 
 const host = new URL('../../dist/src/daemon/host.js', import.meta.url);
 
@@ -16,3 +18,9 @@ test.runIf(process.platform === 'linux')(
     expect(execFileSync('sh', ['-c', command, process.execPath, script], { encoding: 'utf8' })).toBe('64\nmeasured\n');
   },
 );
+
+const sendBufferSizes = '/proc/sys/net/ipv4/tcp_wmem';
+
+test.runIf(existsSync(sendBufferSizes))('the limit of a send buffer is the last of its three sizes', () => {
+  expect(sendBufferBytes()).toBe(Number(execFileSync('cut', ['-f3', sendBufferSizes], { encoding: 'utf8' })));
+});

@@ -34,6 +34,8 @@ export class MemoryCluster {
   readonly certificates = new Map<number, NodeCertificate>();
   /** Settings for the next start of single nodes. */
   readonly configs = new Map<number, Partial<NodeConfig>>();
+  /** The limit of a TCP send buffer on all hosts; unknown by default. */
+  sendBufferBytes: number | undefined;
   private readonly dir = mkdtempSync(join(tmpdir(), 'raftctl-node-'));
   readonly clock = new ClusterClock();
   private readonly startedAtMs = Date.now();
@@ -109,6 +111,7 @@ export class MemoryCluster {
       later: (run, delayMs) => clock.later(() => this.nodes.get(id)?.store === store && run(), delayMs),
       // A new seed for each start, because a node tells its proposals from those of earlier runs by a random number.
       random: seededRandom(id + 1000 * ++this.starts),
+      sendBufferBytes: () => this.sendBufferBytes,
       certificate: this.certificates.get(id),
       logger: silentLogger,
       metrics: noMetrics,

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { reversal } from '../../src/cli/member/target.js';
+import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { ChangePhase, PromoteWhen } from '../../src/gen/raftctl/v1/member.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import { get, put } from './calls.js';
@@ -46,6 +47,34 @@ describe('a leader whose voters fall silent', () => {
     await inZones('acc');
     cluster.network.cut(1, 3);
     expect(await leadsForSeconds(3)).toBe(0);
+  });
+});
+
+describe('the window of a follower', () => {
+  /** Returns how many of 20 writes of 200 kB node 1 sends to node 3, which acknowledges none meanwhile. */
+  async function writesInFlight(sendBufferBytes: number | undefined): Promise<number | undefined> {
+    cluster.sendBufferBytes = sendBufferBytes;
+    await leaderAfter(2);
+    cluster.network.lose(MessageType.APPEND, 3);
+    await Promise.all(Array.from({ length: 20 }, () => put(cluster.at(1), 'key', 'x'.repeat(200_000))));
+    const { progress } = node(1).status();
+    cluster.network.heal();
+    await cluster.untilCaughtUp(cluster.at(1), 3);
+    return progress.find(({ id }) => id === 3)?.inflight;
+  }
+
+  it('follows the limit of the send buffer if the follower is distant', async () => {
+    await inZones('bbc');
+    expect(await writesInFlight(1_000_000)).toBe(5);
+    expect(await writesInFlight(2_000_000)).toBe(10);
+    expect(await writesInFlight(undefined)).toBe(20);
+  });
+
+  it('ignores the send buffer once the route is short', async () => {
+    await inZones('bbc');
+    expect(await writesInFlight(1_000_000)).toBe(5);
+    cluster.network.rttMs = () => 10;
+    expect(await writesInFlight(1_000_000)).toBe(20);
   });
 });
 

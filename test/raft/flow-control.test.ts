@@ -192,6 +192,19 @@ describe('options of raft-rs', () => {
     peer.node.knobs.adjustMaxInflightMsgs(99, 1);
   });
 
+  test('adjustMaxInflightBytes: one peer gets a smaller window and smaller appends, until they are raised', () => {
+    const { peer, appends } = leading();
+    peer.node.knobs.adjustMaxInflightBytes(2, 8, 0);
+    propose(peer, 6);
+    expect(lengths(appends())).toEqual([1, 1]);
+    acknowledge(peer, 3);
+    expect(lengths(appends())).toEqual([1, 1]);
+    peer.node.knobs.adjustMaxInflightBytes(2, 1000, 1000);
+    propose(peer);
+    expect(lengths(appends())).toEqual([3]);
+    peer.node.knobs.adjustMaxInflightBytes(99, 1, 1);
+  });
+
   test('entries fetched in the background are sent when available, if this node still leads', () => {
     const { peer, appends } = leading();
     propose(peer, 2);

@@ -59,6 +59,7 @@ export const writeScenarios: Record<string, Scenario> = {
       return { 'writes/s in the first 25 s': early['writes/s'], ...figures };
     },
   },
+  'many-writers': replication(64_000, 128),
   'distant-writer': {
     summary: 'one writer of large values, 240 ms from the leader',
     prepare: (cluster) => cluster.moveLeader(5),
@@ -72,16 +73,16 @@ export const writeScenarios: Record<string, Scenario> = {
   },
 };
 
-function replication(valueBytes: number): Scenario {
+function replication(valueBytes: number, inFlight = writers): Scenario {
   return {
-    summary: `${writers} writers of ${valueBytes} bytes; the quorum is 240 ms away`,
+    summary: `${inFlight} writers of ${valueBytes} bytes; the quorum is 240 ms away`,
     async prepare(cluster) {
       await needDistantVoter(cluster);
       // At these rates V8 needs half a minute to optimise the nodes, and this process too.
-      await measureWrites(cluster, valueBytes, 30_000);
+      await measureWrites(cluster, valueBytes, 30_000, inFlight);
     },
     // The writers move in waves, one per round trip. In a run of 5 s, one wave more or less would be 5 %.
-    measure: (cluster) => measureWrites(cluster, valueBytes, 20_000),
+    measure: (cluster) => measureWrites(cluster, valueBytes, 20_000, inFlight),
   };
 }
 
@@ -91,7 +92,7 @@ async function needDistantVoter(cluster: RegionCluster): Promise<void> {
   await cluster.kill(1, 2);
 }
 
-async function measureWrites(cluster: RegionCluster, valueBytes: number, measureMs: number) {
+async function measureWrites(cluster: RegionCluster, valueBytes: number, measureMs: number, inFlight = writers) {
   await cluster.moveLeader(leader);
   const before = await cluster.status(leader);
   const value = valueText(valueBytes);
@@ -99,7 +100,7 @@ async function measureWrites(cluster: RegionCluster, valueBytes: number, measure
   const write = (writer: number) => cluster.call(leader, 'write', keyOf(writer), value).then(() => writes++);
   const processorMsBefore = cluster.processorMs;
   const processors = watchProcessors();
-  const { perSecond, errors } = await closedLoop(write, { inFlight: writers, warmUpMs: 3000, measureMs });
+  const { perSecond, errors } = await closedLoop(write, { inFlight, warmUpMs: 3000, measureMs });
   const { idlePercent, stolenPercent } = processors();
   const failed = Object.values(errors).reduce((sum, count) => sum + count, 0);
   const after = await cluster.status(leader);

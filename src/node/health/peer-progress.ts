@@ -1,6 +1,7 @@
 import { CONGESTED_SILENCE_MS_MAX, DISTANT_RTT_MS } from '../../base/limits.js';
 import { type PeerProgress, ProgressState } from '../../gen/raftctl/v1/cluster.js';
 import type { Raft } from '../../raft/raft.js';
+import type { RawNode } from '../../raft/raw-node.js';
 import type { ProgressStatus } from '../../raft/status.js';
 import type { NodeOptions } from '../options.js';
 import type { LinkStatus } from '../ports.js';
@@ -24,6 +25,12 @@ const sampleEveryMs = 500;
 const smoothing = 0.4;
 /** The slowest line that `delayedPeers` allows for: 2 Mbit/s. */
 const slowLineBytesPerMs = 250;
+/** On a shorter round trip, a follower's disk would hold too large a share of the window of `fitWindows`. */
+const bufferBoundRttMs = 100;
+/** The rest of a send buffer is for framing, the kernel's own records, and the append that exceeds the window. */
+const sendBufferShare = 0.95;
+/** Keeps that last append small. */
+const appendsPerWindow = 64;
 
 const states = {
   probe: ProgressState.PROBE,
@@ -147,6 +154,24 @@ export function delayedPeers(raft: Readonly<Raft>, links: readonly LinkStatus[],
     const waitedMs = (raft.leaderTicks - progress.progressedAt) * tickMs;
     return waitedMs < Math.min(progress.ins.bytes / slowLineBytesPerMs, CONGESTED_SILENCE_MS_MAX) ? id : [];
   });
+}
+
+/**
+ * Keeps the entries in flight to each distant peer within TCP's send buffer. Linux lets a writer refill a full buffer
+ * only after a third of it has drained, which leaves the line idle for part of each round trip.
+ */
+export function fitWindows({ raft, knobs }: RawNode, links: readonly LinkStatus[], options: NodeOptions): void {
+  const { maxInflightBytes, maxSizePerMsg } = raft.config;
+  const distant = links.filter(({ baseRttMs = 0 }) => baseRttMs >= bufferBoundRttMs);
+  const bufferBytes = distant.length === 0 ? undefined : options.sendBufferBytes?.();
+  for (const link of links) {
+    if (bufferBytes === undefined || !distant.includes(link)) {
+      knobs.adjustMaxInflightBytes(link.id, maxInflightBytes, maxSizePerMsg);
+    } else {
+      const bytes = Math.min(maxInflightBytes, Math.ceil(bufferBytes * sendBufferShare));
+      knobs.adjustMaxInflightBytes(link.id, bytes, Math.min(maxSizePerMsg, Math.ceil(bytes / appendsPerWindow)));
+    }
+  }
 }
 
 /** The match index, or undefined while it is only the 0 that a new leader starts with. */

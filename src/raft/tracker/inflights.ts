@@ -10,7 +10,7 @@ const FIRST_CAPACITY = 8;
  */
 export class Inflights {
   #limit: number;
-  readonly #bytesLimit: number;
+  #bytesLimit: number;
   #indexes = new Float64Array(0);
   #sizes = new Float64Array(0);
   #start = 0;
@@ -31,6 +31,11 @@ export class Inflights {
   /** Bytes in flight. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** Without a byte limit, the caller need not compute the size of a message. */
+  get limitsBytes(): boolean {
+    return this.#bytesLimit < NO_LIMIT;
   }
 
   /** Whether no more may be sent. This is checked before sending, so one message may exceed the byte limit. */
@@ -68,6 +73,11 @@ export class Inflights {
   /** Changes the message limit. A lower limit drops nothing: the window stays full until enough is freed. */
   setCap(limit: number): void {
     this.#limit = limit;
+  }
+
+  /** Changes the byte limit, like `setCap`. */
+  setBytesCap(bytesLimit: number): void {
+    this.#bytesLimit = bytesLimit;
   }
 
   /** Frees the buffer if the window is empty. */

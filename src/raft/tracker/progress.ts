@@ -37,6 +37,8 @@ export class Progress {
   committedIndex = 0;
   /** Appends in flight. */
   readonly ins: Inflights;
+  /** Replaces `Config.maxSizePerMsg` for this peer. */
+  maxSizePerMsg: number | undefined;
   /** Highest commit index in flight to the peer. Invariant: < nextIdx. */
   #sentCommit = 0;
 

@@ -39,8 +39,8 @@ const REPLAYABLE_MAX = 300;
 const LATE_MS_MAX = 5000;
 /** From this latency on, the network reports two regions. */
 const SLOW_LATENCY_MS = 10;
-/** Long enough for a leader to treat its quorum as distant. */
-const BETWEEN_REGIONS_MS = 60;
+/** Long enough for a leader to treat its quorum as distant, and to fit its windows to the send buffer. */
+const BETWEEN_REGIONS_MS = 120;
 
 /** A link in one direction, as a number. */
 export function linkOf(from: number, to: number): number {

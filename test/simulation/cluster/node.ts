@@ -139,6 +139,7 @@ export class SimulatedNode {
       random: seededRandom(randomInt(this.random, 0, 2 ** 32)),
       logger: this.#logger,
       metrics: this.#metrics,
+      sendBufferBytes: () => 16 * 1024,
       trace: this.settings.trace,
     });
   }
