@@ -1,6 +1,6 @@
 import { status } from '@grpc/grpc-js';
 import { messageOf } from '../base/errors.js';
-import { NETWORK_BOUND_RTT_MS } from '../base/limits.js';
+import { MISSED_PING_MS, NETWORK_BOUND_RTT_MS } from '../base/limits.js';
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
 import { type EntryId, type PeerHello, PeerLane, type PeerPing } from '../gen/raftctl/v1/transport.js';
 import { BulkStream } from './bulk-stream.js';
@@ -11,9 +11,6 @@ import type { Lane, PeerQueue } from './peer-queue.js';
 import type { PeerStream } from './peer-stream.js';
 import { Pulse, type Silences } from './pulse.js';
 import type { CallStatus } from './status-error.js';
-
-/** The minimum time between two repeated acknowledgements, which limits their cost under load. */
-const repeatGapMs = 10;
 
 const isAcknowledgement = ({ msgType, reject }: Message) => msgType === MessageType.APPEND_RESPONSE && !reject;
 
@@ -47,7 +44,8 @@ export class LiveStream {
   /** An echo and a ping that wait for buffer space. */
   private pendingEcho: PeerPing | undefined;
   private isPingDue = false;
-  private repeatedAt = Number.NEGATIVE_INFINITY;
+  /** The last acknowledgement that the peer sent on the control stream. */
+  private acknowledged: Pick<Message, 'term' | 'index'> = { term: 0, index: 0 };
   /** The index of the last configuration whose members were sent to the peer. */
   private sentConfigIndex: number | undefined;
 
@@ -62,10 +60,7 @@ export class LiveStream {
     this.probe = new DialProbe(hello, stream.dialled && owner.address === owner.memberAddress(), context);
     if (hello.lane === PeerLane.CONTROL) {
       this.bulk = new BulkStream(hello, owner.address, context, {
-        deliver: (messages) => {
-          if (!messages.every(isAcknowledgement)) this.pulse.heardEntries();
-          this.deliver(messages);
-        },
+        deliver: (messages) => this.onBulkMessages(messages),
         flush: () => owner.flush(),
         onLost: (ended) => this.onBulkLost(ended),
         // A peer that cannot get entries must not count as connected.
@@ -130,10 +125,7 @@ export class LiveStream {
   private repeatAcknowledgement(sent: readonly Message[]): void {
     const last = sent.findLast(isAcknowledgement);
     const stream = this.bulk?.stream;
-    const nowMs = this.context.clock();
-    if (last === undefined || nowMs - this.repeatedAt < repeatGapMs || !stream?.canWrite()) return;
-    this.repeatedAt = nowMs;
-    stream.write({ $case: 'batch', value: { messages: [last] } });
+    if (last !== undefined && stream?.canWrite()) stream.write({ $case: 'batch', value: { messages: [last] } });
   }
 
   private onInterval(): void {
@@ -172,9 +164,28 @@ export class LiveStream {
     this.lastSeenAt = this.context.clock();
     this.pulse.heard();
     this.owner.silences.heard(this.lastSeenAt, this.pulse.baseRttMs);
-    if (frame.$case === 'batch') this.deliver(frame.value.messages);
+    if (frame.$case === 'batch') this.onControlMessages(frame.value.messages);
     else if (frame.$case === 'ping') this.onPing(frame.value);
     else this.stream.fail(status.INVALID_ARGUMENT, 'a second hello');
+  }
+
+  private onControlMessages(messages: readonly Message[]): void {
+    this.acknowledged = messages.findLast(isAcknowledgement) ?? this.acknowledged;
+    this.deliver(messages);
+  }
+
+  private onBulkMessages(messages: readonly Message[]): void {
+    if (!messages.every(isAcknowledgement)) this.pulse.heardEntries();
+    this.deliver(messages.filter((message) => !isAcknowledgement(message) || this.isCopyUseful(message)));
+  }
+
+  /**
+   * A copy counts only if it overtakes its original, because a later one could cancel a probe. It also bridges only a
+   * short stall. Otherwise the leader would see progress and keep a dead control stream, for which its reads wait.
+   */
+  private isCopyUseful({ term, index }: Message): boolean {
+    const isNew = term > this.acknowledged.term || (term === this.acknowledged.term && index > this.acknowledged.index);
+    return isNew && this.context.clock() - this.lastSeenAt < MISSED_PING_MS;
   }
 
   private deliver(messages: readonly Message[]): void {

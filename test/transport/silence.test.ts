@@ -1,6 +1,7 @@
 import { type AddressInfo, createServer } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { MessageType } from '../../src/gen/raft/v1/raft.js';
+import { MISSED_PING_MS } from '../../src/base/limits.js';
+import { type Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 import type { LinkStatus } from '../../src/node/ports.js';
 import { Pulse } from '../../src/transport/pulse.js';
 import { append, message, Nodes } from './network.js';
@@ -15,8 +16,8 @@ afterEach(async () => {
 });
 
 /** Two nodes, the first of which reaches the second only through a wire that can be frozen. */
-async function wired(config = {}, identity = {}) {
-  const [one, two] = [nodes.make(1, { config, identity }), nodes.make(2, { config })];
+async function wired(config = {}, identity = {}, clock = () => performance.now()) {
+  const [one, two] = [nodes.make(1, { config, identity }), nodes.make(2, { config, clock })];
   await Promise.all([one.start(), two.start()]);
   two.transport.setPeers([{ ...one.member, address: '127.0.0.1:1' }]);
   await two.until(() => two.unreachable.length > 0);
@@ -90,39 +91,58 @@ describe('a link that keeps breaking', () => {
   });
 });
 
-describe('the acknowledgements of a follower whose control connection stalls', () => {
-  const response = (index: number, reject = false) =>
-    message(1, 2, { msgType: MessageType.APPEND_RESPONSE, index, reject });
+describe('the copy of an acknowledgement', () => {
+  const response = (index: number, fields: Partial<Message> = {}) =>
+    message(1, 2, { msgType: MessageType.APPEND_RESPONSE, index, ...fields });
 
-  /** Node 1 is the follower. Its pings report this round trip. */
-  async function stalled(baseRttMs: number) {
+  /** Node 1 follows, and its pings report this round trip. The leader's clock moves only if a test sets it. */
+  async function follower(baseRttMs = 240) {
     vi.spyOn(Pulse.prototype, 'echoed').mockImplementation(function (this: Pulse) {
       this.baseRttMs = baseRttMs;
       return undefined;
     });
-    const { one, two, wire } = await wired();
-    await one.until(() => one.link(2).baseRttMs === baseRttMs);
-    wire.freezeOldestOneWay();
-    return { one, two };
+    const clock = { nowMs: 0 };
+    const { one, two, wire } = await wired({ pingIntervalMs: 60_000 }, {}, () => clock.nowMs);
+    await one.until(() => one.link(2).baseRttMs === baseRttMs && two.link(1).baseRttMs === baseRttMs);
+    /** Returns the indexes of all responses that the leader has got. An append follows the copies, to mark their end. */
+    const arrivedAfter = async (...responses: Message[]) => {
+      one.transport.send([...responses, append(1, 2, 100, 10)]);
+      await two.until(() => two.received.at(-1)?.index === 100);
+      return two.received.slice(0, -1).map(({ index }) => index);
+    };
+    return { one, two, wire, clock, arrivedAfter };
   }
 
-  it.each([
-    { rttMs: 240, arrived: [6] },
-    { rttMs: 10, arrived: [] },
-  ])('over a round trip of $rttMs ms, $arrived arrive on the other connection', async ({ rttMs, arrived }) => {
-    const { one, two } = await stalled(rttMs);
-    // The append follows the copies on their connection.
-    one.transport.send([response(5), response(6), response(9, true), append(1, 2, 100, 10)]);
-    await two.until(() => two.received.at(-1)?.index === 100);
-    expect(two.received.map(({ index }) => index)).toEqual([...arrived, 100]);
+  it('reaches a distant leader while the control connection stalls', async () => {
+    const { wire, arrivedAfter } = await follower();
+    wire.freezeOldestOneWay();
+    expect(await arrivedAfter(response(5), response(6), response(9, { reject: true }))).toEqual([6]);
   });
 
-  it('do not delay the replacement of that connection', async () => {
-    const { one, two } = await stalled(240);
-    const heardEntries = vi.spyOn(Pulse.prototype, 'heardEntries');
+  it('is not sent to a near leader', async () => {
+    const { wire, arrivedAfter } = await follower(10);
+    wire.freezeOldestOneWay();
+    expect(await arrivedAfter(response(5))).toEqual([]);
+  });
+
+  it('is dropped if it arrives after its original, but a later term starts afresh', async () => {
+    const { one, two, wire, arrivedAfter } = await follower();
+    wire.freezeNewest();
     one.transport.send([response(5)]);
     await two.until(() => two.received.length > 0);
-    expect(heardEntries).not.toHaveBeenCalled();
+    wire.thaw();
+    wire.freezeOldestOneWay();
+    expect(await arrivedAfter(response(3, { term: 2 }))).toEqual([5, 3]);
+  });
+
+  it('does not keep a dead control connection open', async () => {
+    const { wire, clock, arrivedAfter } = await follower();
+    const heardEntries = vi.spyOn(Pulse.prototype, 'heardEntries');
+    wire.freezeOldestOneWay();
+    clock.nowMs += MISSED_PING_MS;
+    expect(await arrivedAfter(response(5))).toEqual([]);
+    // Only the append counts as entries.
+    expect(heardEntries).toHaveBeenCalledOnce();
   });
 });
 
