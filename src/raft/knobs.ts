@@ -89,8 +89,8 @@ export class Knobs {
   }
 
   /**
-   * Replaces `Config.maxInflightBytes` and `Config.maxSizePerMsg` for one peer. Appends that were sent without a byte
-   * limit do not count. Ignores an unknown peer.
+   * Replaces `Config.maxInflightBytes` and `Config.maxSizePerMsg` for one peer, except in probes. Appends that were sent
+   * without a byte limit do not count. Ignores an unknown peer.
    */
   adjustMaxInflightBytes(peer: number, maxInflightBytes: number, maxSizePerMsg: number): void {
     checkCount('bytes in flight', maxInflightBytes);

@@ -57,7 +57,9 @@ function proposeAsLeader(raft: Raft, entries: Entry[]): void {
   bcastAppend(raft);
   if (entries.length === 1) return;
   // A batch may need several appends. In etcd and raft-rs, the later ones wait a round trip for an acknowledgement.
-  for (const [id, progress] of raft.tracker.progress) if (id !== raft.id) sendAppendAggressively(raft, id, progress);
+  for (const [id, progress] of raft.tracker.progress) {
+    if (id !== raft.id && progress.state === 'replicate') sendAppendAggressively(raft, id, progress);
+  }
 }
 
 function readConfChange(entry: Entry): ConfChangeV2 {

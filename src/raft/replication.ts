@@ -22,7 +22,7 @@ export function maybeSendAppend(raft: Raft, to: number, progress: Progress, allo
   // With a full window the append stays empty: its response shows whether the earlier ones were lost.
   const isFull = progress.state === 'replicate' && progress.ins.full();
   const context = { kind: 'send-append', to, term: raft.term, aggressively: !allowEmpty } as const;
-  const maxSize = progress.maxSizePerMsg ?? raft.config.maxSizePerMsg;
+  const maxSize = (progress.state === 'replicate' ? progress.maxSizePerMsg : undefined) ?? raft.config.maxSizePerMsg;
   let entries: Entry[];
   try {
     entries = isFull ? [] : raftLog.entries(progress.nextIdx, maxSize, context);

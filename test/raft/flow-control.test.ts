@@ -79,6 +79,18 @@ describe('a stream of appends', () => {
     expect(lengths(appends())).toEqual([1, 1]);
   });
 
+  test('a batch sends nothing to a silent peer that needs compacted entries', () => {
+    const { peer } = leading();
+    peer.node.knobs.adjustMaxInflightMsgs(2, 0);
+    propose(peer, 3);
+    peer.work();
+    peer.storage.compact(4);
+    peer.node.raft.tracker.get(2)!.recentActive = false;
+    peer.node.knobs.adjustMaxInflightMsgs(2, 4);
+    peer.node.proposeBatch(Array.from({ length: 2 }, () => ({ context: EMPTY, data: bytes('data') })));
+    expect(peer.node.raft.messages).toEqual([]);
+  });
+
   test('a batch goes as one append', () => {
     const { peer, appends } = leading();
     peer.node.proposeBatch(Array.from({ length: 64 }, () => ({ context: EMPTY, data: bytes('data') })));
@@ -203,6 +215,16 @@ describe('options of raft-rs', () => {
     propose(peer);
     expect(lengths(appends())).toEqual([3]);
     peer.node.knobs.adjustMaxInflightBytes(99, 1, 1);
+  });
+
+  test('adjustMaxInflightBytes: a probe keeps its full size', () => {
+    const { peer, appends } = leading();
+    peer.node.knobs.adjustMaxInflightBytes(2, 8, 0);
+    propose(peer, 6);
+    appends();
+    peer.node.reportUnreachable(2);
+    heartbeatAnswer(peer);
+    expect(lengths(appends())).toEqual([6]);
   });
 
   test('entries fetched in the background are sent when available, if this node still leads', () => {

@@ -29,7 +29,7 @@ const slowLineBytesPerMs = 250;
 const bufferBoundRttMs = 100;
 /** The rest of a send buffer is for framing, the kernel's own records, and the append that exceeds the window. */
 const sendBufferShare = 0.95;
-/** Keeps that last append small. */
+/** Keeps that last append small. A single large entry can still overfill the buffer. */
 const appendsPerWindow = 64;
 
 const states = {

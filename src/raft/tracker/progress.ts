@@ -37,7 +37,7 @@ export class Progress {
   committedIndex = 0;
   /** Appends in flight. */
   readonly ins: Inflights;
-  /** Replaces `Config.maxSizePerMsg` for this peer. */
+  /** Replaces `Config.maxSizePerMsg` for this peer in `replicate`. A smaller probe would only cost round trips. */
   maxSizePerMsg: number | undefined;
   /** Highest commit index in flight to the peer. Invariant: < nextIdx. */
   #sentCommit = 0;
