@@ -32,7 +32,7 @@ export function awaitConvergence(simulation: Simulation): void {
     playRound(simulation);
     const raft = leaderOf(simulation)?.alive?.raft;
     if (raft === undefined) continue;
-    if (round > GRACE_ROUNDS) stopRemovedNodes(simulation, raft.tracker.conf.members());
+    if (round > GRACE_ROUNDS) runOnlyMembers(simulation, raft.tracker.conf.members());
     // A node that was removed and added again needs a snapshot that includes it. Applications take them periodically.
     if (round > GRACE_ROUNDS) simulation.nodes[raft.id - 1]?.compact();
     if (proposed?.term !== raft.term || raft.tracker.conf.isJoint()) {
@@ -100,9 +100,11 @@ function flushAll({ nodes }: Simulation): void {
 }
 
 /** Stops removed nodes, as an operator would. They may keep campaigning or leading, which the group cannot prevent. */
-function stopRemovedNodes({ nodes }: Simulation, members: ReadonlySet<number>): void {
+function runOnlyMembers({ nodes }: Simulation, members: ReadonlySet<number>): void {
   for (const node of nodes) {
     if (node.alive !== undefined && !members.has(node.id)) node.crash(node.disk.pendingCount);
+    // A late change may add a node that was stopped here.
+    if (node.alive === undefined && members.has(node.id)) node.start();
   }
 }
 
