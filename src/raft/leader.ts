@@ -41,12 +41,16 @@ function handleAppendResponse(raft: Raft, message: Message, progress: Progress):
 function handleRejection(raft: Raft, message: Message, progress: Progress): void {
   let hint = message.rejectHint;
   if (message.logTerm > 0) hint = raft.raftLog.findConflictByTerm(hint, message.logTerm).index;
-  if (!progress.maybeDecrTo(message.index, hint, message.requestSnapshot)) return;
-  if (progress.state === 'replicate') progress.becomeProbe();
   // A peer that wants a snapshot sends nothing else, but its request names its last durable entry. Count that as an
   // acknowledgement, or the group might never commit the entries that the snapshot must contain.
   const acknowledges =
     message.requestSnapshot !== INVALID_INDEX && raft.raftLog.matchTerm(message.rejectHint, message.logTerm);
+  if (!progress.maybeDecrTo(message.index, hint, message.requestSnapshot)) {
+    // A request counts as stale until the peer's commit index has advanced, which may need this acknowledgement.
+    if (acknowledges) handleAcknowledgement(raft, { ...message, index: message.rejectHint }, progress);
+    return;
+  }
+  if (progress.state === 'replicate') progress.becomeProbe();
   if (acknowledges && progress.maybeUpdate(message.rejectHint)) {
     progress.progressedAt = raft.leaderTicks;
     commitAndBroadcast(raft);

@@ -28,6 +28,15 @@ describe('a follower that waits for a snapshot', () => {
     expect(network.peer(2).storage.firstIndex()).toBe(4);
   });
 
+  test('acknowledges them even if its old commit index makes the request stale', () => {
+    const leader = withDeafLeader().node(1);
+    const request = { from: 2, to: 1, term: 1, index: 1, reject: true, rejectHint: 3, logTerm: 1, requestSnapshot: 3 };
+    leader.step(message(MessageType.APPEND_RESPONSE, request));
+    expect(leader.raft.raftLog.committed).toBe(3);
+    expect(leader.raft.tracker.get(2)).toMatchObject({ state: 'replicate', pendingRequestSnapshot: 0 });
+    expect(leader.raft.tracker.get(2)?.ins.count).toBe(0);
+  });
+
   test('continues under a new leader until its log has an entry of that term, and then waits again', () => {
     const network = withDeafLeader();
     network.node(2).requestSnapshot();
