@@ -25,7 +25,7 @@ const sampleEveryMs = 500;
 const smoothing = 0.4;
 /** The slowest line that `delayedPeers` allows for: 2 Mbit/s. */
 const slowLineBytesPerMs = 250;
-/** On a shorter round trip, a follower's disk would hold too large a share of the window of `fitWindows`. */
+/** `fitWindows` skips nearer peers. Entries stay in a window until they are flushed, which would slow those peers. */
 const bufferBoundRttMs = 100;
 /** The rest of a send buffer is for framing, the kernel's own records, and the append that exceeds the window. */
 const sendBufferShare = 0.95;
