@@ -14,7 +14,8 @@ let next = Math.floor(Math.random() * portsOfRange);
  * VITEST_POOL_ID cannot choose the range: vitest 4 sometimes gives two workers the same id.
  */
 async function claimRange(): Promise<number> {
-  for (let first = 10_000; first < 30_000; first += portsOfRange) {
+  // `fetch` refuses some ports, of which 10080 is the highest (Fetch Standard, "Port blocking").
+  for (let first = 11_000; first < 31_000; first += portsOfRange) {
     const lock = createServer((socket) => socket.destroy()).unref();
     if (await once(lock.listen(first, '127.0.0.1'), 'listening').catch(() => false)) return first;
   }
