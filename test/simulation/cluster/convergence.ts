@@ -23,7 +23,9 @@ const POLL_MS = 250;
 export async function awaitConvergence(simulation: ClusterSimulation): Promise<void> {
   const { network, nodes, time, counters } = simulation;
   network.heal();
-  network.quality = GOOD_NETWORK;
+  // Messages now keep their order, as with TCP. Each reordered append makes the leader send a whole window again, so a
+  // lagging peer could use up the events.
+  network.quality = { ...GOOD_NETWORK, jitterMs: 0 };
   for (const { machine } of nodes) {
     machine.faults.isFull = false;
     machine.faults.stalledUntilMs = 0;
