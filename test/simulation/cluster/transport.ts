@@ -276,7 +276,10 @@ export class SimulatedTransport implements Transport {
   /** Waits for work on the peer, and rejects if the peer crashes. Settles in a later event of this machine. */
   #guarded<T>(to: number, end: SimulatedTransport, doing: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const settle = (act: () => void) => this.machine.in(0, act);
+      const settle = (act: () => void) => {
+        // A late answer must not wake a crashed process, which would then write to its successor's disk.
+        if (this.machine.life === this.#life) this.machine.in(0, act);
+      };
       const giveUp = () => {
         if (!end.isAlive) settle(() => reject(new Error(`node ${to} is gone`)));
         else if (this.network.time.nowMs - begunMs > TRANSFER_MS_MAX)
