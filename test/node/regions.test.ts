@@ -70,6 +70,13 @@ describe('the window of a follower', () => {
     expect(await writesInFlight(undefined)).toBe(20);
   });
 
+  it('stays the same while a new connection has no measured round trip', async () => {
+    await inZones('bbc');
+    expect(await writesInFlight(1_000_000)).toBe(5);
+    cluster.network.rttMs = () => undefined;
+    expect(await writesInFlight(1_000_000)).toBe(5);
+  });
+
   it('ignores the send buffer once the route is short', async () => {
     await inZones('bbc');
     expect(await writesInFlight(1_000_000)).toBe(5);

@@ -162,9 +162,11 @@ export function delayedPeers(raft: Readonly<Raft>, links: readonly LinkStatus[],
  */
 export function fitWindows({ raft, knobs }: RawNode, links: readonly LinkStatus[], options: NodeOptions): void {
   const { maxInflightBytes, maxSizePerMsg } = raft.config;
-  const distant = links.filter(({ baseRttMs = 0 }) => baseRttMs >= bufferBoundRttMs);
+  // A new connection has no round trip yet. Its peer keeps the old window while it catches up.
+  const measured = links.filter(({ baseRttMs }) => baseRttMs !== undefined);
+  const distant = measured.filter(({ baseRttMs = 0 }) => baseRttMs >= bufferBoundRttMs);
   const bufferBytes = distant.length === 0 ? undefined : options.sendBufferBytes?.();
-  for (const link of links) {
+  for (const link of measured) {
     if (bufferBytes === undefined || !distant.includes(link)) {
       knobs.adjustMaxInflightBytes(link.id, maxInflightBytes, maxSizePerMsg);
     } else {
