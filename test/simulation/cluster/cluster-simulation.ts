@@ -1,6 +1,7 @@
 import { type Random, randomInt, seededRandom } from '../../../src/base/random.js';
 import type { ConfState } from '../../../src/gen/raft/v1/raft.js';
 import type { BootstrapSpec } from '../../../src/gen/raftctl/v1/cluster.js';
+import type { AppliedMark } from '../../../src/node/ports.js';
 import type { Tracer } from '../../../src/raft/trace.js';
 import { checkHistory } from '../../linearizability/check-history.js';
 import type { HistoryStep } from '../../linearizability/history.js';
@@ -189,10 +190,15 @@ export class ClusterSimulation {
 
   /** The newest configuration that any running node has applied. */
   configuration(): ConfState | undefined {
+    return this.newestApplied()?.confState;
+  }
+
+  /** The applied mark of a running node with the newest configuration. */
+  newestApplied(): AppliedMark | undefined {
     const applied = this.nodes.flatMap(({ running, damage }) =>
       damage === 'foreign' ? [] : (running?.node['context'].applied ?? []),
     );
-    return applied.sort((a, b) => b.configIndex - a.configIndex)[0]?.confState;
+    return applied.sort((a, b) => b.configIndex - a.configIndex)[0];
   }
 
   /** Bootstraps a node into another cluster with the same members, after it has started. */

@@ -1,4 +1,5 @@
 import { seededRandom } from '../../../src/base/random.js';
+import { configuredIds } from '../../../src/raft/conf-change.js';
 import { hold } from '../ledger.js';
 import { SimulatedClient } from './client.js';
 import type { ClusterSimulation } from './cluster-simulation.js';
@@ -7,6 +8,8 @@ import type { SimulatedNode } from './node.js';
 
 /** Election timeouts within which a healed cluster must converge. That is 60 on the slowest clock. */
 const CONVERGENCE_ELECTIONS_MAX = 120;
+/** Election timeouts in which members must find each other, before the operator helps with `--join`. */
+const JOIN_AFTER_ELECTIONS = 60;
 /** Timeouts of the final calls, in election timeouts: for one call, and for all together. */
 const CALL_ELECTIONS_MAX = 5;
 const WAIT_ELECTIONS_MAX = 15;
@@ -33,6 +36,7 @@ export async function awaitConvergence(simulation: ClusterSimulation): Promise<v
     machine.pausedUntilMs = time.nowMs;
   }
   const untilMs = time.nowMs + CONVERGENCE_ELECTIONS_MAX * simulation.electionMs;
+  const joinAtMs = time.nowMs + JOIN_AFTER_ELECTIONS * simulation.electionMs;
   const world = { ...simulation.world, settings: { ...simulation.world.settings, lose: 0 } };
   const client = new SimulatedClient(world, seededRandom(simulation.nodes.length));
   const eventsMax = time.count + CONVERGENCE_EVENTS_MAX;
@@ -45,6 +49,7 @@ export async function awaitConvergence(simulation: ClusterSimulation): Promise<v
       return;
     }
     for (const node of nodes) lift(node);
+    if (time.nowMs >= joinAtMs) rejoinStranded(simulation);
     if (simulation.leader() === undefined) continue;
     if (simulation.configuration()?.votersOutgoing.length !== 0) continue;
     isProven ||= await proves(simulation, client);
@@ -66,6 +71,20 @@ function lift({ running, machine }: SimulatedNode): void {
     if (electionsPaused) void node.setElections(false).catch(() => {});
     if (store.applied.confState.votersOutgoing.length > 0) void node.leaveJoint('').catch(() => {});
   });
+}
+
+/** Does what `--join` does, for each member that knows no member with the newest configuration (docs/security.md). */
+function rejoinStranded(simulation: ClusterSimulation): void {
+  const newest = simulation.newestApplied();
+  if (newest === undefined) return;
+  const { configIndex, confState } = newest;
+  const members = [...configuredIds(confState)].map((id) => ({ id }));
+  const nodeOf = (id: number) => simulation.nodes[id - 1]?.running?.node;
+  const current = members.filter(({ id }) => nodeOf(id)?.['context'].applied.configIndex === configIndex);
+  for (const member of members) {
+    const peers = nodeOf(member.id)?.['parts'].peers;
+    if (!current.some(({ id }) => peers?.isKnown(id))) peers?.hearAtSeed({ configIndex, members });
+  }
 }
 
 /** Whether too few undamaged voters remain for a quorum. */
