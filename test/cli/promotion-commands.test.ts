@@ -125,7 +125,8 @@ describe('member promote', () => {
     nodes[0].on('listChanges', () => ({ changes: [both] }));
     const run = await promote('4', '--json');
     expect(run.exitCode).toBe(10);
-    expect(documentOf(run).errors).toMatchObject([{ code: 'E_CONFLICT', hint: 'raftctl member promote 4 5' }]);
+    const hint = `raftctl member promote 4 5 -e ${nodes[0].address}`;
+    expect(documentOf(run).errors).toMatchObject([{ code: 'E_CONFLICT', hint }]);
   });
 
   test.each([

@@ -31,7 +31,8 @@ test.each([
   const again = await replace('--wait-timeout', '200ms');
   expect([again.exitCode, again.json.data?.id]).toEqual([8, pending.json.data?.id]);
   const unstable = await cluster.run(['wait', 'config=stable', '--timeout', '0'], alive);
-  expect(unstable.json.errors).toMatchObject([{ code: 'E_PENDING', hint: 'raftctl member change status' }]);
+  const hint = `raftctl member change status -e ${cluster.endpoints(alive)}`;
+  expect(unstable.json.errors).toMatchObject([{ code: 'E_PENDING', hint }]);
 
   await cluster.startNode(4, [], address);
   expect((await replace()).exitCode).toBe(0);

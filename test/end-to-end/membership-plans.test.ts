@@ -157,7 +157,7 @@ describe('a suggested change works as printed', () => {
     const { id } = await change('--learners none');
     await change('--voters 1,3 --learners 4');
     const { json } = await cluster.run(['member', 'change', 'revert', id, '--yes'], [1]);
-    await change(String(json.errors[0]?.hint).replace(/.* member change /, ''));
+    await change(String(json.errors[0]?.hint).replace(/.* member change (.*) -e \S+$/, '$1'));
     expect(await members()).toBe('1 3 4@paris 5@rome');
   });
 });

@@ -46,7 +46,7 @@ describe('a voter back with an older copy of its disk', () => {
     );
     expect(health.exitCode).toBe(5);
     const command = 'raftctl member replace 3 --with HOST:PORT';
-    expect(health.json.errors[0]?.hint).toBe(command);
+    expect(health.json.errors[0]?.hint).toContain(`${command} -e `);
     const doctor = await cluster.run<Doctor>(['doctor']);
     expect(doctor.exitCode).toBe(5);
     expect(doctor.json.data?.findings).toMatchObject([

@@ -233,20 +233,21 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     return typeof text === 'string' ? text : text();
   }
 
-  async #writeDocument(data: unknown, error: RaftctlError | undefined): Promise<void> {
+  #withFullHint(error: RaftctlError): RaftctlError {
+    return error.with({ hint: error.hint && this.suggest(error.hint) });
+  }
+
+  async #writeDocument(data: unknown, failure: RaftctlError | undefined): Promise<void> {
     if (!isDocument(this.format)) return;
     const { kind, source, cluster } = this;
+    const error = failure && this.#withFullHint(failure);
     const envelope = toEnvelope({ kind, data, error, source, cluster, warnings: this.#warnings }, new Date());
     this.resultStream.write(await documentText(envelope, this.format));
   }
 
   /** Prints an error on stderr. If a document has the details, the first line is enough. */
   #explain(error: RaftctlError): void {
-    const whole = errorText(
-      error.with({ hint: error.hint && this.suggest(error.hint) }),
-      this.#errorStyle,
-      this.mutating,
-    );
+    const whole = errorText(this.#withFullHint(error), this.#errorStyle, this.mutating);
     const firstLine = `${this.#errorStyle.red('error:')} ${escapeControl(error.message)}`;
     this.hasShownCommands ||= lacksConnection(whole) && !isDocument(this.format);
     process.stderr.write(`${withShownIds(isDocument(this.format) ? firstLine : whole)}\n`);
