@@ -43,6 +43,28 @@ test('a hint repeats the typed cluster, and a report gets one note about it', as
   expect(quiet.stderr).toContain(`add -e ${address} to the commands above`);
 });
 
+test('the hint in a document repeats the typed cluster too', async () => {
+  const nodes = await startTrio();
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
+  nodes[0].on('get', () => new RaftctlError('E_NOT_FOUND', 'not found', { hint: 'raftctl kv list' }));
+  const { address } = nodes[0];
+  const run = await runCommand(KvGet, 'kv:get', ['key', '-e', address, '--json']);
+  expect(documentOf(run).errors).toMatchObject([{ hint: `raftctl kv list -e ${address}` }]);
+});
+
+test('a report gets its note unless all default endpoints belong to its cluster', async () => {
+  const nodes = await startTrio();
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
+  nodes[2].stop();
+  const { address } = nodes[0];
+  const stderrWith = async (...defaults: string[]) => {
+    vi.stubEnv('RAFTCTL_ENDPOINTS', defaults.join(','));
+    return (await runCommand(Doctor, 'doctor', ['-e', address])).stderr;
+  };
+  expect(await stderrWith('127.0.0.1:2', address)).toContain(`add -e ${address} to the commands above`);
+  expect(await stderrWith(...nodes.map((node) => node.address))).not.toContain('commands above');
+});
+
 describe('every command that fails ends the same in text and in JSON', () => {
   const failures = [
     ['a flag that does not exist', Status, 'status', ['--colour-of-the-sky'], 2, 'E_USAGE'],

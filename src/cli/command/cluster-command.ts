@@ -43,6 +43,8 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   readonly #cleanUps: (() => void)[] = [];
   /** Addresses of other clusters that already got a warning. */
   readonly #named = new Set<string>();
+  /** Addresses of the cluster's nodes, as of the last view. */
+  #nodeAddresses: readonly string[] = [];
 
   protected override get context(): Context | undefined {
     return this.#cluster?.context;
@@ -214,10 +216,11 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   /** Reports on stdout are not rewritten. This says so if their commands would reach another cluster, or none. */
   async #warnOfDefaultCluster(): Promise<void> {
     if (!this.hasShownCommands || this.#cluster === undefined) return;
-    const { endpoints } = this.#cluster;
+    const own = [...this.#cluster.endpoints, ...this.#nodeAddresses];
     const typed = typedConnection(this.raw);
     const untyped = await chooseCluster({}).catch(() => undefined);
-    if (typed === '' || untyped?.endpoints.some((endpoint) => endpoints.includes(endpoint))) return;
+    // One foreign endpoint is enough, because the first to answer decides.
+    if (typed === '' || untyped?.endpoints.every((endpoint) => own.includes(endpoint))) return;
     const other = untyped?.context === undefined ? untyped?.endpoints.join(', ') : `context ${untyped.context.name}`;
     const otherwise = other === undefined ? '' : `: without it they go to ${escapeControl(other)}`;
     this.showAlways(fitMessage(`add ${typed} to the commands above${otherwise}`, 2));
@@ -227,6 +230,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   protected async view(): Promise<ClusterView> {
     const view = await (await this.adapter()).view();
     this.#nameOthers(view);
+    this.#nodeAddresses = view.nodes.map(({ address }) => address);
     this.source = sourceOf(view);
     this.cluster = identityOf(view);
     return view;
