@@ -63,28 +63,28 @@ export class CatchUpWatch {
   /** Measures all nodes; `behind` are those that the change waits for. Call it often: rounds end only here. */
   poll(): { all: CatchUp[]; behind: CatchUp[] } {
     const { required, voters, added } = this;
-    const ids = [...new Set([...required, ...added, ...voters])].filter((id) => id !== this.context.options.id);
-    const nodes = ids.sort((a, b) => a - b).map((id) => this.measure(id));
+    const nodes = this.measureAll();
     const lateVoters = nodes.filter(({ id, ready }) => !ready && voters.includes(id));
-    const lacksMajority = voters.length - lateVoters.length < majority(voters.length);
-    for (const node of nodes)
-      node.required = required.includes(node.id) || (lacksMajority && lateVoters.includes(node));
+    const down = lateVoters.filter(({ id }) => !this.context.linkTo(id)?.connected);
+    const mayHelp = (node: CatchUp) => !down.includes(node) || this.needed(down).includes(node);
+    const awaited = this.hasMajorityWithout(lateVoters) ? [] : lateVoters.filter(mayHelp);
+    for (const node of nodes) node.required = required.includes(node.id) || awaited.includes(node);
     const all = nodes.filter((node) => node.required || added.includes(node.id));
     return { all, behind: all.filter((node) => node.required && !node.ready) };
   }
 
-  /** Why the change should fail: a node has stalled, or is slower than the writes. Undefined to keep waiting. */
+  /** Why the change should fail: a needed node has stalled, or is too slow. Undefined to keep waiting. */
   failure(): string | undefined {
     const { options, applied, electionTimeoutMs } = this.context;
     const { stallMs = options.config.catchUpStallMs, maxRounds = Number.POSITIVE_INFINITY } = this.record.request ?? {};
-    const { behind } = this.poll();
+    const late = this.measureAll().filter(({ ready }) => !ready);
     const now = options.clock();
     const keepsFailing = (id: number) => failingMs(this.tracked.get(id)) > stallMs;
-    const stalled = behind.filter(
-      ({ id }) => now - (this.tracked.get(id)?.movedAtMs ?? now) > stallMs || keepsFailing(id),
-    );
-    const slow = behind.filter(({ rounds = 0, roundMs = 0 }) => rounds >= maxRounds && roundMs >= electionTimeoutMs);
-    const ids = (stalled.length > 0 ? stalled : slow).map(({ id }) => id);
+    const isStalled = ({ id }: CatchUp) => now - (this.tracked.get(id)?.movedAtMs ?? now) > stallMs || keepsFailing(id);
+    const isSlow = ({ rounds = 0, roundMs = 0 }: CatchUp) => rounds >= maxRounds && roundMs >= electionTimeoutMs;
+    const failing = this.needed(late.filter((node) => isStalled(node) || isSlow(node)));
+    const stalled = failing.filter(isStalled);
+    const ids = (stalled.length > 0 ? stalled : failing).map(({ id }) => id);
     if (ids.length === 0) return undefined;
     const causeOf = (node: CatchUp) =>
       keepsFailing(node.id) ? noSnapshot : stallCause(node, this.context.linkTo(node.id));
@@ -92,11 +92,29 @@ export class CatchUpWatch {
     const why =
       stalled.length > 0
         ? `has made no progress for ${formatDuration(stallMs)} (${causes.join('; ')})`
-        : `is not ready after ${slow[0]?.rounds} rounds of catching up, the last one of ${slow[0]?.roundMs} ms: it cannot keep up with the writes`;
+        : `is not ready after ${failing[0]?.rounds} rounds of catching up, the last one of ${failing[0]?.roundMs} ms: it cannot keep up with the writes`;
     const consequence = ids.every((id) => applied.confState.learners.includes(id))
       ? `${ids.length === 1 ? 'it stays a learner and does' : 'they stay learners and do'} not vote`
       : 'the voters stay as they are';
     return `node ${ids.join(', ')} ${why}; ${consequence}`;
+  }
+
+  /** The nodes of a group that the change cannot do without, if it gives up on the whole group. */
+  private needed(group: readonly CatchUp[]): CatchUp[] {
+    const { required, voters } = this;
+    const oldVoters = group.filter(({ id }) => voters.includes(id) && !required.includes(id));
+    const neededVoters = this.hasMajorityWithout(oldVoters) ? [] : oldVoters;
+    return group.filter((node) => required.includes(node.id) || neededVoters.includes(node));
+  }
+
+  private hasMajorityWithout(missingVoters: readonly CatchUp[]): boolean {
+    return this.voters.length - missingVoters.length >= majority(this.voters.length);
+  }
+
+  private measureAll(): CatchUp[] {
+    const ids = new Set([...this.required, ...this.added, ...this.voters]);
+    ids.delete(this.context.options.id);
+    return [...ids].sort((a, b) => a - b).map((id) => this.measure(id));
   }
 
   private measure(id: number): CatchUp {
@@ -138,6 +156,9 @@ export class CatchUpWatch {
     const { rate, rounds, lastRoundMs } = node;
     const isQuick = lastRoundMs !== undefined && Math.max(lastRoundMs, now - node.roundBeganAtMs) < electionTimeoutMs;
     const maxLag = this.record.request?.maxLag || options.config.maxLagEntries;
+    const ready = isConnected && state === 'replicate' && lag <= maxLag && isQuick;
+    // Without writes, a ready node has no progress to make.
+    if (ready) node.movedAtMs = now;
     return {
       id,
       match,
@@ -150,7 +171,7 @@ export class CatchUpWatch {
       snapshotBytesTotal: transfer?.total,
       rounds,
       roundMs: lastRoundMs && Math.round(lastRoundMs),
-      ready: isConnected && state === 'replicate' && lag <= maxLag && isQuick,
+      ready,
     };
   }
 }
