@@ -63,17 +63,21 @@ function isFinal(id: string, input: CheckInput): boolean {
 
 /**
  * Validates `--accept-risk`. A passing check cannot be accepted, so that a script does not accept risks in advance.
- * @param unchanged nothing is left to do, so a repeated request may accept the risks of the first one
+ * @param repeated risks that may be gone, because an earlier run of the same request has taken them
  * @throws RaftctlError E_USAGE
  */
-export function checkAcceptedRisks(ids: readonly string[], verdicts: readonly PlanCheck[], unchanged: boolean): void {
+export function checkAcceptedRisks(
+  ids: readonly string[],
+  verdicts: readonly PlanCheck[],
+  repeated: readonly string[],
+): void {
   for (const id of ids) {
     const check = verdicts.find((verdict) => verdict.id === id);
     if (check === undefined) {
       throw new RaftctlError('E_USAGE', `no check has the id ${id}`, { facts: Object.keys(checks) });
     }
     if (mandatory.has(id)) throw new RaftctlError('E_USAGE', `the check ${id} cannot be accepted as a risk`);
-    if (check.status === CheckStatus.OK && !unchanged) {
+    if (check.status === CheckStatus.OK && !repeated.includes(id)) {
       throw new RaftctlError('E_USAGE', `there is no risk ${id} to accept: ${check.message}`);
     }
   }

@@ -41,10 +41,15 @@ export interface PlannedChange extends Transition {
 
 /**
  * Plans a membership change: its steps, the failure tolerance of each phase, and the checks.
+ * @param acceptedBefore the accepted risks of the failed change that the request repeats
  * @throws RaftctlError E_USAGE for an invalid target or accepted risk; E_CONFLICT if the target was made for another
  * configuration and does not fit this one
  */
-export function planChange(facts: PlanningFacts, request: ChangeMembersRequest): PlannedChange {
+export function planChange(
+  facts: PlanningFacts,
+  request: ChangeMembersRequest,
+  acceptedBefore: readonly string[] = [],
+): PlannedChange {
   const target = targetOf(facts, request);
   checkSuccessor(request, target);
   const input = checkInputOf(facts, request, target);
@@ -53,7 +58,7 @@ export function planChange(facts: PlanningFacts, request: ChangeMembersRequest):
   const unchanged = !isJoint && sameSets(now, target) && target.members.length === 0;
   if (!unchanged) checkPromotion(request, now, target);
   const checks = runChecks(input);
-  checkAcceptedRisks(request.acceptRisks, checks, unchanged);
+  checkAcceptedRisks(request.acceptRisks, checks, unchanged ? request.acceptRisks : acceptedBefore);
   // If there is nothing to do, only a wrong configuration index or a spare that is not ready can refuse the request.
   const decisive = unchanged ? checks.filter(({ id }) => id === 'config-index' || id === 'learner-ready') : checks;
   const plan: ChangePlan = {

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { DATA_FORMAT, features } from '../../src/base/peer-facts.js';
 import { ChangeMembersRequest, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
-import { lead } from './changes/changes.js';
+import { change as changeAt, lead, shape } from './changes/changes.js';
 import { MemoryCluster, type TestNode } from './memory-cluster.js';
 
 const abilities = { dataFormat: DATA_FORMAT, features: [...features], certificateNames: [] };
@@ -195,6 +195,26 @@ describe('a voter that was removed', () => {
     });
     await cluster.until(() => cluster.at(1).node.status().members[2]?.instance === instanceOf(3) || undefined);
     expect(cluster.at(1).node.status().members[2]?.hasVoted).toBe(true);
+  });
+
+  it('is added by a repeat of the failed request, which accepts a risk that is gone by then', async () => {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    await leadsNot(3);
+    await withoutThree();
+    await cluster.wipe(3);
+    await cluster.start(3);
+    const member = { ...MemoryCluster.member(3), instance: instanceOf(3) };
+    await cluster.crash(3);
+    const leader = await cluster.leader();
+    leader.node.announce({ member, version: '0.0.0', clusterId: '', incarnation: 1, abilities });
+    const wanted = { voters: { ids: [1, 2, 3] }, peers: [MemoryCluster.member(3)], acceptRisks: ['id-reuse'] };
+    await expect(changeAt(leader, { ...wanted, stallMs: 50 })).rejects.toMatchObject({ code: 'E_CHANGE_FAILED' });
+
+    const otherRisk = { ...wanted, acceptRisks: ['disk-space'] };
+    await expect(changeAt(leader, otherRisk)).rejects.toThrow('there is no risk disk-space');
+    await cluster.start(3);
+    await change(wanted);
+    expect(shape(leader)).toBe('123///');
   });
 
   it('can return under a leader that it has never known, because a follower reports the members', async () => {

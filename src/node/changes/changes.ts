@@ -5,7 +5,6 @@ import {
   type ChangeRecord,
   type GetChangeResponse,
 } from '../../gen/raftctl/v1/member.js';
-import { planChange } from '../../membership/index.js';
 import type { CallOptions } from '../api.js';
 import type { Proposing } from '../calls/proposing.js';
 import type { NodeContext } from '../context.js';
@@ -16,11 +15,11 @@ import { ChangeExecutor } from './executor.js';
 import { OperatorSteps } from './operator-steps.js';
 import {
   answersRequest,
-  asRepeat,
   newChange,
   planHash,
   planningFacts,
   planOf,
+  planRequest,
   requireJoinable,
   requirePlan,
   requireSameChange,
@@ -78,7 +77,7 @@ export class MembershipChanges {
     }
     // Nothing is awaited from here to the proposal, so the checks still hold when it is made.
     const facts = planningFacts(context, this.announcements, records.running?.id ?? '');
-    const planned = planChange(facts, asRepeat(request, records.list(1)[0]));
+    const planned = planRequest(facts, request, records.list(1)[0]);
     const plan = { ...planned.plan, changeId: id, hash: planHash(planned.plan) };
     const first = events.planned(plan, planned.unchanged);
     requirePlan(request, plan);

@@ -13,6 +13,7 @@ import {
   differingOptions,
   type PlannedChange,
   type PlanningFacts,
+  planChange,
   type SaidFacts,
   sameSets,
   settledSets,
@@ -179,15 +180,16 @@ export function answersRequest(record: ChangeRecord, request: ChangeMembersReque
 }
 
 /**
- * If a request repeats a failed change, names the new voters as peers, so that the plan waits for them again. A request
- * for a certain configuration, such as a plain promotion, is left as it is.
+ * Plans a request. If it repeats a failed change, it may accept the same risks, and waits for the new voters again.
+ * A request for a certain configuration, such as a plain promotion, waits only for the peers that it names.
+ * @param newest the last recorded change
  */
-export function asRepeat(request: ChangeMembersRequest, newest: ChangeRecord | undefined): ChangeMembersRequest {
-  if (newest?.result !== ChangeResult.FAILED || request.ifConfigIndex !== 0 || !hasSameTarget(newest, request)) {
-    return request;
-  }
-  const unnamed = wayOf(newest).catchUp.filter((id) => !request.peers.some((peer) => peer.id === id));
-  return { ...request, peers: [...request.peers, ...unnamed.map((id) => Member.fromPartial({ id }))] };
+export function planRequest(facts: PlanningFacts, request: ChangeMembersRequest, newest?: ChangeRecord): PlannedChange {
+  if (newest?.result !== ChangeResult.FAILED || !hasSameTarget(newest, request)) return planChange(facts, request);
+  const awaited = request.ifConfigIndex === 0 ? wayOf(newest).catchUp : [];
+  const unnamed = awaited.filter((id) => !request.peers.some((peer) => peer.id === id));
+  const peers = [...request.peers, ...unnamed.map((id) => Member.fromPartial({ id }))];
+  return planChange(facts, { ...request, peers }, newest.request?.acceptRisks);
 }
 
 /** Whether a request leads to the same members as a change, with the same options. */
