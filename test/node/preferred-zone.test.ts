@@ -1,6 +1,7 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { ChangePhase } from '../../src/gen/raftctl/v1/member.js';
+import { put } from './calls.js';
 import { begin, change, peers, sets } from './changes/changes.js';
 import { tickMs } from './cluster-clock.js';
 import { cluster, inZones, leaderAfter, leads, node, prefer } from './zones.js';
@@ -41,6 +42,18 @@ describe('the preferred zone', () => {
     }
     await leads(3);
     expect(node(3).status().preferredZone).toBe('c');
+  });
+
+  it('gets no hand-over while its voter lacks an old entry', async () => {
+    await inZones('abc');
+    cluster.network.lose(MessageType.APPEND, 3);
+    await put(cluster.at(1), 'a');
+    await leaderAfter(2);
+    const transfer = vi.spyOn(node(1)['context'].core, 'transferLeader');
+    expect(await prefer('c')).toMatchObject({ leader: 1 });
+    expect(transfer).not.toHaveBeenCalled();
+    cluster.network.heal();
+    await leads(3);
   });
 
   it('waits longer after each return', async () => {

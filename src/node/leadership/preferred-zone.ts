@@ -42,8 +42,7 @@ export class PreferredZone {
     const previous = context.preference.zone;
     await this.propose({ $case: 'setPreferredZone', value: { zone } }, call);
     this.attempts = 0;
-    const index = context.applied.index - context.options.config.maxLagEntries;
-    const healthy = this.shouldReturn() ? this.healthyVoters(index) : [];
+    const healthy = this.shouldReturn() ? this.healthyVoters() : [];
     if (healthy.length > 0) await this.handOver(healthy, call);
     const leader = context.core.raft.leaderId;
     return { previous, leader, leaderZone: context.memberById(leader)?.zone ?? '' };
@@ -71,15 +70,14 @@ export class PreferredZone {
   }
 
   onTick(): void {
+    const { ticks, core, options } = this.context;
+    const { electionTicks } = options.config;
+    this.commits = [...this.commits, core.raft.raftLog.committed].slice(-electionTicks);
     if (!this.shouldReturn()) {
       this.healthySince.clear();
       return;
     }
-    const { ticks, core, options } = this.context;
-    const { electionTicks } = options.config;
-    // Lag is judged in time: under load, a distant voter always lacks the entries of one round trip.
-    this.commits = [...this.commits, core.raft.raftLog.committed].slice(-electionTicks);
-    const healthy = this.healthyVoters(this.commits[0]!);
+    const healthy = this.healthyVoters();
     if (ticks - this.quietSinceTick > forgetElections * electionTicks) this.attempts = 0;
     if (healthy.length === 0 && this.healthySince.size > 0) this.quietSinceTick = ticks;
     this.healthySince = new Map(healthy.map((id) => [id, this.healthySince.get(id) ?? ticks]));
@@ -114,9 +112,11 @@ export class PreferredZone {
     return context.hasAppliedOwnTerm && context.core.raft.leadTransferee === 0 && !this.isChanging();
   }
 
-  /** The voters of the zone that answer, want to lead, reach all live voters in time, and have the log up to `index`. */
-  private healthyVoters(index: number): number[] {
+  /** The voters of the zone that answer, want to lead, reach all live voters in time, and keep up with the log. */
+  private healthyVoters(): number[] {
     const { context } = this;
+    // Lag is judged in time: under load, a distant voter always lacks the entries of one round trip.
+    const [index = 0] = this.commits;
     const facts = successionOf(context);
     const { voters } = facts;
     return idsIn(facts, facts.preferredZone).filter((id) => {
