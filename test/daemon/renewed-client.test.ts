@@ -1,31 +1,43 @@
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
-import { openClient } from '../../src/cli/command/cluster-command.js';
-import { readSecret, readTls, watchTlsFiles } from '../../src/cli/command/credential-files.js';
+import { afterEach, expect, test, vi } from 'vitest';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { runCommand } from '../cli/run-command.js';
+import { waitUntil } from '../wait-until.js';
 import { RunningDaemons } from './running-daemons.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
+
+// Commands read their TLS files every millisecond here, instead of every ten seconds.
+vi.mock('../../src/cli/command/credential-files.js', async (original) => {
+  const real = await original<typeof import('../../src/cli/command/credential-files.js')>();
+  const watchTlsFiles: typeof real.watchTlsFiles = (files, tls, onChange) =>
+    real.watchTlsFiles(files, tls, onChange, 1);
+  return { ...real, watchTlsFiles };
+});
 
 const running = new RunningDaemons();
 afterEach(() => running.close());
 
-test('a running command connects with its renewed certificate', async () => {
+test.each([
+  ['one client', false],
+  ['several clients, like bench', true],
+])('a running command with %s connects with its renewed certificate', async (_, hasSeveral) => {
   const [authority, former] = [new TestAuthority(), new TestAuthority()];
   const { address } = await running.start(1, { tls: authority.issueNode(join(running.folder, 'tls'), 1) });
   const viewer = { kind: 'client', clusterId: testClusterId, role: 'viewer', name: 'v' } as const;
   const { cert, key } = former.issue(join(running.folder, 'old'), viewer);
   const renewed = authority.issue(join(running.folder, 'new'), viewer);
-  const files = { cacert: renewed.ca, cert, key };
-  const tls = (await readTls(files, true, readSecret))!;
-  const client = await openClient({ endpoints: [address], tls });
-  await expect(client.identify(address)).rejects.toMatchObject({ exitCode: 3 });
 
-  let stop = () => {};
-  const reloaded = new Promise<typeof tls>((resolve) => {
-    stop = watchTlsFiles(files, tls, resolve, 1);
-  });
-  copyFileSync(renewed.key, key);
-  copyFileSync(renewed.cert, cert);
-  client.useTls(await reloaded.finally(stop));
-  expect(await client.identify(address).finally(() => client.close())).toMatchObject({ id: 1 });
+  class Renewing extends ClusterCommand<typeof Renewing> {
+    async execute() {
+      const clients = hasSeveral ? await this.connectMany(2) : [await this.connect()];
+      const identify = () => Promise.all(clients.map((client) => client.identify(address)));
+      await expect(identify()).rejects.toMatchObject({ exitCode: 3 });
+      copyFileSync(renewed.key, key);
+      copyFileSync(renewed.cert, cert);
+      await waitUntil(() => identify().catch(() => false), { interval: 20 });
+    }
+  }
+  const flags = ['-e', address, '--cacert', renewed.ca, '--cert', cert, '--key', key];
+  expect(await runCommand(Renewing, 'status', flags)).toMatchObject({ exitCode: 0, stderr: '' });
 });

@@ -137,15 +137,18 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
       else options.onRetry?.(error);
     };
     const chosen = await toClientOptions(this.#connectionFlags, cluster);
-    const client = await openClient({
-      ...chosen,
-      origin: { user: localUser(), command: this.#name },
-      ...options,
-      onRetry,
-    });
+    const origin = { user: localUser(), command: this.#name };
+    const client = await this.#open({ ...chosen, origin, ...options, onRetry });
     this.#client = client;
-    if (chosen.tls) this.#cleanUps.push(watchTlsFiles(cluster.credentials, chosen.tls, (tls) => client.useTls(tls)));
     if (this.mutating) this.#cleanUps.push(beforeFatalSignal(() => reportUnanswered(client, this.suggest)));
+    return client;
+  }
+
+  /** Opens a client that follows the renewal of its TLS files, and is closed with the command. */
+  async #open(options: ClientOptions): Promise<Client> {
+    const { credentials } = await this.chosenCluster();
+    const client = await openClient(options);
+    if (options.tls) this.#cleanUps.push(watchTlsFiles(credentials, options.tls, (tls) => client.useTls(tls)));
     this.#cleanUps.push(() => client.close());
     return client;
   }
@@ -161,9 +164,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     if (await this.#openEtcd()) throw notForEtcd(this.#name);
     const cluster = await this.chosenCluster();
     const options = await toClientOptions(this.#connectionFlags, cluster);
-    const clients = await Promise.all(Array.from({ length: count }, () => openClient(options)));
-    for (const client of clients) this.#cleanUps.push(() => client.close());
-    return clients;
+    return Promise.all(Array.from({ length: count }, () => this.#open(options)));
   }
 
   protected override knownNodes(): Promise<KnownNodes> {
@@ -180,8 +181,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const etcd = await this.#openEtcd();
     if (etcd !== undefined) return etcd.listMembers();
     const { node: _, ...options } = await toClientOptions(this.#connectionFlags, await this.chosenCluster());
-    const client = await openClient(options);
-    this.#cleanUps.push(() => client.close());
+    const client = await this.#open(options);
     try {
       const list = this.needsLeaderForNames ? client.listMembersOfLeader() : client.listMembers();
       const { members, announced, removed } = await list;
