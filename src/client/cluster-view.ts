@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deferred } from '../base/deferred.js';
 import { RaftctlError } from '../base/errors.js';
@@ -131,6 +132,7 @@ export async function* watchCluster(
 ): AsyncGenerator<ClusterSight> {
   const finished = new AbortController();
   const stop = AbortSignal.any([signal, finished.signal]);
+  setMaxListeners(0, stop);
   const probes = new Map((await freshSurvey(context)).map((result) => [result.address, result]));
   const watched = new Set<string>();
   let changed = deferred<void>();

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Client, createClient } from '../../src/client/index.js';
@@ -56,6 +56,17 @@ test('the streams end when the caller aborts or stops iterating', async () => {
     if (nodes.every((node) => node.requests('watchStatus').length > 0)) break;
   }
   await Promise.all(ends);
+});
+
+test('a watch of many nodes makes Node print no warning', async () => {
+  const warn = vi.spyOn(process, 'emitWarning');
+  const dead = Array.from({ length: 12 }, (_, at) => `127.0.0.${at + 2}:1`);
+  const wide = createClient({ endpoints: [nodes[0].address, ...dead] });
+  onTestFinished(() => wide.close());
+  nodes[0].onStream('watchStatus', () => busy(nodes[0]));
+  let sights = 0;
+  for await (const _ of wide.watch(new AbortController().signal)) if (++sights === 5) break;
+  expect(warn).not.toHaveBeenCalled();
 });
 
 test('a clock that jumps during the watch is read again', async () => {
