@@ -65,6 +65,7 @@ export class GrpcTransport implements Transport {
       freeSeeds: () => seeds.filter((seed) => !live().some(({ addresses }) => addresses.present === seed)),
       movedPeers: () => live().flatMap(({ id, addresses: { elsewhere: address } }) => (address ? { id, address } : [])),
       onLinksChanged: () => this.announceIntent(),
+      onPeerRestarted: (id) => this.onPeerRestarted(id),
       onPeerMoved: ({ id, address }) => this.peers.get(id)?.addresses.seenAt(address),
     };
     this.receiver = new SnapshotReceiver(this.context);
@@ -142,6 +143,14 @@ export class GrpcTransport implements Transport {
     const closing = [...this.peers.values()].map((link) => link.close());
     this.peers.clear();
     await Promise.all(closing);
+  }
+
+  /** An upload to the old process may not fail by itself: Node can miss the reset of a TLS connection while it writes. */
+  private onPeerRestarted(id: number): void {
+    const error = new RaftctlError('E_CONN_REFUSED', `snapshot to node ${id} failed: it has restarted`, {
+      retryable: true,
+    });
+    for (const upload of this.uploads) if (upload.to === id) upload.abort(error);
   }
 
   private onConnect(call: ConnectCall): void {

@@ -215,7 +215,7 @@ export class LiveStream {
     // The peer may lead soon, and its maintenance may have changed a firewall.
     if (this.lastPing?.declinesLeadership && !ping.declinesLeadership) this.probe.retest();
     this.lastPing = ping;
-    this.owner.silences.onRun(ping.runId);
+    if (this.owner.silences.onRun(ping.runId)) this.context.onPeerRestarted(this.hello.from);
     if (ping.committed !== undefined) this.owner.onCommitted(ping.committed);
     for (const moved of ping.elsewhere) this.context.onPeerMoved(moved);
     if (ping.members !== undefined) this.context.events.onMembers?.(this.hello.from, ping.members);

@@ -115,10 +115,12 @@ export class Silences {
     this.heardAtMs = undefined;
   }
 
-  /** Starts the count again if the peer has restarted. */
-  onRun(runId: number | undefined): void {
-    if (runId === undefined || runId !== this.runId) this.count = 0;
+  /** Starts the count again if the peer may have restarted. @returns whether it certainly has */
+  onRun(runId: number | undefined): boolean {
+    const before = this.runId;
+    if (runId === undefined || runId !== before) this.count = 0;
     this.runId = runId;
+    return before !== undefined && runId !== before;
   }
 
   /** The count if the link keeps breaking; otherwise undefined. */

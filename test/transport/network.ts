@@ -65,6 +65,7 @@ export class TestNode {
   transport: GrpcTransport;
   private server: Server;
   port = 0;
+  private runs = 0;
 
   constructor(
     readonly id: number,
@@ -143,7 +144,7 @@ export class TestNode {
     return new GrpcTransport({
       logger: this.setup.logger ?? silentLogger,
       clock: this.setup.clock ?? (() => performance.now()),
-      random: seededRandom(this.id),
+      random: seededRandom(this.id + 1000 * this.runs++),
       tlsFor: () => undefined,
       secured: false,
       seeds: this.setup.seeds ?? [],

@@ -221,6 +221,27 @@ describe('a snapshot', () => {
     wire.close();
   });
 
+  it('is aborted when the receiver has restarted, even if its own connection shows nothing', async () => {
+    const [one, two] = await pair(new RecordingSink(), { config: { pingIntervalMs: 60_000 } });
+    const wire = await Wire.to(two.port);
+    onTestFinished(() => wire.close());
+    one.transport.setPeers([wire.inFrontOf(two.member)]);
+    await one.until(() => one.link(2).declinesLeadership !== undefined);
+    const frozen = deferred<void>();
+    const freezing = file(200, (index) => {
+      if (index !== 20) return;
+      wire.freeze();
+      frozen.resolve();
+    });
+    const sending = one.transport.sendSnapshot(snapshotMessage(1, 2), freezing, () => {});
+    const failed = expect(sending).rejects.toThrow('snapshot to node 2 failed: it has restarted');
+    await frozen.promise;
+    await two.restart();
+    one.transport.setPeers([two.member]);
+    two.transport.setPeers([one.member]);
+    await failed;
+  });
+
   it('waits for the one before it from the same node', async () => {
     const gate = deferred<void>();
     const sink = new RecordingSink(() => gate.promise);
