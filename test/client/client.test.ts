@@ -6,8 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Client, createClient } from '../../src/client/index.js';
+import { listenOn } from '../../src/daemon/connections/listener.js';
 import { LogStatus, NodeStatus, Role, SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
 import type { PutRequest } from '../../src/gen/raftctl/v1/kv.js';
+import { waitUntil } from '../wait-until.js';
 import { errorOf, type FakeNode, notLeader, startTrio, withoutLeader } from './fake-node.js';
 
 const written = { index: 7, term: 1, version: 1 };
@@ -55,6 +57,18 @@ describe('a client of three nodes', () => {
     moveTo('127.0.0.2');
     const moved = connect({ insecure: true, dialTimeoutMs: 250 });
     await expect.poll(() => moved.identify(`pod.invalid:${port}`), { timeout: 10_000 }).toMatchObject({ id: 1 });
+  });
+
+  test('dials a silent IP address again, instead of waiting for the first attempt', async () => {
+    let dials = 0;
+    const silent = createNetServer((socket) => {
+      socket.on('error', () => {}).unref();
+      dials++;
+    });
+    onTestFinished(() => void silent.close());
+    const address = `127.0.0.1:${await listenOn(silent, '127.0.0.1:0')}`;
+    const cutOff = connect({ dialTimeoutMs: 100 });
+    await waitUntil(() => cutOff.identify(address).catch(() => dials > 1));
   });
 
   test('a timeout of a month does not overflow the timer of the server', async () => {

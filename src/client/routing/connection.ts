@@ -1,5 +1,4 @@
 import type { EventEmitter } from 'node:events';
-import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import type {
   ChannelCredentials,
@@ -64,8 +63,6 @@ export class Connection {
   #security: Security;
   /** Whether the channel was created with earlier credentials. */
   #isOutdated = false;
-  /** The time after which an unconnected channel is replaced. Undefined if the address has no host name. */
-  readonly #redialMs: number | undefined;
   /** When the channel was created, or last seen connected. */
   #freshMs = performance.now();
   readonly #secured: boolean;
@@ -92,8 +89,6 @@ export class Connection {
     }
     this.#security = this.#securityFor(tls);
     this.#client = this.#dial();
-    const host = parseAddress(address)?.host;
-    this.#redialMs = host !== undefined && isIP(host) === 0 ? 2 * settings.dialTimeoutMs : undefined;
   }
 
   /** Uses these credentials for the next connection. An open one stays. */
@@ -126,14 +121,13 @@ export class Connection {
   }
 
   /**
-   * grpc-js resolves a name again only after an attempt to connect has failed. That takes minutes if the old address is
-   * silent, as that of a deleted container is. So a channel that stays unconnected is replaced.
+   * Replaces a channel that stays unconnected. grpc-js waits minutes for a silent address, such as that of a deleted
+   * container or a cut-off region. Meanwhile it does not resolve the name again, and TCP retries ever more rarely.
    */
   #current(): Client {
-    if (this.#redialMs === undefined && !this.#isOutdated) return this.#client;
     const state = this.#client.getChannel().getConnectivityState(false);
     const nowMs = performance.now();
-    const isDue = this.#isOutdated || nowMs - this.#freshMs > (this.#redialMs ?? Infinity);
+    const isDue = this.#isOutdated || nowMs - this.#freshMs > 2 * this.settings.dialTimeoutMs;
     if (state === connectivityState.READY) {
       this.#freshMs = nowMs;
     } else if (state !== connectivityState.SHUTDOWN && isDue) {
