@@ -208,9 +208,11 @@ describe('a voter that was removed', () => {
     const leader = await cluster.leader();
     leader.node.announce({ member, version: '0.0.0', clusterId: '', incarnation: 1, abilities });
     const wanted = { voters: { ids: [1, 2, 3] }, peers: [MemoryCluster.member(3)], acceptRisks: ['id-reuse'] };
-    await expect(changeAt(leader, { ...wanted, stallMs: 50 })).rejects.toMatchObject({ code: 'E_CHANGE_FAILED' });
+    await expect(changeAt(leader, { ...wanted, requestId: 'first', stallMs: 50 })).rejects.toMatchObject({
+      code: 'E_CHANGE_FAILED',
+    });
 
-    const otherRisk = { ...wanted, acceptRisks: ['disk-space'] };
+    const otherRisk = { ...wanted, requestId: 'other', acceptRisks: ['disk-space'] };
     await expect(changeAt(leader, otherRisk)).rejects.toThrow('there is no risk disk-space');
     await cluster.start(3);
     await change(wanted);

@@ -30,7 +30,7 @@ interface Tracked {
 
 /**
  * Decides when learners are ready for promotion (Thesis §4.2.1). Replication is measured in rounds, each covering what
- * was written during the previous one. A node is ready if it is connected, replicating, within the lag limit, and its
+ * was written during the previous one. A node is ready if it answers, is replicating within the lag limit, and its
  * last round took less than an election timeout.
  */
 export class CatchUpWatch {
@@ -138,7 +138,7 @@ export class CatchUpWatch {
       node = { ...node, ...round, rounds: node.rounds + 1, lastRoundMs: now - node.roundBeganAtMs };
     }
     const reached = match + (transfer?.sent ?? 0);
-    const isConnected = this.context.linkTo(id)?.connected === true;
+    const { connected: isConnected = false, lastSeenMs = 0 } = this.context.linkTo(id) ?? {};
     const isAbsent = reached === 0 && this.required.includes(id) && !isConnected;
     if (match !== node.furthest.match || reached > node.furthest.reached)
       node.furthest = { match, reached, atMs: now, failedAtMs: [] };
@@ -156,7 +156,9 @@ export class CatchUpWatch {
     const { rate, rounds, lastRoundMs } = node;
     const isQuick = lastRoundMs !== undefined && Math.max(lastRoundMs, now - node.roundBeganAtMs) < electionTimeoutMs;
     const maxLag = this.record.request?.maxLag || options.config.maxLagEntries;
-    const ready = isConnected && state === 'replicate' && lag <= maxLag && isQuick;
+    // Without writes, rounds end at once, even for a frozen node.
+    const answers = isConnected && lastSeenMs < electionTimeoutMs;
+    const ready = answers && state === 'replicate' && lag <= maxLag && isQuick;
     // Without writes, a ready node has no progress to make.
     if (ready) node.movedAtMs = now;
     return {

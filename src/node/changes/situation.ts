@@ -44,8 +44,13 @@ export function changeStatusOf(context: NodeContext, record: ChangeRecord, still
   const obstacle = abortObstacle(context, record, quorums);
   const advice = stuck || isMissing ? adviceFor(context, quorums, absent, remedy) : [];
   if (advice.length > 0 && obstacle === '') advice.push(`or abort it: raftctl member change abort ${record.id}`);
+  // The recorded text names the new voters, which may be ready by now.
+  const awaited = record.phase === ChangePhase.CATCHING_UP && !run?.catchUp?.isForSpares ? (nodes?.behind ?? []) : [];
+  const names = awaited.map(({ id }) => nameIn(context.members, id)).join(', ');
+  const text = names === '' ? record.text : `waiting for ${names} to catch up`;
+  const phase = hasLeader || !undecided.includes(record.phase) ? record.phase : ChangePhase.IN_DOUBT;
   return {
-    change: hasLeader || !undecided.includes(record.phase) ? record : { ...record, phase: ChangePhase.IN_DOUBT },
+    change: { ...record, phase, text },
     quorums,
     catchUp: nodes?.all ?? [],
     stuck,

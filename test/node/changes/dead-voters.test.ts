@@ -43,6 +43,16 @@ describe('a change that waits for a new voter, while one of five voters is dead,
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE });
   });
 
+  it('waits for an idle voter that it needs and that has gone silent, and names it', async () => {
+    cluster.network.lastSeenMs.set(2, 1200);
+    await cluster.start(6);
+    const isReady = () => status().catchUp.some((node) => node.id === 6 && node.ready);
+    await cluster.until(() => isReady() || status().change?.phase !== ChangePhase.CATCHING_UP || undefined);
+    expect(status().change).toMatchObject({ phase: ChangePhase.CATCHING_UP, text: 'waiting for n2 to catch up' });
+    cluster.network.lastSeenMs.clear();
+    expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE });
+  });
+
   it('fails if a second voter stays dead, and names both', async () => {
     await cluster.crash(2);
     await cluster.start(6);
