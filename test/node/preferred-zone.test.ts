@@ -4,7 +4,7 @@ import { ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import { put } from './calls.js';
 import { begin, change, peers, sets } from './changes/changes.js';
 import { tickMs } from './cluster-clock.js';
-import { cluster, inZones, leaderAfter, leads, node, prefer } from './zones.js';
+import { cluster, inZones, leaderAfter, leads, node, prefer, update } from './zones.js';
 
 afterEach(() => cluster.close());
 
@@ -54,6 +54,17 @@ describe('the preferred zone', () => {
     expect(transfer).not.toHaveBeenCalled();
     cluster.network.heal();
     await leads(3);
+  });
+
+  it('gets the leadership at once if its voter catches up in a moment', async () => {
+    await inZones('abc');
+    cluster.network.lose(MessageType.APPEND, 3);
+    await put(cluster.at(1), 'a');
+    await leaderAfter(2);
+    const preferred = prefer('c');
+    await cluster.until(() => node(1).status().preferredZone === 'c' || undefined);
+    cluster.network.heal();
+    expect(await preferred).toMatchObject({ leader: 3 });
   });
 
   it('waits longer after each return', async () => {
@@ -159,5 +170,29 @@ describe('the preferred zone', () => {
     }
     expect(await leaderAfter(7)).not.toBe(3);
     await leads(3);
+  });
+});
+
+describe('a voter that is over an election timeout behind', () => {
+  async function withLaggingThree() {
+    await inZones('abc');
+    await update({ id: 3, priority: 10 });
+    await cluster.untilCaughtUp(cluster.at(1), 3);
+    cluster.network.lose(MessageType.APPEND, 3);
+    await put(cluster.at(1), 'a');
+    await leaderAfter(1.2);
+    return vi.spyOn(node(1)['context'].core, 'transferLeader');
+  }
+
+  it('is refused as a named leader, without a pause of the writes', async () => {
+    const transfer = await withLaggingThree();
+    await expect(node(1).transferLeader(3, undefined)).rejects.toMatchObject({ code: 'E_TARGET_LAG', changed: 'no' });
+    expect(transfer).not.toHaveBeenCalled();
+  });
+
+  it('is not tried by a drain, whatever its priority', async () => {
+    const transfer = await withLaggingThree();
+    await node(1).drain();
+    expect(transfer.mock.calls).toEqual([[2]]);
   });
 });

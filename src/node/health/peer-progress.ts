@@ -90,6 +90,11 @@ export class PeerProgresses {
     return id !== this.options.id && match < this.lastIndexes[0]!;
   }
 
+  /** As `isFarBehind`, for one election timeout. A transfer of the leadership waits no longer for its target. */
+  isTooLateToLead(id: number, match: number): boolean {
+    return id !== this.options.id && match < this.lastIndexes.slice(-this.options.config.electionTicks)[0]!;
+  }
+
   /** How long a peer has answered heartbeats but no append; undefined unless that is several election timeouts. */
   stalledMs(id: number): number | undefined {
     const ticks = this.samples.get(id)?.stillTicks ?? 0;

@@ -4,7 +4,14 @@ import { countCutOff, dialFailures, idsIn, isDialUntested, isTooFarToWin } from 
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { Control } from '../state/keyspace.js';
-import { bestSuccessor, checkTarget, successionOf, transferLeadership, untilLinked } from './transfer.js';
+import {
+  bestSuccessor,
+  checkTarget,
+  requireCaughtUp,
+  successionOf,
+  transferLeadership,
+  untilLinked,
+} from './transfer.js';
 
 /** Election timeouts for which a voter must be healthy before the leadership returns to it. */
 const healthyElections = 10;
@@ -19,8 +26,6 @@ const connectWaitMs = 1000;
 export class PreferredZone {
   /** The tick since which each voter of the zone has been healthy. Empty unless this node should hand over. */
   private healthySince = new Map<number, number>();
-  /** The commit index at each tick of the last election timeout, oldest first. */
-  private commits: number[] = [];
   private attempts = 0;
   private quietSinceTick = 0;
 
@@ -42,6 +47,10 @@ export class PreferredZone {
     const previous = context.preference.zone;
     await this.propose({ $case: 'setPreferredZone', value: { zone } }, call);
     this.attempts = 0;
+    // A new leader may not have heard from a distant voter yet.
+    const isExpired = context.electionTimer(1);
+    const isDecided = () => !this.shouldReturn() || this.healthyVoters().length > 0 || isExpired();
+    await context.conditions.until(isDecided).catch(() => {});
     const healthy = this.shouldReturn() ? this.healthyVoters() : [];
     if (healthy.length > 0) await this.handOver(healthy, call);
     const leader = context.core.raft.leaderId;
@@ -54,6 +63,7 @@ export class PreferredZone {
     context.requireLeader();
     await untilLinked(context, target === 0 ? undefined : [target]);
     await requireDialable(context, target);
+    if (target !== 0 && maxLag === undefined) await requireCaughtUp(context, target);
     if (target !== 0 && this.isOutside(target)) {
       context.requireLeader();
       const stays = target === context.options.id;
@@ -70,13 +80,12 @@ export class PreferredZone {
   }
 
   onTick(): void {
-    const { ticks, core, options } = this.context;
-    const { electionTicks } = options.config;
-    this.commits = [...this.commits, core.raft.raftLog.committed].slice(-electionTicks);
     if (!this.shouldReturn()) {
       this.healthySince.clear();
       return;
     }
+    const { ticks, options } = this.context;
+    const { electionTicks } = options.config;
     const healthy = this.healthyVoters();
     if (ticks - this.quietSinceTick > forgetElections * electionTicks) this.attempts = 0;
     if (healthy.length === 0 && this.healthySince.size > 0) this.quietSinceTick = ticks;
@@ -115,8 +124,6 @@ export class PreferredZone {
   /** The voters of the zone that answer, want to lead, reach all live voters in time, and keep up with the log. */
   private healthyVoters(): number[] {
     const { context } = this;
-    // Lag is judged in time: under load, a distant voter always lacks the entries of one round trip.
-    const [index = 0] = this.commits;
     const facts = successionOf(context);
     const { voters } = facts;
     return idsIn(facts, facts.preferredZone).filter((id) => {
@@ -124,7 +131,8 @@ export class PreferredZone {
       if (!voters.includes(id) || !connected || declinesLeadership || lastSeenMs > context.electionTimeoutMs)
         return false;
       if (isTooFarToWin(facts, id)) return false;
-      return context.matchOf(id) >= index && countCutOff(facts, id) === 0;
+      // Lag is judged in time: under load, a distant voter always lacks the entries of one round trip.
+      return !context.progresses.isTooLateToLead(id, context.matchOf(id)) && countCutOff(facts, id) === 0;
     });
   }
 

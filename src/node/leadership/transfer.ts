@@ -119,7 +119,7 @@ export function successionOf(context: NodeContext, goal: ConfState = context.app
     preferredZone: context.preference.zone,
     lag(id) {
       const match = context.matchOf(id);
-      return context.progresses.isFarBehind(id, match) ? Number.MAX_SAFE_INTEGER : lastIndex - match;
+      return context.progresses.isTooLateToLead(id, match) ? Number.MAX_SAFE_INTEGER : lastIndex - match;
     },
     maxLag: config.maxLagEntries,
     leader: self,
@@ -211,6 +211,22 @@ export async function untilLinked(context: NodeContext, candidates = successors(
   const isExpired = context.electionTimer(1);
   const isLinked = (id: number) => missingLinks(context, id).length === 0;
   await context.conditions.until(() => candidates.length === 0 || candidates.some(isLinked) || isExpired());
+}
+
+/**
+ * Gives a voter an election timeout to catch up. Writes continue meanwhile, unlike during a transfer.
+ * @throws RaftctlError as `requireLeader` and `checkTarget`; E_TARGET_LAG if it still lacks old entries
+ */
+export async function requireCaughtUp(context: NodeContext, target: number): Promise<void> {
+  const isLate = () => context.progresses.isTooLateToLead(target, context.matchOf(target));
+  const mayCatchUp = () => context.isLeader && context.isVoter(target) && context.linkTo(target)?.connected;
+  const isExpired = context.electionTimer(1);
+  await context.conditions.until(() => !isLate() || !mayCatchUp() || isExpired());
+  context.requireLeader();
+  if (!isLate()) return;
+  checkTarget(context, target, context.options.config.maxLagEntries);
+  const message = `node ${target} lags more than ${formatDuration(context.electionTimeoutMs)} behind`;
+  throw new RaftctlError('E_TARGET_LAG', message, { hint: retryHint(target) });
 }
 
 /** The voters that `leader` does not reach, if it has no majority without them. Otherwise empty. */
