@@ -8,6 +8,12 @@ import { cluster, inZones, leaderAfter, leads, node, prefer, update } from './zo
 
 afterEach(() => cluster.close());
 
+/** Each node counts its own returns, so all step-downs of node 3 must choose the same successor. */
+async function stepDownToOne(): Promise<void> {
+  for (const id of [1, 2]) await cluster.untilCaughtUp(cluster.at(3), id);
+  expect(await node(3).stepDown(0)).toMatchObject({ to: 1 });
+}
+
 describe('the preferred zone', () => {
   it.each([
     ['has a broken link', 'cut'],
@@ -70,11 +76,9 @@ describe('the preferred zone', () => {
   it('waits longer after each return', async () => {
     await inZones('abc');
     await prefer('c');
-    // Each node counts its own returns, so both step-downs must choose the same successor.
-    for (const id of [1, 2]) await cluster.untilCaughtUp(cluster.at(3), id);
-    await node(3).stepDown(0);
+    await stepDownToOne();
     expect(await leaderAfter(13)).toBe(3);
-    await node(3).stepDown(0);
+    await stepDownToOne();
     expect(await leaderAfter(13)).not.toBe(3);
     await leads(3);
   });
@@ -158,9 +162,9 @@ describe('the preferred zone', () => {
   it('keeps the longer wait for as long as it keeps failing', async () => {
     await inZones('abc');
     await prefer('c');
-    await node(3).stepDown(0);
+    await stepDownToOne();
     await leads(3);
-    await node(3).stepDown(0);
+    await stepDownToOne();
     // Together these last longer than the time after which attempts are forgotten.
     for (let failure = 0; failure < 80; failure++) {
       await node(3).drain();

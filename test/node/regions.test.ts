@@ -267,6 +267,8 @@ describe('a voter that is too far from a majority to win an election', () => {
   beforeEach(async () => {
     await inZones('aaaa');
     await update({ id: 4, priority: 9 });
+    // Otherwise the lag would decide between nodes 2 and 3.
+    await update({ id: 2, priority: 1 });
     cluster.network.rttMs = (from, to) => ([from, to].includes(4) ? 20 * tickMs : 1);
   });
 
@@ -306,6 +308,7 @@ describe('a voter that is too far from a majority to win an election', () => {
 it('a voter that a simple change would leave too far from a majority does not take over', async () => {
   await inZones('aabbc');
   await update({ id: 5, priority: 9 });
+  await update({ id: 2, priority: 1 });
   cluster.network.rttMs = (from, to) => (Math.max(from, to) === 5 && Math.min(from, to) > 2 ? 20 * tickMs : 1);
   const wanted = { voters: sets(2, 3, 4, 5), learners: sets(1) };
   const [first] = await change(cluster.at(1), { ...wanted, dryRun: true });

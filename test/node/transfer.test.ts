@@ -18,6 +18,7 @@ async function three(): Promise<{ leader: Leader; others: [number, number] }> {
   const leader = await cluster.leader();
   await cluster.until(() => [1, 2, 3].every((id) => cluster.at(id).node.status().leader === leader.id) || undefined);
   const [one = 0, other = 0] = [1, 2, 3].filter((id) => id !== leader.id);
+  for (const id of [one, other]) await cluster.untilCaughtUp(leader, id);
   return { leader, others: [one, other] };
 }
 
