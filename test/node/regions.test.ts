@@ -267,8 +267,7 @@ describe('a voter that is too far from a majority to win an election', () => {
   beforeEach(async () => {
     await inZones('aaaa');
     await update({ id: 4, priority: 9 });
-    // Otherwise the lag would decide between nodes 2 and 3.
-    await update({ id: 2, priority: 1 });
+    await update({ id: 2, priority: 1 }); // Otherwise the lag would decide between nodes 2 and 3.
     cluster.network.rttMs = (from, to) => ([from, to].includes(4) ? 20 * tickMs : 1);
   });
 
@@ -286,16 +285,14 @@ describe('a voter that is too far from a majority to win an election', () => {
 
   it('fails no check if there is nothing to change, because the leader then stays', async () => {
     const [first] = await change(cluster.at(1), { voters: sets(1, 2, 3, 4), leaderAfter: 4, dryRun: true });
-    expect(first?.plan?.checks.find(({ id }) => id === 'leader-removed')?.message).toBe(
-      'the leader, n1, stays a voter',
-    );
+    const check = first?.plan?.checks.find(({ id }) => id === 'leader-removed');
+    expect(check?.message).toBe('the leader, n1, stays a voter');
   });
 
   it('is refused as the leader after a change, until it restarts with a longer election timeout', async () => {
     const wanted = { voters: sets(2, 3, 4), leaderAfter: 4 };
-    await expect(change(cluster.at(1), wanted)).rejects.toMatchObject({
-      facts: [expect.stringContaining('n4, the successor, might not win an election')],
-    });
+    const facts = [expect.stringContaining('n4, the successor, might not win an election')];
+    await expect(change(cluster.at(1), wanted)).rejects.toMatchObject({ facts });
     cluster.configs.set(4, { electionTicks: 30 });
     await cluster.crash(4);
     await cluster.start(4);
