@@ -63,7 +63,7 @@ function isFinal(id: string, input: CheckInput): boolean {
 
 /**
  * Validates `--accept-risk`. A passing check cannot be accepted, so that a script does not accept risks in advance.
- * @param repeated risks that may be gone, because an earlier run of the same request has taken them
+ * @param repeated risks that an earlier run of the request accepted; their checks may pass by now
  * @throws RaftctlError E_USAGE
  */
 export function checkAcceptedRisks(

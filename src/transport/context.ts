@@ -43,7 +43,7 @@ export interface TransportContext extends GrpcTransportOptions {
   movedPeers(): readonly PeerAddress[];
   /** A peer has connected or disconnected. The others learn it at once, because they choose leaders by it. */
   onLinksChanged(): void;
-  /** A peer's ping comes from another process than its previous one. */
+  /** A peer's ping shows that it has restarted. */
   onPeerRestarted(id: number): void;
   /** A peer reports a moved member. The address is only a hint: the hello verifies it. */
   onPeerMoved(moved: PeerAddress): void;

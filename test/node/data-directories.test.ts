@@ -171,14 +171,19 @@ describe('a voter that was removed', () => {
     expect(wiped.node.status().clusterId).toBe('');
   });
 
-  it('cannot be added after it announces an empty disk, unless the operator accepts the risk', async () => {
+  /** Returns the announcement of the wiped node. */
+  async function removeAndWipeThree() {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await leadsNot(3);
     await withoutThree();
     await cluster.wipe(3);
     await cluster.start(3);
     const member = { ...MemoryCluster.member(3), instance: instanceOf(3) };
-    const announcement = { member, version: '0.0.0', clusterId: '', incarnation: 1, abilities };
+    return { member, version: '0.0.0', clusterId: '', incarnation: 1, abilities };
+  }
+
+  it('cannot be added after it announces an empty disk, unless the operator accepts the risk', async () => {
+    const announcement = await removeAndWipeThree();
     const announcedAndAdded = cluster.onLeader(async ({ node }) => {
       node.announce(announcement);
       const request = { ...ChangeMembersRequest.create(), learners: { ids: [3] } };
@@ -198,15 +203,10 @@ describe('a voter that was removed', () => {
   });
 
   it('is added by a repeat of the failed request, which accepts a risk that is gone by then', async () => {
-    cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
-    await leadsNot(3);
-    await withoutThree();
-    await cluster.wipe(3);
-    await cluster.start(3);
-    const member = { ...MemoryCluster.member(3), instance: instanceOf(3) };
+    const announcement = await removeAndWipeThree();
     await cluster.crash(3);
     const leader = await cluster.leader();
-    leader.node.announce({ member, version: '0.0.0', clusterId: '', incarnation: 1, abilities });
+    leader.node.announce(announcement);
     const wanted = { voters: { ids: [1, 2, 3] }, peers: [MemoryCluster.member(3)], acceptRisks: ['id-reuse'] };
     await expect(changeAt(leader, { ...wanted, requestId: 'first', stallMs: 50 })).rejects.toMatchObject({
       code: 'E_CHANGE_FAILED',

@@ -66,8 +66,8 @@ export class CatchUpWatch {
     const nodes = this.measureAll();
     const lateVoters = nodes.filter(({ id, ready }) => !ready && voters.includes(id));
     const down = lateVoters.filter(({ id }) => !this.context.linkTo(id)?.connected);
-    const mayHelp = (node: CatchUp) => !down.includes(node) || this.needed(down).includes(node);
-    const awaited = this.hasMajorityWithout(lateVoters) ? [] : lateVoters.filter(mayHelp);
+    const connected = lateVoters.filter((node) => !down.includes(node));
+    const awaited = this.hasMajorityWithout(lateVoters) ? [] : [...connected, ...this.needed(down)];
     for (const node of nodes) node.required = required.includes(node.id) || awaited.includes(node);
     const all = nodes.filter((node) => node.required || added.includes(node.id));
     return { all, behind: all.filter((node) => node.required && !node.ready) };
@@ -159,7 +159,7 @@ export class CatchUpWatch {
     // Without writes, rounds end at once, even for a frozen node.
     const answers = isConnected && lastSeenMs < electionTimeoutMs;
     const ready = answers && state === 'replicate' && lag <= maxLag && isQuick;
-    // Without writes, a ready node has no progress to make.
+    // A ready node must not count as stalled just because the cluster is idle.
     if (ready) node.movedAtMs = now;
     return {
       id,

@@ -90,7 +90,7 @@ export class PeerProgresses {
     return id !== this.options.id && match < this.lastIndexes[0]!;
   }
 
-  /** As `isFarBehind`, for one election timeout. A transfer of the leadership waits no longer for its target. */
+  /** Like `isFarBehind`, but with a limit of one election timeout. A leadership transfer waits only that long. */
   isTooLateToLead(id: number, match: number): boolean {
     return id !== this.options.id && match < this.lastIndexes.slice(-this.options.config.electionTicks)[0]!;
   }
