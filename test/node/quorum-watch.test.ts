@@ -28,6 +28,19 @@ function isDistant(rttsMs: readonly (number | undefined | null)[]): boolean {
   }).isDistant;
 }
 
+it('the quorum is reachable as soon as a link is up, without waiting for the next tick', () => {
+  const link = { id: 2, connected: false };
+  const quorum = new QuorumWatch({
+    options: { id: 1, transport: { links: () => [link] as LinkStatus[] } },
+    applied: { confState: ConfState.create({ voters: [1, 2, 3] }) },
+    members: [],
+    preference: { zone: '' },
+  });
+  expect(quorum.isReachable).toBe(false);
+  link.connected = true;
+  expect(quorum.isReachable).toBe(true);
+});
+
 it.each([
   ['the next region is lost', [1, null, null, 240]],
   ['all other regions are far', [1, 80, 80, 240]],

@@ -8,6 +8,19 @@ import { afterThisTest } from '../clean-up.js';
 import { tickMs } from './cluster-clock.js';
 import { MemoryCluster } from './memory-cluster.js';
 
+const query = KvQuery.encode({ op: { $case: 'get', value: { key: 'a' } } }).finish();
+
+/** Restarts a follower whose links are cut, and reads from it. */
+async function readBeforeConnecting() {
+  const cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+  afterThisTest(() => cluster.close());
+  const id = ((await cluster.leader()).id % 3) + 1;
+  await cluster.crash(id);
+  for (const other of cluster.nodes.keys()) cluster.network.cut(id, other);
+  const { node } = await cluster.start(id);
+  return { cluster, id, read: node.query(query, Consistency.LINEARIZABLE) };
+}
+
 /** A core that records the requested rounds. */
 function recordingCore() {
   const contexts: Uint8Array[] = [];
@@ -45,10 +58,25 @@ describe('linearizable reads', () => {
     await cluster.untilCaughtUp(leader, successor);
     cluster.network.lose(MessageType.READ_INDEX, leader.id);
     const startMs = cluster.clock.nowMs;
-    const query = KvQuery.encode({ op: { $case: 'get', value: { key: 'a' } } }).finish();
     const read = cluster.at(reader).node.query(query, Consistency.LINEARIZABLE);
     await Promise.all([read, leader.node.transferLeader(successor, undefined)]);
     expect((cluster.clock.nowMs - startMs) / tickMs).toBeLessThan(defaultNodeConfig.electionTicks - 2);
+  });
+
+  it('wait while a node that has just started connects to its peers', async () => {
+    const { cluster, id, read } = await readBeforeConnecting();
+    const healed = cluster.turns(id, 3).then(() => cluster.network.heal());
+    await expect(read).resolves.toHaveProperty('result');
+    await healed;
+  });
+
+  it('fail if that node finds no quorum, and then fail at once', async () => {
+    const { cluster, id, read } = await readBeforeConnecting();
+    await expect(read).rejects.toMatchObject({ code: 'E_NO_QUORUM' });
+    const { nowMs } = cluster.clock;
+    const second = cluster.at(id).node.query(query, Consistency.LINEARIZABLE);
+    await expect(second).rejects.toMatchObject({ code: 'E_NO_QUORUM' });
+    expect(cluster.clock.nowMs).toBe(nowMs);
   });
 
   it('are repeated after each election timeout, and accept an answer that takes longer', () => {

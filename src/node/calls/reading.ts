@@ -12,7 +12,7 @@ import { KeyspacePrefix, readU64, scopedView, u64Bytes } from '../state/keyspace
 
 /** Ticks that a voter may count early: one right after the leader's message, and two after a late tick. */
 const earlyTicksMax = 3;
-/** Election timeouts for which a read waits for a leader while a quorum is reachable. */
+/** Election timeouts for which a read waits for a leader, and for the first links of a node that has just started. */
 const patienceElections = 2;
 /** Election timeouts for which a call waits until this node has a committed entry. */
 const appliedElections = 10;
@@ -134,7 +134,12 @@ export class Reading {
       await waitUntil(() => context.applied.index >= commit);
       return;
     }
-    if (!context.quorum.isReachable) throw context.quorum.error();
+    if (!context.quorum.isReachable) {
+      // A node that has just started may still be connecting to its peers.
+      const connectTicks = patienceElections * context.options.config.electionTicks;
+      await waitUntil(() => context.quorum.isReachable || context.ticks >= connectTicks);
+      if (!context.quorum.isReachable) throw context.quorum.error();
+    }
     if (context.core.raft.leaderId === 0) {
       const isExpired = context.electionTimer(patienceElections);
       await waitUntil(() => context.core.raft.leaderId !== 0 || isExpired());

@@ -18,16 +18,16 @@ const isNear = ({ baseRttMs = 0 }: LinkStatus) => baseRttMs < NETWORK_BOUND_RTT_
 
 /** The quorum as seen over this node's links. Every call asks, so the answers are cached until `invalidate`. */
 export class QuorumWatch {
-  #isReachable: boolean | undefined;
+  #isReachable = false;
   #isDistant: boolean | undefined;
   #mayAnyLead: boolean | undefined;
   #fullDisks: readonly number[] | undefined;
 
   constructor(private readonly context: QuorumContext) {}
 
-  /** Called on each tick, and when a link or the members change. */
+  /** Called on each tick, when a peer is unreachable, and when the members change. */
   invalidate(): void {
-    this.#isReachable = undefined;
+    this.#isReachable = false;
     this.#isDistant = undefined;
     this.#mayAnyLead = undefined;
     this.#fullDisks = undefined;
@@ -35,7 +35,8 @@ export class QuorumWatch {
 
   /** Whether this node reaches a majority of the incoming and of the outgoing voters. */
   get isReachable(): boolean {
-    this.#isReachable ??= this.#shortfall(this.#links) === undefined;
+    // Only `true` is cached, because a new link does not invalidate the cache.
+    this.#isReachable ||= this.#shortfall(this.#links) === undefined;
     return this.#isReachable;
   }
 
