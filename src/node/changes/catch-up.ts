@@ -139,11 +139,11 @@ export class CatchUpWatch {
     }
     const reached = match + (transfer?.sent ?? 0);
     const { connected: isConnected = false, lastSeenMs = 0 } = this.context.linkTo(id) ?? {};
-    const isAbsent = reached === 0 && this.required.includes(id) && !isConnected;
     if (match !== node.furthest.match || reached > node.furthest.reached)
       node.furthest = { match, reached, atMs: now, failedAtMs: [] };
     else if (reached < node.reached) node.furthest.failedAtMs.push(now);
-    if (reached !== node.reached || (isAbsent && this.record.request?.waitForStart))
+    const isUnstarted = node.furthest.reached === 0 && this.required.includes(id) && !isConnected;
+    if (reached !== node.reached || (isUnstarted && this.record.request?.waitForStart))
       node = { ...node, reached, writtenBytes: 0, movedAtMs: now };
     const awaitsFile = isConnected && state === 'probe' && nextIdx < options.store.firstIndex();
     const { writtenBytes } = options.store.snapshots;

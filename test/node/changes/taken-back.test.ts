@@ -250,6 +250,14 @@ describe('a new voter whose snapshot transfers break', () => {
     const leader = await leaderWithBadLink(() => 3);
     await expect(change(leader, addFour)).rejects.toThrow('node 4: it has not got its snapshot');
   });
+
+  it('stalls if it dies during the first one, although the change would wait for its start', async () => {
+    const leader = await leaderWithBadLink((attempt) => (attempt === 1 ? 3 : 0));
+    const id = await begin(leader, { ...addFour, waitForStart: true }, ChangePhase.CATCHING_UP);
+    await cluster.until(() => leader.node.getChange(id).catchUp[0]?.snapshotBytesSent || undefined);
+    await cluster.crash(4);
+    expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.FAILED });
+  });
 });
 
 describe('a new voter that stalls', () => {
