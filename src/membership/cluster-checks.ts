@@ -1,7 +1,7 @@
 /** Checks of the quorums, the leader, and whether the cluster is ready for a change. */
 
 import { majority } from '../base/majority.js';
-import { counted } from '../base/words.js';
+import { counted, formatDuration } from '../base/words.js';
 import { SpaceLevel } from '../gen/raftctl/v1/member.js';
 import { type CheckInput, fail, maxLagOf, ok, type Verdict, warn } from './check-input.js';
 import { flappingLinksOf, idsIn, isSplit } from './placement/distances.js';
@@ -229,14 +229,18 @@ export function leaderRemoved(input: CheckInput): Verdict {
   return fail(`${does}, and none of those that could take over, ${listIds(target.voters)}, is live and willing`);
 }
 
-/** Describes the problem if members cannot connect to the successor, or if it is too far from a majority. */
+/** Describes the problem if members cannot connect to the successor, or if it lags or is too far from a majority. */
 function handOverObstacle(input: CheckInput, id: number): string | undefined {
   const succession = atHandOver(input);
   const name = `${nodeName(input.facts, id)}, the successor`;
   const cutOff = dialFailures(succession, id).map(({ from }) => from);
   if (cutOff.length > 0) return `${nounWithIds('node', cutOff)} cannot connect to ${name}`;
-  if (!isTooFarToWin(succession, id)) return undefined;
-  return `${name}, ${describeTooFar(succession, id)}; another voter may lead instead; see raftctl check net`;
+  if (isTooFarToWin(succession, id)) {
+    return `${name}, ${describeTooFar(succession, id)}; another voter may lead instead; see raftctl check net`;
+  }
+  const { facts, awaited } = input;
+  if (awaited.includes(id) || !facts.progress.get(id)?.isTooLateToLead) return undefined;
+  return `${name}, lags more than ${formatDuration(facts.electionTimeoutMs)} behind; another voter may lead instead`;
 }
 
 function zoneLosses(input: CheckInput): string[] {

@@ -199,4 +199,14 @@ describe('a voter that is over an election timeout behind', () => {
     await node(1).drain();
     expect(transfer.mock.calls).toEqual([[2]]);
   });
+
+  it('fails the plan of a change that names it, and is not tried if that risk is accepted', async () => {
+    const transfer = await withLaggingThree();
+    const wanted = { learners: sets(4), peers: peers(4), leaderAfter: 3 };
+    const facts = [expect.stringContaining('n3, the successor, lags more than')];
+    await expect(change(cluster.at(1), wanted)).rejects.toMatchObject({ facts });
+    const events = await change(cluster.at(1), { ...wanted, acceptRisks: ['leader-removed'] });
+    expect(events.at(-1)?.text).toBe('done: node 1 leads instead of node 3');
+    expect(transfer).not.toHaveBeenCalled();
+  });
 });

@@ -197,6 +197,7 @@ function rankTarget(input: CheckInput, after: Succession): number[] {
 export function expected({ facts, target, awaited }: CheckInput): Succession {
   const kept = facts.members.filter(({ id }) => !target.members.some((member) => member.id === id));
   const joined = awaited.map((id) => ({ id }));
+  const lagNow = (id: number) => (facts.progress.get(id)?.isTooLateToLead ? Infinity : (lagOf(facts, id) ?? Infinity));
   return {
     ...facts,
     members: [...kept, ...target.members],
@@ -204,7 +205,7 @@ export function expected({ facts, target, awaited }: CheckInput): Succession {
     staying: memberIds(target),
     live: new Set([...facts.live, ...awaited]),
     distances: new Map([...facts.distances].map(([id, peers]) => [id, [...peers, ...joined]])),
-    lag: (id) => Math.min(lagOf(facts, id) ?? Infinity, awaited.includes(id) ? facts.maxLag : Number.MAX_SAFE_INTEGER),
+    lag: (id) => Math.min(lagNow(id), awaited.includes(id) ? facts.maxLag : Number.MAX_SAFE_INTEGER),
     electors: [target.voters],
     electionTimeoutMsOf: (id) => reportedTimeoutMs(facts.said.get(id)?.abilities) ?? facts.electionTimeoutMs,
   };

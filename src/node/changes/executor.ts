@@ -24,7 +24,13 @@ import {
 import { nodeName } from '../../membership/words.js';
 import { EMPTY } from '../../raft/messages.js';
 import type { NodeContext } from '../context.js';
-import { bestSuccessor, successionOf, successors, transferLeadership } from '../leadership/transfer.js';
+import {
+  bestSuccessor,
+  requireCaughtUp,
+  successionOf,
+  successors,
+  transferLeadership,
+} from '../leadership/transfer.js';
 import { dropReason } from '../loop/core.js';
 import { encodeCommands } from '../loop/proposals.js';
 import { unrecordedInstance } from '../members/updates.js';
@@ -258,7 +264,9 @@ class ChangeRun implements Execution {
     const { context } = this;
     this.isHandingOver = true;
     try {
-      await transferLeadership(context, bestSuccessor(context, candidates, goalOf(record)));
+      const successor = bestSuccessor(context, candidates, goalOf(record));
+      await requireCaughtUp(context, successor);
+      await transferLeadership(context, successor);
     } catch (thrown) {
       this.handOvers.failed++;
       context.options.logger.warn('the leadership was not handed over', { change: this.id, reason: messageOf(thrown) });

@@ -37,7 +37,11 @@ export function planningFacts(context: NodeContext, announcements: Announcements
   const progress = new Map(
     [...raft.tracker.progress]
       .filter(([peer]) => peer !== id)
-      .map(([peer, progress]) => [peer, { match: knownMatch(progress), state: progress.state }]),
+      .map(([peer, progress]) => {
+        const match = knownMatch(progress);
+        const isTooLateToLead = match !== undefined && context.progresses.isTooLateToLead(peer, match);
+        return [peer, { match, state: progress.state, isTooLateToLead }];
+      }),
   );
   return {
     confState,
