@@ -31,3 +31,12 @@ test('a new leader that drops entries lowers the target', async () => {
   expect(await isMet({ term: 7, last: 2500, applied: 2000 })).toBe(false);
   expect(await isMet({ term: 8, last: 2001, applied: 2001 })).toBe(true);
 });
+
+test('a node that trails steady writes by seconds has not caught up, although it has passed the target', async () => {
+  const { view } = clusterAt({ term: 7, last: 2000, applied: 2000 });
+  view.leader!.progress.find(({ id }) => id === 2)!.farBehind = true;
+  expect(await parseCondition('node=2:caught-up').check(assess(view), {} as Adapter)).toEqual({
+    met: false,
+    detail: expect.stringContaining('does not keep up with the writes'),
+  });
+});

@@ -170,10 +170,15 @@ function isReady({ id, role, progress }: NodeData, { data, view }: Assessment): 
 /**
  * The target is the leader's last index at the start of the wait, because a busy log keeps growing. Its commit index
  * would be too low just after an election. The next leader may drop entries, so it sets a new target.
+ * A node that trails steady writes by seconds passes every target, but has not caught up.
  */
 function caughtUp(word: string): Check {
   let target: { readonly index: number; readonly term: number } | undefined;
-  const check = onMember(word, (node) => (target === undefined ? noLeader : hasApplied([node], target.index)));
+  const check = onMember(word, (node) => {
+    if (target === undefined) return noLeader;
+    const state = hasApplied([node], target.index);
+    return state.met && node.progress?.farBehind ? { met: false, detail: 'does not keep up with the writes' } : state;
+  });
   return (cluster, client) => {
     const { leader, log } = cluster.data;
     if (leader !== null && leader.term !== target?.term) target = { index: log.last, term: leader.term };

@@ -165,10 +165,7 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
   if (!context.isShuttingDown) checkProspects(context, target);
   // Entries that this leader holds back go out as soon as the transfer starts.
   const lag = raftLog.lastIndex() - context.matchOf(target) - context.batcher.heldEntries(target);
-  if (lag > maxLag) {
-    const message = `node ${target} lags ${lag} entries behind, more than ${maxLag}`;
-    throw new RaftctlError('E_TARGET_LAG', message, { hint: retryHint(target) });
-  }
+  if (lag > maxLag) throw lagError(target, `${lag} entries behind, more than ${maxLag}`);
 }
 
 /** Throws if `target` would probably lose its election, or could commit nothing after it. */
@@ -225,8 +222,7 @@ export async function requireCaughtUp(context: NodeContext, target: number): Pro
   context.requireLeader();
   if (!isLate()) return;
   checkTarget(context, target, context.options.config.maxLagEntries);
-  const message = `node ${target} lags more than ${formatDuration(context.electionTimeoutMs)} behind`;
-  throw new RaftctlError('E_TARGET_LAG', message, { hint: retryHint(target) });
+  throw lagError(target, `more than ${formatDuration(context.electionTimeoutMs)} behind`);
 }
 
 /** The voters that `leader` does not reach, if it has no majority without them. Otherwise empty. */
@@ -244,7 +240,7 @@ export function whyDeclines(context: NodeContext, id: number): { reason: string;
   }
   if (electionsPaused) return { reason: 'its elections are paused', hint: `raftctl node election resume ${id}` };
   return {
-    reason: 'it is drained, has stepped down, or has a bad disk or an expired certificate',
+    reason: 'it is drained, has stepped down, or has a bad disk or certificate',
     hint: `raftctl node undrain ${id}, or raftctl node election resume ${id}; otherwise raftctl doctor`,
   };
 }
@@ -289,6 +285,13 @@ function timeoutError(context: NodeContext, target: number, startedMs: number, o
       `node ${target}: ${link?.connected ? 'connected' : link?.error || 'not connected'}`,
     ],
     changed: to === from && term === oldTerm ? 'no' : to === 0 ? 'unknown' : 'yes',
+    hint: retryHint(target),
+  });
+}
+
+function lagError(target: number, lag: string): RaftctlError {
+  return new RaftctlError('E_TARGET_LAG', `node ${target} lags ${lag}`, {
+    facts: ['if it cannot keep up with the writes, reduce them or choose another voter'],
     hint: retryHint(target),
   });
 }
