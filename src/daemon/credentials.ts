@@ -96,6 +96,14 @@ export class Credentials {
   /** Starts polling the files. */
   watch(observer: CredentialsObserver, pollMs = credentialsPollMs): void {
     this.#observer = observer;
+    const { address } = observer;
+    if (this.tls !== undefined && address !== undefined && !covers(this.tls, address)) {
+      const { names } = this.tls.shown;
+      this.source.logger.warn('the certificate does not name this node’s address: callers will refuse it there', {
+        address,
+        names: names.join(', '),
+      });
+    }
     if (this.source.tls === undefined && this.source.tokens === undefined) return;
     this.#timer = setTimeout(() => void this.refresh().then(() => this.#timer?.refresh()), pollMs);
     this.#timer.unref();

@@ -78,9 +78,19 @@ test('voters that refuse each other’s certificates are not blamed on the netwo
   expect(assess(view).findings[0]?.next?.[0]).toBe('compare their certificates and CA files');
 });
 
-test('a node with an expired certificate may not stop, because it would not start again', () => {
-  expect(stoppable(expired(2))).toEqual([1, 3]);
-  expect(stoppable(saying(steady(), 2, { certificateEndsMs: 1000, wallClockMs: 2000 }))).toEqual([1, 3]);
+test('a node with an expired certificate may not stop, and neither may those that would lose their links to it', () => {
+  expect(stoppable(expired(2))).toEqual([]);
+  expect(stoppable(saying(steady(), 2, { certificateEndsMs: 1000, wallClockMs: 2000 }))).toEqual([]);
+  expect(toOkToStopData(expired(2), [3]).reasons[0]).toContain(
+    'could not connect to n2, whose certificate has expired',
+  );
+});
+
+test('the advice for a majority with expired certificates is to renew them', () => {
+  const view = failing([2, 3], new RaftctlError('E_TLS', 'certificate has expired'), leaderless());
+  expect(assess(view).findings[0]?.next).toEqual([
+    'renew the certificates of n2, n3, or check the clock of this machine',
+  ]);
 });
 
 test('an expired certificate is critical on the leader', () => {

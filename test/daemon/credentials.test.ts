@@ -129,6 +129,13 @@ describe('credentials', () => {
     expect(credentials.certificate?.names).toContain('IP Address:127.0.0.1');
   });
 
+  test('a node that starts with a certificate for another address warns', async () => {
+    const credentials = await open();
+    credentials.watch({ address: '10.0.0.1:7400', onTls: () => {}, onPoll: () => {} });
+    credentials.stop();
+    expect(logger.warnings).toMatchObject([{ message: expect.stringContaining('does not name') }]);
+  });
+
   test('are summed up so that nodes can be compared', async () => {
     const lines = [tokenLine('admin', 'ops', newToken()), tokenLine('viewer', 'dana', newToken())];
     const other = new TestAuthority();

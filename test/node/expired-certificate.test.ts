@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { MemoryCluster } from './memory-cluster.js';
 
 let cluster: MemoryCluster;
-let certificate: { names: string[]; endsMs: number; mismatch: () => undefined };
+let certificate: { names: string[]; endsMs: number; mismatch: (address: string) => string | undefined };
 
 const leader = async () => (await cluster.leader()).node;
 
@@ -21,12 +21,18 @@ test('a leader whose certificate expires hands over, and leads again only after 
   certificate.endsMs = 0;
   await cluster.until(() => !cluster.at(2).node.isLeader() || undefined);
   await expect((await leader()).transferLeader(2, undefined)).rejects.toMatchObject({
-    message: expect.stringContaining('expired certificate'),
+    message: expect.stringContaining('bad disk or certificate'),
   });
   certificate.endsMs = Number.MAX_SAFE_INTEGER;
   const next = await leader();
   await cluster.until(() => next.status().links.every((link) => !link.declinesLeadership) || undefined);
   expect(await next.transferLeader(2, undefined)).toMatchObject({ to: 2 });
+});
+
+test('a leader whose certificate does not name its address hands over', async () => {
+  certificate.mismatch = (address) => `${address} is not in the list`;
+  await cluster.until(() => !cluster.at(2).node.isLeader() || undefined);
+  await expect((await leader()).transferLeader(2, undefined)).rejects.toMatchObject({ code: 'E_TARGET_DECLINES' });
 });
 
 test('peers get the names of a renewed certificate', () => {

@@ -3,6 +3,7 @@ import { notSecured, sameReleaseHint } from '../../base/peer-facts.js';
 import { counted, formatDuration, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
 import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
+import { isCertificateExpired } from '../../client/routing/status-error.js';
 import { STOPPED, tolerance } from '../../membership/tolerance.js';
 import { judgeSituation, without } from '../../membership/what-if.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
@@ -240,11 +241,13 @@ function hiddenMajority({ view, members }: Facts): Cause | undefined {
   const { sets, live } = situationOf(view);
   const hidden = members.filter(({ id, reachable }) => live.has(id) && !reachable && votes(id, view));
   if (tolerance(sets, new Set(hidden.map(({ id }) => id))) === STOPPED) return undefined;
+  const expired = membersIn(view).flatMap(({ name, error }) => (isCertificateExpired(error) ? name : []));
+  const renew = `renew the certificates of ${expired.join(', ')}, or check the clock of this machine`;
   return {
     state: 'the leader is unknown',
     what: 'most voters run, but do not serve this client',
     evidence: hidden.map(nodeLine),
-    next: ['ask those voters, with the settings that they need'],
+    next: [expired.length > 0 ? renew : 'ask those voters, with the settings that they need'],
   };
 }
 

@@ -1,6 +1,6 @@
 import { formatDuration } from '../../base/words.js';
-import type { ClusterView, CredentialsSummary, NodeStatus } from '../../client/index.js';
-import { mayDistrust } from '../../client/routing/status-error.js';
+import type { ClusterView, CredentialsSummary, NodeStatus, NodeView } from '../../client/index.js';
+import { isCertificateExpired, mayDistrust } from '../../client/routing/status-error.js';
 import { membersIn, situationOf, usesTls } from '../cluster/configuration.js';
 import type { Rules } from './finding.js';
 
@@ -108,15 +108,22 @@ export function restartProblem(id: number, view: ClusterView): string | undefine
   const refusing = members.find((other) => live.has(other.id) && mayDistrust(other.error, usesTls(view)));
   if (refusing !== undefined) return `${refusing.name} refuses this client, and may have another CA file`;
   if (status === undefined) return error?.code === 'E_TLS' ? error.message : undefined;
-  const { certificateEndsMs = Infinity, wallClockMs = 0 } = status;
-  if (certificateEndsMs < wallClockMs) return 'its certificate or its authority has expired';
-  if (wallClockMs < (status.credentials?.certificateStartsMs ?? 0)) {
+  if (hasExpired({ status })) return 'its certificate or its authority has expired';
+  // The links of such a member stay up, but no new one can be opened.
+  const expired = members.find((other) => live.has(other.id) && hasExpired(other));
+  if (expired !== undefined) return `it could not connect to ${expired.name}, whose certificate has expired`;
+  if ((status.wallClockMs ?? 0) < (status.credentials?.certificateStartsMs ?? 0)) {
     return 'its certificate is not valid yet, by its own clock';
   }
   const peer = members.find(
     (other) => other.status && (distrusts(other.status, status) || distrusts(status, other.status)),
   );
   return status.credentialsProblem ?? (peer && `it and ${peer.name} do not trust each other’s authority`);
+}
+
+function hasExpired({ status, error }: Partial<NodeView>): boolean {
+  const { certificateEndsMs = Infinity, wallClockMs = 0 } = status ?? {};
+  return certificateEndsMs < wallClockMs || isCertificateExpired(error);
 }
 
 /** Whether the first node would refuse the certificate of the second on a new connection. */

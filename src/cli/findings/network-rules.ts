@@ -243,14 +243,17 @@ export function updateHint(id: number, address: string): string {
   return `raftctl member update ${id} --address ${address}`;
 }
 
-/** The command that moves the leadership to a voter that all nodes can dial. Empty if there is no such voter. */
+/**
+ * The command that moves the leadership to a voter that all nodes can dial. Empty if there is no such voter, or if this
+ * client cannot reach the leader.
+ */
 function handOverHint(members: readonly NodeData[], view: ClusterView): string[] {
   const willing = members.filter(
     ({ id, running, drained, electionsPaused }) =>
       id !== view.ledBy?.id && votes(id, view) && running && !drained && !electionsPaused,
   );
   const dialable = willing.filter(({ id }) => isReachedByAll(id, view));
-  if (dialable[0] === undefined) return [];
+  if (dialable[0] === undefined || view.leader === undefined) return [];
   // A named successor would stay outside the preferred zone after the repair.
   if (dialable.length === willing.length) return ['until then: raftctl leader step-down'];
   return [`until then: raftctl leader transfer ${dialable[0].id}`, ...returnHint(view)];

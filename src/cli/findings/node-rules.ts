@@ -1,7 +1,7 @@
 import { replaceCommand } from '../../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
-import { mayDistrust } from '../../client/routing/status-error.js';
+import { isCertificateExpired, mayDistrust } from '../../client/routing/status-error.js';
 import { nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/cluster-data.js';
 import { usesTls } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
@@ -210,6 +210,7 @@ export const nodeRules = {
 function reviveAdvice(id: number, view: ClusterView): string {
   const { name = '', error } = view.nodes.find((node) => node.id === id) ?? {};
   const compare = 'compare its certificate and CA file with those of the other nodes';
+  if (isCertificateExpired(error)) return `${name} runs: renew its certificate, or check the clock of this machine`;
   if (error?.code === 'E_TLS') return `${name} runs: ${compare}`;
   if (error?.code === 'E_TLS_REQUIRED') return `start ${name}; if it runs, check that all nodes or none use TLS`;
   if (mayDistrust(error, usesTls(view))) return `start ${name}; if it runs, ${compare}`;

@@ -8,6 +8,8 @@ import { ErrorDetail, Changed as WireChanged } from '../../gen/raftctl/v1/errors
 export const tokenWithheld = 'no token is sent to it:';
 /** Part of the error for a server that accepts a connection, and closes it before any call. */
 const hungUp = 'closed the connection';
+/** Part of the error of OpenSSL for an expired certificate. */
+const expired = 'has expired';
 /** The hint if nothing listens at an address. */
 export const startHint = 'is the node running? raftctl node start --help';
 /** A client cannot tell a refused certificate from a node that has no slot for it. */
@@ -168,7 +170,7 @@ function connectError(details: string, address: string, secured: boolean): Raftc
 }
 
 function certificateHint(details: string): string {
-  if (details.includes('has expired')) return 'renew the certificate of that node, or check the clock of this machine';
+  if (details.includes(expired)) return 'renew the certificate of that node, or check the clock of this machine';
   if (!/altnames/i.test(details)) return 'name the authority with --cacert FILE';
   return 'if the node has just moved, wait for DNS; otherwise give a name of its certificate with --tls-server-name';
 }
@@ -186,6 +188,11 @@ export function hasHungUp({ code, message, changed }: RaftctlError): boolean {
 /** Whether this error may come from a running node that refuses the certificate of this client. */
 export function mayDistrust(error: RaftctlError | undefined, usesTls: boolean): boolean {
   return usesTls && error !== undefined && hasHungUp(error);
+}
+
+/** Whether this client has refused the certificate of a node as expired. */
+export function isCertificateExpired(error: RaftctlError | undefined): boolean {
+  return error?.code === 'E_TLS' && error.message.includes(expired);
 }
 
 /** Whether this client did not send its token, because it expected another certificate. */

@@ -19,8 +19,8 @@ const resignElections = 25;
 const cooldownElections = 3600;
 
 /**
- * Decides whether this node wants to lead. A node that is drained, has just stepped down, or has a bad disk or an
- * expired certificate campaigns only as a last resort: it may be the only one with the newest entry. So does a node
+ * Decides whether this node wants to lead. A node that is drained, has just stepped down, or has a bad disk or
+ * certificate campaigns only as a last resort: it may be the only one with the newest entry. So does a node
  * whose elections are paused, but later, and only if a willing voter is there to take over.
  * Drain and pause survive a restart; the cooldown does not.
  */
@@ -41,13 +41,18 @@ export class Candidacy {
     const { ticks, stalls } = this.context;
     const { drained, electionsPaused } = this.settings;
     const isDiskWell = stalls.diskStalledMs === undefined && !stalls.isDiskSlow;
-    return !drained && !electionsPaused && ticks >= this.cooldownEndTick && isDiskWell && !this.isCertificateExpired;
+    return !drained && !electionsPaused && ticks >= this.cooldownEndTick && isDiskWell && !this.certificateFault;
   }
 
-  /** The node keeps its links then, but no client can connect to it. */
-  private get isCertificateExpired(): boolean {
-    const { certificate, wallClock } = this.context.options;
-    return certificate !== undefined && certificate.endsMs < wallClock();
+  /** Why clients would refuse the certificate of this node. It may still have links to its peers. */
+  private get certificateFault(): string | undefined {
+    const { id, address, certificate, wallClock } = this.context.options;
+    if (certificate === undefined) return undefined;
+    if (certificate.endsMs < wallClock()) return 'the certificate has expired';
+    // During a move, the certificate may name only the listed address, or only the advertised one.
+    const addresses = [address, this.context.memberById(id)?.address ?? address];
+    const isNamed = addresses.some((one) => certificate.mismatch(one, certificate.names) === undefined);
+    return isNamed || this.context.members.length < 2 ? undefined : `the certificate does not name ${address}`;
   }
 
   /** The remaining cooldown. */
@@ -189,8 +194,7 @@ export class Candidacy {
     if (stalls.diskStalledMs !== undefined) return 'the disk completes no flush';
     if (stalls.isDiskSlow) return 'each flush takes longer than an election timeout';
     if (space.isLow) return 'the disk is low on space';
-    if (this.isCertificateExpired) return 'the certificate has expired';
-    return this.isLastResort ? 'it led only because no other node could' : undefined;
+    return this.certificateFault ?? (this.isLastResort ? 'it led only because no other node could' : undefined);
   }
 
   /** Turns a switch on and hands over if this node leads. Turns it off again if no node takes over. */
