@@ -46,7 +46,7 @@ export function toCheckNetData(views: readonly ClusterView[]) {
 function* judgeLinks(fromHere: Link[], between: Link[]): Iterable<CheckResult> {
   const countUp = (links: Link[]) => links.filter(({ connected }) => connected).length;
   const slowest = (links: Link[]) => links.flatMap(({ rttMs }) => rttMs ?? []).sort((a, b) => b - a)[0];
-  const diagnose = 'to see why a node does not answer here, and what to do: raftctl doctor';
+  const diagnose = 'find out why those nodes do not answer here: raftctl doctor';
   yield judge('nodes-reached', countUp(fromHere), 'count', { least: fromHere.length, advice: diagnose });
   yield judge('rtt-from-here', slowest(fromHere), 'ms');
   if (between.length > 0) {
