@@ -42,6 +42,14 @@ export class Knobs {
     if (this.raft.config.readOnlyOption !== 'lease-based') this.raft.delayedPeers = [...ids];
   }
 
+  /**
+   * Gives the leadership transfer in progress, if any, a new election timeout. Like the start of a transfer, this also
+   * postpones check-quorum, so call it only after progress, and for a limited time.
+   */
+  extendTransfer(): void {
+    if (this.raft.leadTransferee !== INVALID_ID) this.raft.electionElapsed = 0;
+  }
+
   /** See `Config.skipBcastCommit`. */
   setSkipBcastCommit(on: boolean): void {
     this.raft.skipBcastCommit = on;

@@ -7,7 +7,7 @@ import { type ClusterClock, tickMs } from './cluster-clock.js';
 /** A network in one process: messages arrive in a later turn of the event loop, unless their link is cut. */
 export class MemoryNetwork {
   readonly ends = new Map<number, MemoryTransport>();
-  /** The round trip that links report. Messages are not delayed. */
+  /** The round trip that links report. It does not delay messages. */
   rttMs: ((from: number, to: number) => number | undefined) | undefined;
   /** The round trip of the first ping to a node. */
   readonly firstRttMs = new Map<number, number>();
@@ -17,6 +17,7 @@ export class MemoryNetwork {
   private readonly undialable = new Set<string>();
   private readonly silenced = new Set<string>();
   private readonly lost = new Set<string>();
+  private readonly delays = new Map<string, number>();
 
   /** Silently drops the messages from one node to another. */
   silence(from: number, to: number): void {
@@ -36,6 +37,15 @@ export class MemoryNetwork {
     return this.lost.has(`${msgType}-${to}`);
   }
 
+  /** Delays the messages of one type to these nodes. */
+  delay(msgType: MessageType, ms: number, ...to: number[]): void {
+    for (const id of to) this.delays.set(`${msgType}-${id}`, ms);
+  }
+
+  delayMsOf({ msgType, to }: Message): number | undefined {
+    return this.delays.get(`${msgType}-${to}`);
+  }
+
   cut(left: number, right: number): void {
     this.cuts.add(`${left}-${right}`).add(`${right}-${left}`);
   }
@@ -44,6 +54,7 @@ export class MemoryNetwork {
     this.cuts.clear();
     this.silenced.clear();
     this.lost.clear();
+    this.delays.clear();
     this.undialable.clear();
     this.flapping.clear();
   }
@@ -120,8 +131,11 @@ export class MemoryTransport implements Transport {
     for (const message of messages) {
       const end = this.reach(message.to);
       if (end === undefined) this.events?.onUnreachable(message.to);
-      else if (!this.network.silences(this.id, message.to) && !this.network.loses(message))
-        this.clock.defer(() => end.events?.onMessages([message]));
+      if (end === undefined || this.network.silences(this.id, message.to) || this.network.loses(message)) continue;
+      const deliver = () => end.events?.onMessages([message]);
+      const delayMs = this.network.delayMsOf(message);
+      if (delayMs === undefined) this.clock.defer(deliver);
+      else this.clock.later(deliver, delayMs);
     }
   }
 

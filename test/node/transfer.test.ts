@@ -223,6 +223,7 @@ describe('a transfer of the leadership', () => {
     caller.abort();
     await expect(transfer).rejects.toMatchObject({
       code: 'E_TRANSFER_TIMEOUT',
+      changed: 'unknown',
       facts: expect.arrayContaining([`node ${others[0]}: connected`]),
     });
   });

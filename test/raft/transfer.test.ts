@@ -72,6 +72,20 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect(network.peer(2).commands).toEqual(['goes on']);
   });
 
+  test('can be extended by an election timeout; without a transfer, that does not postpone check-quorum', () => {
+    const network = led();
+    const { raft, knobs } = network.node(1);
+    network.isolate(3);
+    transfer(network, 1, 3);
+    network.tick(1, 9);
+    knobs.extendTransfer();
+    network.tick(1, 9);
+    expect(raft.leadTransferee).toBe(3);
+    network.tick(1, 3);
+    knobs.extendTransfer();
+    expect(raft).toMatchObject({ leadTransferee: 0, electionElapsed: 2 });
+  });
+
   test('no proposal is taken meanwhile', () => {
     const network = led();
     network.isolate(3);

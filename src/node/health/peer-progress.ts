@@ -43,7 +43,8 @@ export class PeerProgresses {
   private readonly samples = new Map<number, Sample>();
   /** The last index of the log at each recent tick, oldest first. A new leader begins with its commit index. */
   private lastIndexes = [1];
-  private commitAtTick = 0;
+  /** The commit index at each tick of the last election timeout, oldest first. */
+  private commits = [1];
 
   constructor(
     private readonly options: Pick<NodeOptions, 'id' | 'clock' | 'config' | 'store'>,
@@ -54,8 +55,8 @@ export class PeerProgresses {
   observe(raft: Readonly<Raft>): void {
     const now = this.options.clock();
     // A spare follower gets its entries in batches, so under load it rarely has the latest commit.
-    const earlierCommit = this.commitAtTick;
-    this.commitAtTick = raft.raftLog.committed;
+    const earlierCommit = this.commits.at(-1)!;
+    this.commits = [...this.commits, Math.max(1, raft.raftLog.committed)].slice(-this.options.config.electionTicks);
     this.lastIndexes = [...this.lastIndexes, raft.raftLog.lastIndex()].slice(-this.stalledTicks);
     for (const [id, progress] of raft.tracker.progress) {
       const sample = this.samples.get(id);
@@ -90,9 +91,9 @@ export class PeerProgresses {
     return id !== this.options.id && match < this.lastIndexes[0]!;
   }
 
-  /** Like `isFarBehind`, but with a limit of one election timeout. A leadership transfer waits only that long. */
+  /** Whether a peer lacks an entry that was committed an election timeout ago. A transfer waits only that long. */
   isTooLateToLead(id: number, match: number): boolean {
-    return id !== this.options.id && match < this.lastIndexes.slice(-this.options.config.electionTicks)[0]!;
+    return id !== this.options.id && match < this.commits[0]!;
   }
 
   /** How long a peer has answered heartbeats but no append; undefined unless that is several election timeouts. */
@@ -105,6 +106,7 @@ export class PeerProgresses {
   reset(commit: number): void {
     this.samples.clear();
     this.lastIndexes = [Math.max(1, commit)];
+    this.commits = [Math.max(1, commit)];
   }
 
   describe(progresses: readonly ProgressStatus[]): PeerProgress[] {

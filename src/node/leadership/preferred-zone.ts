@@ -47,9 +47,11 @@ export class PreferredZone {
     const previous = context.preference.zone;
     await this.propose({ $case: 'setPreferredZone', value: { zone } }, call);
     this.attempts = 0;
-    // A new leader may not have heard from a distant voter yet.
+    // A new leader may not have heard from a distant voter yet, and cannot tell whether that voter is slow.
     const isExpired = context.electionTimer(1);
-    const isDecided = () => !this.shouldReturn() || this.healthyVoters().length > 0 || isExpired();
+    const { committed } = context.core.raft.raftLog;
+    const hasCaughtUp = (id: number) => context.matchOf(id) >= committed;
+    const isDecided = () => !this.shouldReturn() || this.healthyVoters().some(hasCaughtUp) || isExpired();
     await context.conditions.until(isDecided).catch(() => {});
     const healthy = this.shouldReturn() ? this.healthyVoters() : [];
     if (healthy.length > 0) await this.handOver(healthy, call);
@@ -62,7 +64,7 @@ export class PreferredZone {
     const { context } = this;
     context.requireLeader();
     await untilLinked(context, target === 0 ? undefined : [target]);
-    await requireDialable(context, target);
+    if (target !== context.options.id) await requireDialable(context, target);
     if (target !== 0 && maxLag === undefined) await requireCaughtUp(context, target);
     if (target !== 0 && this.isOutside(target)) {
       context.requireLeader();

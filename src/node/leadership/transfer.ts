@@ -21,6 +21,8 @@ import type { LinkStatus } from '../ports.js';
 
 /** Election timeouts that a transfer may take: one for the core's attempt, the rest to learn who was elected. */
 const patienceElections = 3;
+/** Election timeouts for which a transfer waits for the commit of earlier writes, such as those in a full line. */
+const backlogElections = 10;
 
 /**
  * Transfers the leadership to `target`, or to the best voter if it is 0. Resolves when the target leads.
@@ -40,11 +42,11 @@ export async function transferLeadership(
   if (chosen === options.id) return { ...resultOf(context, startedMs), unchanged: true };
   checkTarget(context, chosen, maxLag);
   const oldTerm = core.raft.term;
-  const isExpired = context.electionTimer(patienceElections);
   // Send the commit index first, so that the target knows it as soon as it leads.
   core.ping();
   core.transferLeader(chosen);
   context.wake();
+  const isExpired = transferTimer(context, chosen);
   const failure = () => timeoutError(context, chosen, startedMs, oldTerm);
   const probe = () => {
     const { leaderId, leadTransferee, term } = core.raft;
@@ -55,6 +57,31 @@ export async function transferLeadership(
     return undefined;
   };
   return context.conditions.until(probe, { signal, onAbort: failure });
+}
+
+/**
+ * The timer of a transfer that has just begun. It must be polled after each turn, and restarts with the core's timeout:
+ * - While earlier writes commit. Later ones would have to wait for them anyway.
+ * - When the target has the whole log, and so is asked to campaign. If writes resumed during its campaign, it would
+ *   depose this leader and then lose.
+ */
+function transferTimer(context: NodeContext, target: number): () => boolean {
+  const { raft, knobs } = context.core;
+  const hasWholeLog = () => context.matchOf(target) === raft.raftLog.lastIndex();
+  const isBacklogOverdue = context.electionTimer(backlogElections);
+  let commit = raft.raftLog.committed;
+  let isAsked = hasWholeLog();
+  let isExpired = context.electionTimer(patienceElections);
+  return () => {
+    if (isAsked || raft.leadTransferee !== target) return isExpired();
+    isAsked = hasWholeLog();
+    if (isAsked || (raft.raftLog.committed > commit && !isBacklogOverdue())) {
+      commit = raft.raftLog.committed;
+      knobs.extendTransfer();
+      isExpired = context.electionTimer(patienceElections);
+    }
+    return isExpired();
+  };
 }
 
 /**
@@ -212,13 +239,16 @@ export async function untilLinked(context: NodeContext, candidates = successors(
 
 /**
  * Gives a voter an election timeout to catch up. Writes continue meanwhile, unlike during a transfer.
+ * It also waits for the entries that are committed now: a new leader cannot yet tell that a voter is slow.
  * @throws RaftctlError as `requireLeader` and `checkTarget`; E_TARGET_LAG if it still lacks old entries
  */
 export async function requireCaughtUp(context: NodeContext, target: number): Promise<void> {
   const isLate = () => context.progresses.isTooLateToLead(target, context.matchOf(target));
   const mayCatchUp = () => context.isLeader && context.isVoter(target) && context.linkTo(target)?.connected;
   const isExpired = context.electionTimer(1);
-  await context.conditions.until(() => !isLate() || !mayCatchUp() || isExpired());
+  const { committed } = context.core.raft.raftLog;
+  const hasCaughtUp = () => !isLate() && context.matchOf(target) >= committed;
+  await context.conditions.until(() => hasCaughtUp() || !mayCatchUp() || isExpired());
   context.requireLeader();
   if (!isLate()) return;
   checkTarget(context, target, context.options.config.maxLagEntries);
@@ -279,12 +309,14 @@ function timeoutError(context: NodeContext, target: number, startedMs: number, o
   const ended = `leadership transfer to node ${target} ended after ${formatDuration(elapsedMs)}`;
   const outcome = to === 0 ? 'no leader is known' : `node ${to} is ${to === from ? 'still leader' : 'leader now'}`;
   const link = context.linkTo(target);
+  // The caller's deadline does not end the transfer.
+  const isRunning = context.core.raft.leadTransferee === target;
   return new RaftctlError('E_TRANSFER_TIMEOUT', `${ended} — outcome checked: ${outcome}, in term ${term}`, {
     facts: [
       `leader: ${to === 0 ? 'none known' : `node ${to}`}, term ${term}; before: node ${from}, term ${oldTerm}`,
       `node ${target}: ${link?.connected ? 'connected' : link?.error || 'not connected'}`,
     ],
-    changed: to === from && term === oldTerm ? 'no' : to === 0 ? 'unknown' : 'yes',
+    changed: to === 0 || isRunning ? 'unknown' : to === from && term === oldTerm ? 'no' : 'yes',
     hint: retryHint(target),
   });
 }

@@ -1,0 +1,65 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { MessageType } from '../../src/gen/raft/v1/raft.js';
+import { put } from './calls.js';
+import { tickMs } from './cluster-clock.js';
+import { cluster, inZones, leaderAfter, node, prefer } from './zones.js';
+
+beforeEach(async () => {
+  await inZones('abc');
+  for (const id of [2, 3]) await cluster.untilCaughtUp(cluster.at(1), id);
+});
+afterEach(() => cluster.close());
+
+const delay = (type: MessageType, elections: number, ...to: number[]) =>
+  cluster.network.delay(type, elections * 10 * tickMs, ...to);
+
+/** Node 1 takes writes for three election timeouts, and each commits two and a half timeouts later. */
+async function fillBothLines(): Promise<Promise<unknown>[]> {
+  delay(MessageType.APPEND_RESPONSE, 2.5, 1);
+  const writes = [];
+  for (let count = 0; count < 6; count++) {
+    writes.push(put(cluster.at(1), `key-${count}`));
+    await leaderAfter(0.5);
+  }
+  return writes;
+}
+
+test('a successor that gets the last entry late still has time for its election', async () => {
+  delay(MessageType.APPEND, 0.7, 3);
+  delay(MessageType.TIMEOUT_NOW, 0.7, 3);
+  await put(cluster.at(1), 'a');
+  expect(await node(1).transferLeader(3, 10)).toMatchObject({ to: 3 });
+});
+
+test('a leader behind full lines is drained in one attempt, after its writes have committed', async () => {
+  const writes = await fillBothLines();
+  const transfer = vi.spyOn(node(1)['context'].core, 'transferLeader');
+  expect(await node(1).drain()).toMatchObject({ leader: 2 });
+  expect(transfer).toHaveBeenCalledOnce();
+  await Promise.all(writes);
+});
+
+test('a voter behind a full line may take over, if no other voter gets the entries sooner', async () => {
+  const writes = await fillBothLines();
+  expect(await node(1).transferLeader(3, undefined)).toMatchObject({ to: 3 });
+  await Promise.all(writes);
+});
+
+test.each([
+  ['a transfer', () => node(1).transferLeader(3, undefined)],
+  ['a preference', () => prefer('c')],
+])('%s lets writes continue until the successor has the committed entries', async (_, handOver) => {
+  delay(MessageType.APPEND, 0.5, 3);
+  await put(cluster.at(1), 'a');
+  const handedOver = handOver();
+  await leaderAfter(0.2);
+  expect(node(1).status().transferee).toBe(0);
+  await handedOver;
+  expect(node(3).isLeader()).toBe(true);
+});
+
+test('the leader can be kept in place while its link to another voter keeps breaking', async () => {
+  cluster.network.flap(3, 1);
+  await leaderAfter(2);
+  expect(await node(1).transferLeader(1, undefined)).toMatchObject({ to: 1, unchanged: true });
+});
