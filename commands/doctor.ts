@@ -31,13 +31,19 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
     const bundle = out === undefined ? null : await writeBundle(out, client, cluster, this.config.version);
     this.answer(doctorError(data));
     const width = this.tableOptions.width ?? usualWidth;
-    const findings = data.findings.map((finding) => ({
-      ...finding,
-      next: finding.next.map((step) => withCredentials(step, this.raw, this.context)),
-    }));
-    const blocks = [doctorText({ ...data, findings }, this.style, width)];
+    const withSteps = (complete: (step: string) => string) => ({
+      ...data,
+      findings: data.findings.map((finding) => ({ ...finding, next: finding.next.map(complete) })),
+    });
+    // The text has one reminder of the connection flags. A script runs the steps as they are, so it needs them there.
+    const shown = withSteps((step) => withCredentials(step, this.raw, this.context));
+    const blocks = [doctorText(shown, this.style, width)];
     if (this.wide && data.reference !== null) blocks.push(await clocksText(data, this.tableOptions));
     if (bundle) blocks.push(bundleText(bundle, width));
-    return { data: { ...data, bundle }, text: blocks.join('\n\n'), paths: bundle ? [bundle.file] : [] };
+    return {
+      data: { ...withSteps(this.suggest), bundle },
+      text: blocks.join('\n\n'),
+      paths: bundle ? [bundle.file] : [],
+    };
   }
 }

@@ -6,7 +6,7 @@ import { roleName } from '../../src/client/wire-names.js';
 export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
   static override summary = 'take a node out of service';
   static override description =
-    'The node gives up leadership, and the command waits for its running calls. The node stays a member and keeps its data. It stays drained across restarts, until raftctl node undrain. If no other node can lead, this one leads until another can. Works without a quorum. Running it again is fine.';
+    'The node gives up leadership, and the command waits for its running calls. The node stays a member and keeps its data. It stays drained across restarts, until raftctl node undrain. The drain is refused if no other node can take over. A drained node leads again only if no other node can. Works without a quorum. Running it again is fine.';
   static override examples = [
     'raftctl node ok-to-stop 2 && raftctl node drain 2 && ssh n2 systemctl restart raftnode',
     'raftctl node drain 2 --timeout 5m',

@@ -53,8 +53,18 @@ export function mayBeCutOff(code: string | undefined): boolean {
   return code === 'E_CONN_TIMEOUT' || code === 'E_DNS';
 }
 
-/** The advice to start `count` of these nodes. */
-export function startAdvice(names: readonly string[], count: number): string {
+/** The stopped voters of one set, and how many of them its majority lacks. */
+interface StoppedVoters {
+  readonly names: readonly string[];
+  readonly count: number;
+}
+
+/** The advice to start enough voters. A joint configuration has two sets, and needs a majority of each. */
+export function startAdvice(sets: readonly StoppedVoters[]): string {
+  return [...new Set(sets.map(startAdviceForSet))].join(', and also ');
+}
+
+function startAdviceForSet({ names, count }: StoppedVoters): string {
   if (count >= names.length) return `start ${names.join(' and ')}`;
   return count === 1 ? `start ${names.join(' or ')}` : `start ${count} of ${names.join(', ')}`;
 }

@@ -21,6 +21,7 @@ describe('a later incarnation', () => {
     const withOld = (hasLeader: boolean) => assess({ ...steady(), incarnation: 7, strangers: [{ ...old, hasLeader }] });
     expect(withOld(false).health).toBe('healthy');
     expect(withOld(true)).toMatchObject({ health: 'degraded', causes: [{ id: 'second-cluster' }] });
+    expect(withOld(true).causes[0]?.next?.[0]).toContain('--stale --no-discover --endpoints 10.0.0.9:7400');
   });
 
   test('warns of old nodes that keep dialling it, although they are not among the endpoints', () => {

@@ -6,7 +6,7 @@ import { parseZonedAddress } from '../../src/cli/command/flag-values.js';
 import { assess, outageOf } from '../../src/cli/findings/assess.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
-import { leaderless, steady } from './views.js';
+import { leaderless, oneDown, steady } from './views.js';
 
 const found = (view: ClusterView) => assess(view).findings.map(({ what }) => what);
 
@@ -122,8 +122,15 @@ test.each(['E_CONN_TIMEOUT', 'E_CONN_REFUSED'] as const)(
 );
 
 test('the advice says how many nodes a majority lacks', () => {
-  expect(startAdvice(['n1', 'n2', 'n3', 'n4'], 2)).toBe('start 2 of n1, n2, n3, n4');
-  expect(startAdvice(['n1', 'n2'], 2)).toBe('start n1 and n2');
+  expect(startAdvice([{ names: ['n1', 'n2', 'n3', 'n4'], count: 2 }])).toBe('start 2 of n1, n2, n3, n4');
+  expect(startAdvice([{ names: ['n1', 'n2'], count: 2 }])).toBe('start n1 and n2');
+});
+
+test('doctor does not advise a rolling restart while it would stop writes', () => {
+  const view = oneDown();
+  view.leader!.links[0]!.baseRttMs = 240;
+  const finding = assess(view).findings.find(({ id }) => id === 'short-timeout');
+  expect(finding?.next?.[0]).toMatch(/^once all voters are live, restart the nodes/);
 });
 
 test('a leader with a wrong clock is named, and its followers are not', () => {

@@ -35,6 +35,12 @@ test('a second recovery is not suggested while a survivor has only missed the pl
   expect(explainAbsence([answer(1, 'ours', 2), answer(2, 'ours', 1), silent], true).hint).toBe(hintWith('ours'));
 });
 
+test('a joint configuration that lacks both majorities needs a voter of each set', () => {
+  const asked = answer(1, 'ours', 1);
+  asked.status.confState = ConfState.create({ voters: [1, 2, 3], votersOutgoing: [1, 4, 5] });
+  expect(explainAbsence([asked], true).hint).toMatch(/^start n2 or n3, and also start n4 or n5;/);
+});
+
 test('a recovery is not suggested if a majority closes its TLS connections', () => {
   const asked = answer(1, 'ours', 1);
   const closing = members.slice(1).map(({ address }) => ({ address, error: disconnectError('closed') }));

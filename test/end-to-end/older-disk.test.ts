@@ -50,7 +50,7 @@ describe('a voter back with an older copy of its disk', () => {
     const doctor = await cluster.run<Doctor>(['doctor']);
     expect(doctor.exitCode).toBe(5);
     expect(doctor.json.data?.findings).toMatchObject([
-      { id: 'lost-entries', what: expect.stringMatching(lossOf3), next: [command] },
+      { id: 'lost-entries', what: expect.stringMatching(lossOf3), next: [expect.stringContaining(`${command} -e `)] },
     ]);
     const verify = await cluster.run(['cluster', 'verify']);
     expect([verify.exitCode, verify.json.errors[0]?.facts.join()]).toEqual([

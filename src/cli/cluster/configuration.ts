@@ -106,7 +106,7 @@ export function shortageOf(view: ClusterView) {
     isOtherIncarnation: runsInOtherIncarnation(id, view, view.strangers),
   }));
   const cause = causeOfShortage(missingVoters, shortfall, Math.min(...short.map(({ needed }) => needed)));
-  return { sets: short, missing, shortfall, cause } as const;
+  return { sets: short, missing, cause } as const;
 }
 
 /**

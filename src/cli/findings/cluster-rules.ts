@@ -217,8 +217,11 @@ function missingVoters({ view, members, data: { config } }: Facts): Cause | unde
     const set = config.joint ? ` of {${voters.toSorted((a, b) => a - b)}}` : '';
     return quorumShortage(live, voters.length, set);
   });
-  const startable = shortage.missing.filter(({ error }) => error !== undefined).map(({ name }) => name);
-  const start = startable.length === 0 ? [] : [startAdvice(startable, shortage.shortfall)];
+  const stopped = shortage.sets.flatMap(({ voters, needed, live }) => {
+    const names = shortage.missing.flatMap(({ id, name, error }) => (error && voters.includes(id) ? name : []));
+    return names.length === 0 ? [] : { names, count: needed - live };
+  });
+  const start = stopped.length === 0 ? [] : [startAdvice(stopped)];
   const advice = {
     incarnations: [...start, 'see the voters of another incarnation, below'],
     network: [cutHint, ...start, destroyedHint],

@@ -68,7 +68,8 @@ export const identityRules: Rules = {
         'each may have writes that the other lacks',
       ],
       next: [
-        `raftctl snapshot save second.snap --endpoints ${rivals[0].address}`,
+        // Discovery would lead to this cluster, if the second one has lost its leader by then.
+        `raftctl snapshot save second.snap --stale --no-discover --endpoints ${rivals[0].address}`,
         'compare their data, and stop the nodes of the wrong one',
       ],
       nodes: view.nodes.filter((node) => rivals.some(({ address }) => address === node.address)).map(({ id }) => id),

@@ -3,7 +3,7 @@ import type { ClusterView } from '../../client/index.js';
 import { isTooFar } from '../../membership/placement/distances.js';
 import { roundTripLimits, tickAdvice } from '../../membership/placement/election-timeout.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
-import { situationOf } from '../cluster/configuration.js';
+import { situationOf, toQuorumData } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import { type Facts, type Finding, type Rules, votes } from './finding.js';
 import { dialFailures, isReachedByAll } from './network-rules.js';
@@ -108,13 +108,15 @@ export function judgeTimeout(view: ClusterView): { rttMs: number; limitMs: numbe
   const longestMs = Math.max(...links.map((link) => link.rttMs));
   const trip = `the round trip of ${formatDuration(rttMs)} between ${from.name} and ${nameOf(to, view)}`;
   const isCritical = rttMs > criticalMs;
+  const { tolerates, toleratesNominal } = toQuorumData(view);
+  const when = tolerates === 0 && toleratesNominal > 0 ? 'once all voters are live, ' : '';
   const finding: Finding = {
     id: 'short-timeout',
     code: 'W_SHORT_TIMEOUT',
     severity: isCritical ? 'acts-now' : 'warning',
     what: `the election timeout of ${formatDuration(electionTimeoutMs)} is short for ${trip}`,
     evidence: ['a few lost packets can cause an election'],
-    next: [tickAdvice(longestMs, { tickMs, electionTimeoutMs })],
+    next: [when + tickAdvice(longestMs, { tickMs, electionTimeoutMs })],
     // This check does not block `wait healthy`, which the rolling restart needs.
     checks: isCritical ? { network: 'warn' } : {},
     nodes: [from.id, to],

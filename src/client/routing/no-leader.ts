@@ -111,21 +111,13 @@ function noLeader(
   const hint = fenced.length > 0 ? 'raftctl doctor' : moved[0] && joinHint(moved[0]);
 
   const sets = [conf.voters, conf.votersOutgoing].filter((set) => set.length > 0);
-  for (const set of sets) {
-    const missing = set.filter((id) => fenced.includes(id) || !isRunning(id, memberOf(id, known).address, probes));
-    const up = set.length - missing.length;
-    const needed = majority(set.length);
-    if (up >= needed || !everyVoterAsked) continue;
-    const message = `no leader — ${quorumShortage(up, set.length, sets.length === 1 ? '' : ` of {${set}}`)}`;
-    // Starting does not help a node that already runs, without its data or in another cluster.
-    const stopped = missing.filter(
-      (id) =>
-        !probes.some(
-          (probe) => isAnswer(probe) && probe.status.id === id && probe.address === memberOf(id, known).address,
-        ),
-    );
-    const names = stopped.map((id) => memberOf(id, known).name);
-    const start = hint ?? (up + stopped.length < needed ? 'raftctl doctor' : startAdvice(names, needed - up));
+  const short = sets.map((set) => countVoters(set, known, probes, fenced)).filter(({ count }) => count > 0);
+  if (short[0] !== undefined && everyVoterAsked) {
+    const { set, missing, count } = short[0];
+    const shortage = quorumShortage(set.length - missing.length, set.length, sets.length === 1 ? '' : ` of {${set}}`);
+    const message = `no leader — ${shortage}`;
+    const start =
+      hint ?? (short.some(({ names, count }) => names.length < count) ? 'raftctl doctor' : startAdvice(short));
     const missingVoters = missing.map((id) => toMissingVoter(id, known, probes));
     const error = (hint: string) => new RaftctlError('E_NO_QUORUM', message, { facts, retryable: true, hint });
     // The majority of a fenced or moved node may be running elsewhere.
@@ -137,7 +129,7 @@ function noLeader(
       certificates: `${distrustHint}; if not, ${start}; ${destroyedHint}`,
       stopped: `${start}; quorum lost? raftctl recover --help`,
     };
-    return error(hints[causeOfShortage(missingVoters, needed - up, needed)]);
+    return error(hints[causeOfShortage(missingVoters, count, majority(set.length))]);
   }
   const voters = statuses.filter(({ id }) => sets.flat().includes(id));
   const arePaused = everyVoterAsked && voters.every(({ electionsPaused }) => electionsPaused);
@@ -148,6 +140,16 @@ function noLeader(
   const remedy = arePaused && voters[0] ? `node election resume ${voters[0].id}` : next;
   const details = { facts, retryable: true, hint: hint ?? `raftctl ${remedy}` };
   return new RaftctlError('E_NO_LEADER', 'no leader, although enough voters may be there to elect one', details);
+}
+
+/** The missing voters of a set, the names of those that could be started, and how many its majority lacks. */
+function countVoters(set: readonly number[], known: NodeStatus, probes: readonly Probe[], fenced: readonly number[]) {
+  const missing = set.filter((id) => fenced.includes(id) || !isRunning(id, memberOf(id, known).address, probes));
+  // Starting does not help a node that already runs, without its data or in another cluster.
+  const answers = (id: number) =>
+    probes.some((probe) => isAnswer(probe) && probe.status.id === id && probe.address === memberOf(id, known).address);
+  const names = missing.filter((id) => !answers(id)).map((id) => memberOf(id, known).name);
+  return { set, missing, names, count: majority(set.length) - (set.length - missing.length) };
 }
 
 function toMissingVoter(id: number, known: NodeStatus, probes: readonly Probe[]): MissingVoter {
