@@ -7,7 +7,7 @@ interface PeerFacts {
   /** Highest acknowledged index; undefined until a new leader has found it. */
   readonly match: number | undefined;
   readonly state: 'probe' | 'replicate' | 'snapshot';
-  /** It lacks an entry that was committed an election timeout ago, so a transfer to it would time out. */
+  /** The node lacks an entry that was committed an election timeout ago, so a transfer to it would time out. */
   readonly isTooLateToLead?: boolean;
 }
 

@@ -239,7 +239,7 @@ export async function untilLinked(context: NodeContext, candidates = successors(
 
 /**
  * Gives a voter an election timeout to catch up. Writes continue meanwhile, unlike during a transfer.
- * It also waits for the entries that are committed now: a new leader cannot yet tell that a voter is slow.
+ * The wait also covers the entries that are committed now, because a new leader cannot yet tell that a voter is slow.
  * @throws RaftctlError as `requireLeader` and `checkTarget`; E_TARGET_LAG if it still lacks old entries
  */
 export async function requireCaughtUp(context: NodeContext, target: number): Promise<void> {
