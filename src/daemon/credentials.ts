@@ -78,6 +78,7 @@ export class Credentials {
       get endsMs() {
         return shown()?.endsMs ?? 0;
       },
+      covers: (address) => shown()?.covers(address) ?? false,
       mismatch: (address, names) => shown()?.mismatch(address, names),
     };
   }
@@ -97,7 +98,7 @@ export class Credentials {
   watch(observer: CredentialsObserver, pollMs = credentialsPollMs): void {
     this.#observer = observer;
     const { address } = observer;
-    if (this.tls !== undefined && address !== undefined && !covers(this.tls, address)) {
+    if (this.tls !== undefined && address !== undefined && !this.tls.shown.covers(address)) {
       const { names } = this.tls.shown;
       this.source.logger.warn('the certificate does not name this node’s address: callers will refuse it there', {
         address,
@@ -170,7 +171,7 @@ export class Credentials {
     const problem = before.issuers.length > 0 ? await handshakeProblem(tls) : undefined;
     if (problem !== undefined) throw new RaftctlError('E_TLS', `TLS refuses the certificate ${files.cert} ${problem}`);
     const address = this.#observer?.address;
-    if (address !== undefined && covers(before, address) && !covers(tls, address)) {
+    if (address !== undefined && before.shown.covers(address) && !tls.shown.covers(address)) {
       const message = `the certificate ${files.cert} does not name ${address}; if the node moves, name both addresses`;
       throw new RaftctlError('E_TLS', message);
     }
@@ -179,10 +180,6 @@ export class Credentials {
     const trusted = new Set(tls.authorities.map(({ fingerprint256 }) => fingerprint256));
     if (before.authorities.some((old) => !trusted.has(old.fingerprint256))) this.#observer?.onAuthorityRemoved?.();
   }
-}
-
-function covers({ shown }: TlsMaterial, address: string): boolean {
-  return shown.mismatch(address, shown.names) === undefined;
 }
 
 function shortIds(certificates: readonly X509Certificate[] = []): string[] {

@@ -6,6 +6,7 @@ import {
   connect,
   createSecureContext,
   createServer,
+  type PeerCertificate,
   type SecureContext,
   type SecureContextOptions,
 } from 'node:tls';
@@ -105,22 +106,25 @@ export function nodeCertificate({ cert, authorities }: Pick<TlsMaterial, 'cert' 
   const { subjectAltName = '' } = certificate;
   const [, ...chain] = certificatesIn({ name: 'the certificate file', bytes: cert });
   const names = subjectAltName === '' ? [] : subjectAltName.split(', ');
+  const whole = certificate.toLegacyObject();
   return {
     names: names.slice(0, certificateNamesMax),
     endsMs: endOf(certificate, [...chain, ...authorities]),
-    mismatch: (address, shown) => {
-      const subjectaltname = shown.join(', ');
-      // The check reads only these fields.
-      const certificate = { subject: {}, subjectaltname } as Parameters<typeof checkServerIdentity>[1];
-      const { host = '' } = parseAddress(address) ?? {};
-      try {
-        return checkServerIdentity(host, certificate)?.message;
-      } catch (thrown) {
-        // The names come from another node and may be malformed.
-        return messageOf(thrown);
-      }
-    },
+    covers: (address) => mismatchAt(address, whole) === undefined,
+    // The check reads only these fields.
+    mismatch: (address, shown) =>
+      mismatchAt(address, { subject: {}, subjectaltname: shown.join(', ') } as PeerCertificate),
   };
+}
+
+function mismatchAt(address: string, certificate: PeerCertificate): string | undefined {
+  const { host = '' } = parseAddress(address) ?? {};
+  try {
+    return checkServerIdentity(host, certificate)?.message;
+  } catch (thrown) {
+    // The names may come from another node, and be malformed.
+    return messageOf(thrown);
+  }
 }
 
 const certificateNamesMax = 64;

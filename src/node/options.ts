@@ -129,6 +129,8 @@ export interface NodeCertificate {
   readonly names: readonly string[];
   /** Expiry, in milliseconds since the Unix epoch. */
   readonly endsMs: number;
+  /** Whether TLS accepts this certificate at HOST:PORT. It may do so by the common name, which `names` lacks. */
+  covers(address: string): boolean;
   /** Why TLS would reject a certificate with these names at HOST:PORT; undefined if it would not. */
   mismatch(address: string, names: readonly string[]): string | undefined;
 }

@@ -54,6 +54,19 @@ describe('the certificate of a node', () => {
     expect(mismatch('n4.example:7400', [])).toBeDefined();
   });
 
+  test('covers every address that TLS accepts, even if the announced names lack it', () => {
+    const certified = (hosts: string[]) => {
+      const { cert } = authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 1 }, 1, hosts);
+      return nodeCertificate({ cert: Buffer.from(cert), authorities: [] });
+    };
+    const many = certified(Array.from({ length: 100 }, (_, n) => `n${n}.example`));
+    expect(many.names).not.toContain('DNS:n99.example');
+    expect(many.covers('n99.example:7400')).toBe(true);
+    expect(many.covers('n100.example:7400')).toBe(false);
+    // Without DNS names, TLS uses the common name.
+    expect(certified(['127.0.0.1']).covers('test:7400')).toBe(true);
+  });
+
   test('does not match if its names are malformed', async () => {
     const { mismatch } = nodeCertificate(await readTlsFiles(files, 1));
     expect(mismatch('n4.example:7400', ['DNS:"n4.example'])).toBeDefined();

@@ -2,13 +2,13 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { MemoryCluster } from './memory-cluster.js';
 
 let cluster: MemoryCluster;
-let certificate: { names: string[]; endsMs: number; mismatch: (address: string) => string | undefined };
+let certificate: { names: string[]; endsMs: number; covers: () => boolean; mismatch: () => undefined };
 
 const leader = async () => (await cluster.leader()).node;
 
 beforeEach(async () => {
   cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
-  certificate = { names: [], endsMs: Number.MAX_SAFE_INTEGER, mismatch: () => undefined };
+  certificate = { names: [], endsMs: Number.MAX_SAFE_INTEGER, covers: () => true, mismatch: () => undefined };
   cluster.certificates.set(2, certificate);
   await cluster.crash(2);
   await cluster.start(2);
@@ -30,7 +30,7 @@ test('a leader whose certificate expires hands over, and leads again only after 
 });
 
 test('a leader whose certificate does not name its address hands over', async () => {
-  certificate.mismatch = (address) => `${address} is not in the list`;
+  certificate.covers = () => false;
   await cluster.until(() => !cluster.at(2).node.isLeader() || undefined);
   await expect((await leader()).transferLeader(2, undefined)).rejects.toMatchObject({ code: 'E_TARGET_DECLINES' });
 });

@@ -51,7 +51,7 @@ export class Candidacy {
     if (certificate.endsMs < wallClock()) return 'the certificate has expired';
     // During a move, the certificate may name only the listed address, or only the advertised one.
     const addresses = [address, this.context.memberById(id)?.address ?? address];
-    const isNamed = addresses.some((one) => certificate.mismatch(one, certificate.names) === undefined);
+    const isNamed = addresses.some((one) => certificate.covers(one));
     return isNamed || this.context.members.length < 2 ? undefined : `the certificate does not name ${address}`;
   }
 
