@@ -10,6 +10,7 @@ import type { ClientContext } from './routing/context.js';
 import { explainAbsence, ofRunningNode } from './routing/no-leader.js';
 import type { Answer, LedBy, Probe } from './routing/survey.js';
 import {
+  answersAt,
   electionPollMs,
   errorAt,
   isAnswer,
@@ -31,6 +32,8 @@ export interface NodeView {
   readonly status: NodeStatus | undefined;
   /** Whether the node is known to run, even if it does not answer this client. */
   readonly isRunning: boolean;
+  /** Whether it has answered this client at `address`, and not only at another one. Absent for etcd. */
+  readonly answersAtListedAddress?: boolean;
   readonly rttMs: number | undefined;
   /** How far its wall clock is ahead of this machine's. */
   readonly clockAheadMs: number | undefined;
@@ -270,5 +273,6 @@ function nodeView(id: number, member: Member | undefined, probes: readonly Probe
   const runs = status !== undefined || isRunning(id, address, probes);
   const failure = status === undefined ? errorAt(address, probes) : undefined;
   const error = failure && runs ? ofRunningNode(name, failure) : failure;
-  return { id, name, address, member, status, isRunning: runs, rttMs, clockAheadMs, error };
+  const answersAtListedAddress = answersAt(id, address, answers);
+  return { id, name, address, member, status, isRunning: runs, answersAtListedAddress, rttMs, clockAheadMs, error };
 }

@@ -20,8 +20,8 @@ interface CredentialsSource {
 }
 
 interface CredentialsObserver {
-  /** The HOST:PORT that the node advertises. */
-  readonly address?: string;
+  /** The HOST:PORT at which callers dial the node. */
+  address?(): string;
   onTls(tls: TlsMaterial): void;
   /** Called after `onTls`, if an authority is no longer trusted. */
   onAuthorityRemoved?(): void;
@@ -97,7 +97,7 @@ export class Credentials {
   /** Starts polling the files. */
   watch(observer: CredentialsObserver, pollMs = credentialsPollMs): void {
     this.#observer = observer;
-    const { address } = observer;
+    const address = observer.address?.();
     if (this.tls !== undefined && address !== undefined && !this.tls.shown.covers(address)) {
       const { names } = this.tls.shown;
       this.source.logger.warn('the certificate does not name this node’s address: callers will refuse it there', {
@@ -170,7 +170,7 @@ export class Credentials {
     }
     const problem = before.issuers.length > 0 ? await handshakeProblem(tls) : undefined;
     if (problem !== undefined) throw new RaftctlError('E_TLS', `TLS refuses the certificate ${files.cert} ${problem}`);
-    const address = this.#observer?.address;
+    const address = this.#observer?.address?.();
     if (address !== undefined && before.shown.covers(address) && !tls.shown.covers(address)) {
       const message = `the certificate ${files.cert} does not name ${address}; if the node moves, name both addresses`;
       throw new RaftctlError('E_TLS', message);

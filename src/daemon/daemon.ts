@@ -173,7 +173,9 @@ class RunningDaemon implements Daemon {
     // The listener checks only the connections that it has accepted.
     const onAuthorityRemoved = () => this.#transport.reconnect('an authority is no longer trusted');
     const onTls = (tls: TlsMaterial) => listener.secureWith(tls);
-    credentials.watch({ address: advertise ?? this.address, onTls, onAuthorityRemoved, onPoll }, credentialsPollMs);
+    // Callers dial the address in the member list, which may differ from the advertised one.
+    const address = () => node.status().address;
+    credentials.watch({ address, onTls, onAuthorityRemoved, onPoll }, credentialsPollMs);
     logger.info('serving', { address: this.address, metrics: this.metricsAddress, tls: credentials.tls !== undefined });
   }
 

@@ -171,3 +171,9 @@ test('the hint is not to wait if the running voters do not reach each other', ()
   });
   expect(explainAbsence(probes, true)).toMatchObject({ code: 'E_NO_LEADER', hint: 'raftctl doctor' });
 });
+
+test('a running node that was not asked is not said to refuse this client', () => {
+  const view = steady();
+  const nodes = view.nodes.map((node) => (node.id === 2 ? { ...node, status: undefined, error: undefined } : node));
+  expect(found({ ...view, nodes })).toEqual(['n2 answers the leader, but is at none of the addresses that were asked']);
+});

@@ -208,6 +208,17 @@ describe('a client of three nodes', () => {
     expect(nodes[0].requests('transferLeader').length).toBe(1);
   });
 
+  test('does not speak of a lost answer if the leader says that a transfer still runs', async () => {
+    nodes[0].on(
+      'transferLeader',
+      () => new RaftctlError('E_TRANSFER_TIMEOUT', 'it still runs', { changed: 'unknown' }),
+    );
+    expect(await errorOf(client.transferLeader(2))).toMatchObject({
+      code: 'E_OUTCOME_UNKNOWN',
+      message: 'it still runs',
+    });
+  });
+
   test('gives up early without a quorum, and lists the voters', async () => {
     withoutLeader(nodes);
     nodes[1].stop();

@@ -15,6 +15,14 @@ function answer(id: number, clusterId: string, incarnation: number) {
   return { address: `10.0.0.${id}:7400`, status, rttMs: 1, clockAheadMs: undefined, isForeign: clusterId !== 'ours' };
 }
 
+/** A probe at `address` of node 1, which is listed by name, advertises an IP address, and has lost a link. */
+function withTwoAddresses(address: string) {
+  const probe = { ...answer(1, 'ours', 1), address };
+  const links = [{ id: 2, connected: false }];
+  Object.assign(probe.status, { address: 'n1.example:7400', saysAddress: '10.0.9.1:7400', links });
+  return probe;
+}
+
 test('a voter of another cluster or incarnation is reported as up, with the reason', () => {
   const probes = [answer(1, 'ours', 2), answer(2, 'ours', 1), answer(3, 'theirs', 1)];
   expect(explainAbsence(probes, true)).toMatchObject({
@@ -66,9 +74,13 @@ test('a recovery is not suggested to a node that knows of a later incarnation', 
 });
 
 test('nodes that have moved are told to join first, and to recover only if machines are destroyed', () => {
-  const moved = answer(1, 'ours', 1);
-  Object.assign(moved.status, { saysAddress: '10.0.9.1:7400', links: [{ id: 2, connected: false }] });
-  expect(explainAbsence([moved], true).hint).toMatch(/^start .* --join 10.0.9.1:7400; only if .* destroyed/);
+  expect(explainAbsence([withTwoAddresses('10.0.9.1:7400')], true).hint).toMatch(
+    /^start .* --join 10.0.9.1:7400; only if .* destroyed/,
+  );
+});
+
+test('a node that answers at its listed address has not moved, even if it advertises another', () => {
+  expect(explainAbsence([withTwoAddresses('n1.example:7400')], true).hint).toMatch(/^start n2 or n3/);
 });
 
 test('the warning of a cut network stays if the only node that answers has lost entries', () => {

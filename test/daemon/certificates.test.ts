@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ChannelCredentials } from '@grpc/grpc-js';
@@ -16,6 +16,7 @@ import {
   MemberServiceClient,
   MemberServiceService,
 } from '../../src/gen/raftctl/v1/member.js';
+import { afterThisTest } from '../clean-up.js';
 import { ownConnection, unary } from '../control/control-server.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
@@ -70,6 +71,27 @@ describe('the certificate of a node', () => {
   test('does not match if its names are malformed', async () => {
     const { mismatch } = nodeCertificate(await readTlsFiles(files, 1));
     expect(mismatch('n4.example:7400', ['DNS:"n4.example'])).toBeDefined();
+  });
+
+  test('is renewed if it names the address in the member list, even if it lacks the advertised one', async () => {
+    const options = { id: 1, dataDir: join(folder, 'n1'), listen: '127.0.0.1:0', tls: files, config: { tickMs: 20 } };
+    daemon = await startDaemon(options, silentLogger);
+    const address = daemon.address.replace('127.0.0.1', 'localhost');
+    const admin = authority.certify({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'ops' });
+    const tls = { ca: Buffer.from(authority.cert), cert: Buffer.from(admin.cert), key: Buffer.from(admin.key) };
+    const client = createClient({ endpoints: [address], tls });
+    afterThisTest(() => client.close());
+    await client.bootstrap({ clusterId: testClusterId, name: 'test', voters: [{ id: 1, address }], learners: [] });
+    await client.kv.put('a', '1');
+    const problemWith = async (host: string) => {
+      const { cert, key } = authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 1 }, 1, [host]);
+      writeFileSync(files.cert, cert);
+      writeFileSync(files.key, key);
+      await daemon?.reloadCredentials();
+      return (await client.view()).leader?.credentialsProblem;
+    };
+    expect(await problemWith('127.0.0.1')).toContain(`does not name ${address}`);
+    expect(await problemWith('localhost')).toBeUndefined();
   });
 
   test('keeps a node out whose certificate is not for the address at which it would be dialled', async () => {

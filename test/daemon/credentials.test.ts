@@ -119,7 +119,7 @@ describe('credentials', () => {
 
   test('a certificate for another address is ignored, because clients would refuse it', async () => {
     const credentials = await open();
-    credentials.watch({ address: '127.0.0.1:7400', onTls: () => {}, onPoll: () => {} });
+    credentials.watch({ address: () => '127.0.0.1:7400', onTls: () => {}, onPoll: () => {} });
     const { cert, key } = authority.certify(node, 1, ['10.0.0.1']);
     writeFileSync(tls.cert, cert);
     writeFileSync(tls.key, key);
@@ -131,7 +131,7 @@ describe('credentials', () => {
 
   test('a node that starts with a certificate for another address warns', async () => {
     const credentials = await open();
-    credentials.watch({ address: '10.0.0.1:7400', onTls: () => {}, onPoll: () => {} });
+    credentials.watch({ address: () => '10.0.0.1:7400', onTls: () => {}, onPoll: () => {} });
     credentials.stop();
     expect(logger.warnings).toMatchObject([{ message: expect.stringContaining('does not name') }]);
   });

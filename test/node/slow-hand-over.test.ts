@@ -39,6 +39,17 @@ test('a leader behind full lines is drained in one attempt, after its writes hav
   await Promise.all(writes);
 });
 
+test('a drain that fails behind uncommitted writes names them', async () => {
+  delay(MessageType.APPEND_RESPONSE, 4, 1);
+  const write = put(cluster.at(1), 'a');
+  await leaderAfter(0.5);
+  await expect(node(1).drain()).rejects.toMatchObject({
+    code: 'E_REFUSED',
+    facts: expect.arrayContaining([expect.stringContaining('earlier writes still wait')]),
+  });
+  await write;
+});
+
 test('a voter behind a full line may take over, if no other voter gets the entries sooner', async () => {
   const writes = await fillBothLines();
   expect(await node(1).transferLeader(3, undefined)).toMatchObject({ to: 3 });

@@ -224,6 +224,7 @@ describe('a transfer of the leadership', () => {
     await expect(transfer).rejects.toMatchObject({
       code: 'E_TRANSFER_TIMEOUT',
       changed: 'unknown',
+      message: expect.stringContaining('still runs'),
       facts: expect.arrayContaining([`node ${others[0]}: connected`]),
     });
   });

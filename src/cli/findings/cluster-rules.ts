@@ -6,7 +6,7 @@ import { joinHint, movedNodes, movedText } from '../../client/routing/moved-node
 import { isCertificateExpired } from '../../client/routing/status-error.js';
 import { STOPPED, tolerance } from '../../membership/tolerance.js';
 import { judgeSituation, without } from '../../membership/what-if.js';
-import { nameOf, statusesOf } from '../cluster/cluster-data.js';
+import { nameOf } from '../cluster/cluster-data.js';
 import { membersIn, shortageOf, situationOf } from '../cluster/configuration.js';
 import { formatIds } from '../terminal/units.js';
 import { type Facts, type Finding, nodeLine, type Rules, shutOut, votes } from './finding.js';
@@ -178,7 +178,7 @@ function laterIncarnation({ data: { leader, nodes, copies } }: Facts): Cause | u
 }
 
 function changedAddresses({ view, data }: Facts): Cause | undefined {
-  const moved = movedNodes(statusesOf(view));
+  const moved = movedNodes(view.nodes);
   if (data.leader !== null || moved[0] === undefined) return undefined;
   return {
     id: 'moved-node',

@@ -25,7 +25,7 @@ export const networkRules: Rules = {
   /** Without a leader the member list cannot be changed. `clusterRules` has the advice for that case. */
   *addresses({ view, data, extra }) {
     if (data.leader === null) return;
-    const cutOff = movedNodes(statusesOf(view));
+    const cutOff = movedNodes(view.nodes);
     for (const { id, address: listed, saysAddress: address } of statusesOf(view)) {
       const isCutOff = cutOff.some((node) => node.id === id);
       const isMisplaced = extra?.misplaced?.some((node) => node.id === id);
@@ -58,8 +58,9 @@ export const networkRules: Rules = {
 
   /** Nodes that are down, removed or moved, or have lost entries, have findings of their own. */
   *brokenLinks({ view, members }) {
+    const moved = movedNodes(view.nodes).map(({ id }) => id);
     const peers = statusesOf(view).filter(
-      (status) => members.some(({ id }) => id === status.id) && !status.lost && movedNodes([status]).length === 0,
+      (status) => members.some(({ id }) => id === status.id) && !status.lost && !moved.includes(status.id),
     );
     for (const node of peers) {
       for (const peer of peers) {

@@ -23,7 +23,9 @@ export const nodeRules = {
       const finding = { code: 'W_UNREACHABLE', nodes: [id], checks, forMs: lastSeenMs } as const;
       const reason = error === null ? '' : ` (${error.message})`;
       if (running && progress?.recentActive !== false) {
-        const what = `${name} ${progress ? 'answers the leader' : 'runs'}, but does not serve this client${reason}`;
+        const problem =
+          error === null ? 'is at none of the addresses that were asked' : `does not serve this client${reason}`;
+        const what = `${name} ${progress ? 'answers the leader' : 'runs'}, but ${problem}`;
         const next = [view.nodes.find((node) => node.id === id)?.error?.hint ?? `raftctl node show ${id}`];
         // Other clients probably refuse the same certificate, so none of them can write.
         const severity = role === 'leader' && error?.code === 'E_TLS' ? 'acts-now' : 'warning';

@@ -283,6 +283,15 @@ class Call<Result> implements UnansweredChange {
       const facts = [...cause.facts, `an attempt before it was sent to ${this.#lostAt}, and its answer was lost`];
       return cause.changed === 'yes' ? cause : cause.with({ facts, changed: 'unknown', cause });
     }
+    // The node has answered, and its message says what is open.
+    if (cause.code === 'E_TRANSFER_TIMEOUT') {
+      return new RaftctlError('E_OUTCOME_UNKNOWN', cause.message, {
+        facts: cause.facts,
+        changed: 'unknown',
+        hint: this.hint,
+        cause,
+      });
+    }
     const request = this.write?.requestId === undefined ? [] : [`request ${this.write.requestId}`];
     const facts = [...request, `sent to ${this.#lostAt}`, `then: ${cause.message}`, ...cause.facts];
     const message = 'sent the change, then lost the answer — it may or may not have been applied';

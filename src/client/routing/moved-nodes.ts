@@ -11,8 +11,16 @@ export interface MovedNode {
   readonly listed: string;
 }
 
-/** The moved nodes that have a broken link, sorted by id. */
-export function movedNodes(statuses: readonly NodeStatus[]): MovedNode[] {
+interface SeenNode {
+  readonly status: NodeStatus | undefined;
+  readonly answersAtListedAddress?: boolean;
+}
+
+/** The moved nodes that have a broken link, sorted by id. A node whose two addresses both work has not moved. */
+export function movedNodes(nodes: readonly SeenNode[]): MovedNode[] {
+  const statuses = nodes.flatMap(({ status, answersAtListedAddress }) =>
+    answersAtListedAddress ? [] : (status ?? []),
+  );
   const moved = statuses.flatMap(({ id, name, address: listed, saysAddress: address, leader, links }) => {
     const isLost = leader === 0 && links.some(({ connected }) => !connected);
     return isLost && address !== undefined ? { id, name: nameOrDefault(id, name), address, listed } : [];

@@ -17,7 +17,7 @@ import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
 import { joinHint, movedNodes, movedText } from './moved-nodes.js';
 import { hasHungUp, mayDistrust, startHint } from './status-error.js';
-import { answersOf, errorAt, isAnswer, isRunning, leaderIn, newestFirst, type Probe } from './survey.js';
+import { answersAt, answersOf, errorAt, isAnswer, isRunning, leaderIn, newestFirst, type Probe } from './survey.js';
 
 /** Explains why no leader answered a survey. */
 export function explainAbsence(probes: readonly Probe[], everyVoterAsked: boolean): RaftctlError {
@@ -106,7 +106,9 @@ function noLeader(
 ): RaftctlError {
   const statuses = answersOf(probes).map(({ status }) => status);
   const fenced = statuses.filter((node) => node.supersededBy !== undefined || node.lost).map(({ id }) => id);
-  const moved = movedNodes(statuses);
+  const moved = movedNodes(
+    statuses.map((status) => ({ status, answersAtListedAddress: answersAt(status.id, status.address, probes) })),
+  );
   const facts = [...voterFacts(conf, known, probes), ...moved.map(movedText)];
   const hint = fenced.length > 0 ? 'raftctl doctor' : moved[0] && joinHint(moved[0]);
 
@@ -146,9 +148,8 @@ function noLeader(
 function countVoters(set: readonly number[], known: NodeStatus, probes: readonly Probe[], fenced: readonly number[]) {
   const missing = set.filter((id) => fenced.includes(id) || !isRunning(id, memberOf(id, known).address, probes));
   // Starting does not help a node that already runs, without its data or in another cluster.
-  const answers = (id: number) =>
-    probes.some((probe) => isAnswer(probe) && probe.status.id === id && probe.address === memberOf(id, known).address);
-  const names = missing.filter((id) => !answers(id)).map((id) => memberOf(id, known).name);
+  const stopped = missing.filter((id) => !answersAt(id, memberOf(id, known).address, probes));
+  const names = stopped.map((id) => memberOf(id, known).name);
   return { set, missing, names, count: majority(set.length) - (set.length - missing.length) };
 }
 

@@ -201,6 +201,11 @@ export function hasCluster(probe: Probe): boolean {
   return isAnswer(probe) && probe.status.clusterId !== '';
 }
 
+/** Whether node `id` has answered at this address. */
+export function answersAt(id: number, address: string | undefined, probes: readonly Probe[]): boolean {
+  return probes.some((probe) => isAnswer(probe) && probe.status.id === id && probe.address === address);
+}
+
 /** Why the probe of an address failed; undefined if it succeeded or was not made. */
 export function errorAt(address: string | undefined, probes: readonly Probe[]): RaftctlError | undefined {
   const found = probes.find((probe) => probe.address === address);

@@ -96,6 +96,11 @@ export class PeerProgresses {
     return id !== this.options.id && match < this.commits[0]!;
   }
 
+  /** Whether an entry that was appended an election timeout ago is not committed yet. */
+  hasBacklog(commit: number): boolean {
+    return commit < this.lastIndexes.slice(-this.options.config.electionTicks)[0]!;
+  }
+
   /** How long a peer has answered heartbeats but no append; undefined unless that is several election timeouts. */
   stalledMs(id: number): number | undefined {
     const ticks = this.samples.get(id)?.stillTicks ?? 0;

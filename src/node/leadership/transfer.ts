@@ -301,24 +301,34 @@ function noSuccessorError(context: NodeContext, failures: readonly string[]): Ra
   const otherHint = isAnyTooFar ? 'raftctl check net' : 'raftctl status';
   const hint = declining ? whyDeclines(context, declining.id).hint : otherHint;
   const message = `there is no other voter that node ${options.id} could hand over to: it remains the leader`;
-  return new RaftctlError('E_REFUSED', message, { facts: [...failures, ...others], hint });
+  return new RaftctlError('E_REFUSED', message, { facts: [...failures, ...others, ...backlogFacts(context)], hint });
 }
 
 function timeoutError(context: NodeContext, target: number, startedMs: number, oldTerm: number): RaftctlError {
   const { from, to, term, elapsedMs } = resultOf(context, startedMs);
-  const ended = `leadership transfer to node ${target} ended after ${formatDuration(elapsedMs)}`;
+  const elapsed = formatDuration(elapsedMs);
   const outcome = to === 0 ? 'no leader is known' : `node ${to} is ${to === from ? 'still leader' : 'leader now'}`;
   const link = context.linkTo(target);
   // The caller's deadline does not end the transfer.
   const isRunning = context.core.raft.leadTransferee === target;
-  return new RaftctlError('E_TRANSFER_TIMEOUT', `${ended} — outcome checked: ${outcome}, in term ${term}`, {
+  const state = isRunning
+    ? `still runs after ${elapsed}`
+    : `ended after ${elapsed} — outcome checked: ${outcome}, in term ${term}`;
+  return new RaftctlError('E_TRANSFER_TIMEOUT', `leadership transfer to node ${target} ${state}`, {
     facts: [
       `leader: ${to === 0 ? 'none known' : `node ${to}`}, term ${term}; before: node ${from}, term ${oldTerm}`,
       `node ${target}: ${link?.connected ? 'connected' : link?.error || 'not connected'}`,
+      ...backlogFacts(context),
+      ...(isRunning ? ['to wait for the result next time, raise --timeout'] : []),
     ],
     changed: to === 0 || isRunning ? 'unknown' : to === from && term === oldTerm ? 'no' : 'yes',
     hint: retryHint(target),
   });
+}
+
+function backlogFacts({ isLeader, quorum, progresses, core }: NodeContext): string[] {
+  const hasBacklog = isLeader && quorum.isReachable && progresses.hasBacklog(core.raft.raftLog.committed);
+  return hasBacklog ? ['earlier writes still wait for their commit: if the lines are full, write less'] : [];
 }
 
 function lagError(target: number, lag: string): RaftctlError {
