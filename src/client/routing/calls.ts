@@ -283,14 +283,9 @@ class Call<Result> implements UnansweredChange {
       const facts = [...cause.facts, `an attempt before it was sent to ${this.#lostAt}, and its answer was lost`];
       return cause.changed === 'yes' ? cause : cause.with({ facts, changed: 'unknown', cause });
     }
-    // The node has answered, and its message says what is open.
+    // No answer was lost: the node has said that the transfer has no result yet.
     if (cause.code === 'E_TRANSFER_TIMEOUT') {
-      return new RaftctlError('E_OUTCOME_UNKNOWN', cause.message, {
-        facts: cause.facts,
-        changed: 'unknown',
-        hint: this.hint,
-        cause,
-      });
+      return new RaftctlError('E_OUTCOME_UNKNOWN', cause.message, { ...cause, hint: this.hint, cause });
     }
     const request = this.write?.requestId === undefined ? [] : [`request ${this.write.requestId}`];
     const facts = [...request, `sent to ${this.#lostAt}`, `then: ${cause.message}`, ...cause.facts];

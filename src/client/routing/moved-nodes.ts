@@ -16,7 +16,7 @@ interface SeenNode {
   readonly answersAtListedAddress?: boolean;
 }
 
-/** The moved nodes that have a broken link, sorted by id. A node whose two addresses both work has not moved. */
+/** The moved nodes that have a broken link, sorted by id. A node that answers at its listed address has not moved. */
 export function movedNodes(nodes: readonly SeenNode[]): MovedNode[] {
   const statuses = nodes.flatMap(({ status, answersAtListedAddress }) =>
     answersAtListedAddress ? [] : (status ?? []),

@@ -91,7 +91,7 @@ export class PeerProgresses {
     return id !== this.options.id && match < this.lastIndexes[0]!;
   }
 
-  /** Whether a peer lacks an entry that was committed an election timeout ago. A transfer waits only that long. */
+  /** Whether a peer lacks an entry that was committed an election timeout ago. */
   isTooLateToLead(id: number, match: number): boolean {
     return id !== this.options.id && match < this.commits[0]!;
   }
