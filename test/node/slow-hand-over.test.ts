@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { put } from './calls.js';
+import { change, peers, sets } from './changes/changes.js';
 import { tickMs } from './cluster-clock.js';
 import { cluster, inZones, leaderAfter, node, prefer } from './zones.js';
 
@@ -67,6 +68,16 @@ test.each([
   expect(node(1).status().transferee).toBe(0);
   await handedOver;
   expect(node(3).isLeader()).toBe(true);
+});
+
+test('a new leader does not refuse a plan whose successor is only a moment behind', async () => {
+  delay(MessageType.APPEND, 0.5, 3);
+  await put(cluster.at(1), 'a');
+  await node(1).transferLeader(2, undefined);
+  // The leader learns the position of node 3 before that node gets the write.
+  node(2)['context'].core.raft.tracker.progress.get(3)!.matched = 1;
+  const [planned] = await change(cluster.at(2), { learners: sets(4), peers: peers(4), leaderAfter: 3, dryRun: true });
+  expect(planned?.plan?.checks.find(({ id }) => id === 'leader-removed')?.message).toContain('hands over to n3');
 });
 
 test('the leader can be kept in place while its link to another voter keeps breaking', async () => {

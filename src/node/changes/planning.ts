@@ -34,12 +34,13 @@ export function planningFacts(context: NodeContext, announcements: Announcements
   const { id, store, config } = context.options;
   const { raft } = context.core;
   const { confState, configIndex } = context.applied;
+  const { progresses } = context;
   const progress = new Map(
     [...raft.tracker.progress]
       .filter(([peer]) => peer !== id)
       .map(([peer, progress]) => {
         const match = knownMatch(progress);
-        const isTooLateToLead = match !== undefined && context.progresses.isTooLateToLead(peer, match);
+        const isTooLateToLead = match !== undefined && progresses.hasHistory && progresses.isTooLateToLead(peer, match);
         return [peer, { match, state: progress.state, isTooLateToLead }];
       }),
   );

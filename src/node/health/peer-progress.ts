@@ -91,7 +91,12 @@ export class PeerProgresses {
     return id !== this.options.id && match < this.lastIndexes[0]!;
   }
 
-  /** Whether a peer lacks an entry that was committed an election timeout ago. */
+  /** Whether this node has led for an election timeout. Until then, a peer may only seem too late to lead. */
+  get hasHistory(): boolean {
+    return this.commits.length >= this.options.config.electionTicks;
+  }
+
+  /** Whether a peer lacks an entry that was committed an election timeout ago, or before this leadership. */
   isTooLateToLead(id: number, match: number): boolean {
     return id !== this.options.id && match < this.commits[0]!;
   }
