@@ -91,7 +91,8 @@ function hasSteadyMajority(facts: PlanningFacts, voters: readonly number[], need
 }
 
 function whyNotLive(facts: PlanningFacts, id: number): string {
-  return facts.said.get(id)?.space === SpaceLevel.FULL ? 'has a full disk' : 'is not live';
+  if (facts.said.get(id)?.space === SpaceLevel.FULL) return 'has a full disk';
+  return facts.progress.get(id)?.answers ? 'answers, but does not keep up with the log' : 'is not live';
 }
 
 /** Whether the voters of the target answer the leader, but do not reach each other. */
@@ -211,7 +212,7 @@ export function leaderRemoved(input: CheckInput): Verdict {
   if (transferee !== undefined) {
     const name = nodeName(facts, transferee);
     if (!awaited.includes(transferee) && !facts.live.has(transferee))
-      return fail(`${does}; ${name}, the successor, is not live`);
+      return fail(`${does}; ${name}, the successor, ${whyNotLive(facts, transferee)}`);
     if (facts.said.get(transferee)?.declinesLeadership) {
       const message = `${does}; ${name}, the successor, declines leadership`;
       return stays ? warnOfAll(message) : fail(message);

@@ -9,6 +9,8 @@ interface PeerFacts {
   readonly state: 'probe' | 'replicate' | 'snapshot';
   /** The node lacks an entry that was committed an election timeout ago, so a transfer to it would time out. */
   readonly isTooLateToLead?: boolean;
+  /** The node responds, although it may not count as live. */
+  readonly answers?: boolean;
 }
 
 /** Facts that a node has reported about itself, on connecting or in an announcement. */

@@ -209,4 +209,20 @@ describe('a voter that is over an election timeout behind', () => {
     expect(events.at(-1)?.text).toBe('done: node 1 leads instead of node 3');
     expect(transfer).not.toHaveBeenCalled();
   });
+
+  it('is told from a dead voter in a plan, once it no longer counts as live', async () => {
+    await withLaggingThree();
+    await cluster.until(
+      () =>
+        node(1)
+          .status()
+          .progress.find(({ id }) => id === 3)?.farBehind,
+    );
+    const wanted = { learners: sets(4), peers: peers(4), leaderAfter: 3 };
+    const refusal = (reason: string) => ({ facts: [expect.stringContaining(`n3, the successor, ${reason}`)] });
+    await expect(change(cluster.at(1), wanted)).rejects.toMatchObject(refusal('answers, but does not keep up'));
+    await cluster.crash(3);
+    await leaderAfter(2);
+    await expect(change(cluster.at(1), wanted)).rejects.toMatchObject(refusal('is not live'));
+  });
 });

@@ -27,7 +27,7 @@ import { successionOf } from '../leadership/transfer.js';
 import type { Announcements } from '../members/roster.js';
 import { selfAbilities } from '../options.js';
 import { isRunning } from '../state/change-records.js';
-import { liveIds } from './situation.js';
+import { answeringIds, liveIds } from './situation.js';
 
 /** Collects this leader's input for the planner. @param running id of the running change, or empty */
 export function planningFacts(context: NodeContext, announcements: Announcements, running: string): PlanningFacts {
@@ -35,13 +35,14 @@ export function planningFacts(context: NodeContext, announcements: Announcements
   const { raft } = context.core;
   const { confState, configIndex } = context.applied;
   const { progresses } = context;
+  const answering = answeringIds(context);
   const progress = new Map(
     [...raft.tracker.progress]
       .filter(([peer]) => peer !== id)
       .map(([peer, progress]) => {
         const match = knownMatch(progress);
         const isTooLateToLead = match !== undefined && progresses.hasHistory && progresses.isTooLateToLead(peer, match);
-        return [peer, { match, state: progress.state, isTooLateToLead }];
+        return [peer, { match, state: progress.state, isTooLateToLead, answers: answering.includes(peer) }];
       }),
   );
   return {

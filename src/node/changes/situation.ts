@@ -149,12 +149,15 @@ export function liveIds(context: NodeContext): Set<number> {
       : context.progresses.stalledMs(peer) !== undefined;
   // A node with a full disk acknowledges no new entries, even if it does not lag yet.
   const isFull = (peer: number) => context.linkTo(peer)?.space === SpaceLevel.FULL;
-  // After an election, the connection to a frozen old leader is still open.
-  const answers = (peer: number) => {
+  return new Set(answeringIds(context).filter((id) => !fallsBehind(id) && !isFull(id)));
+}
+
+/** The nodes that answer the leader, including the leader. The connection to a frozen node may still be open. */
+export function answeringIds(context: NodeContext): number[] {
+  return [...context.quorum.reachableIds()].filter((peer) => {
     const recentActive = context.core.raft.tracker.progress.get(peer)?.recentActive ?? false;
     return !isSilent(context.linkTo(peer)?.lastSeenMs ?? 0, recentActive, context.electionTimeoutMs);
-  };
-  return new Set([...context.quorum.reachableIds()].filter((id) => answers(id) && !fallsBehind(id) && !isFull(id)));
+  });
 }
 
 /** The remedy for the obstacle that the change waits for, or for broken links in a joint configuration. */
