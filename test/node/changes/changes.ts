@@ -37,7 +37,9 @@ export async function begin(
   const asked = request(wanted);
   try {
     for await (const event of running.node.changeMembers(asked)) {
-      if (event.phase === phase) return event.changeId;
+      // A refused change shows its plan too, and then throws.
+      const hasBegun = running.node.listChanges(0).some(({ id }) => id === event.changeId);
+      if (event.phase === phase && hasBegun) return event.changeId;
     }
   } catch (thrown) {
     // A slow node may lose the leadership first. The change then continues under the next leader.
