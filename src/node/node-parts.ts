@@ -98,7 +98,7 @@ export class NodeParts {
     store.onFailure((reason) => this.onFailure(reason));
     if (this.hasFailed) return;
     this.candidacy.enforce();
-    transport.start(selfIdentity(this.context, this.updates, this.peers), {
+    transport.start(selfIdentity(this.context, this.updates, this.peers, this.candidacy), {
       onMessages: (messages) => this.onMessages(messages),
       onUnreachable: (id) => {
         this.context.quorum.invalidate();

@@ -1,7 +1,7 @@
 import type { ConfState, Entry, HardState, Message, SnapshotMetadata } from '../gen/raft/v1/raft.js';
 import type { BootstrapSpec, LostEntries, PeerLink, SnapshotInfo, StorageStatus } from '../gen/raftctl/v1/cluster.js';
 import type { Member, NodeAbilities, PeerMembers, SpaceLevel } from '../gen/raftctl/v1/member.js';
-import type { EntryId, PeerDistance } from '../gen/raftctl/v1/transport.js';
+import type { DeclineCause, EntryId, PeerDistance } from '../gen/raftctl/v1/transport.js';
 import type { Storage } from '../raft/storage.js';
 import type { Bytes } from '../wire/index.js';
 
@@ -252,6 +252,7 @@ export interface LinkStatus extends Readonly<PeerLink> {
    */
   readonly wallClockMs?: number | undefined;
   readonly electionsPaused?: boolean | undefined;
+  readonly declineCause?: DeclineCause | undefined;
   /** Whether the peer was restarted with a new address. */
   readonly hasMoved?: boolean | undefined;
 }
@@ -317,9 +318,10 @@ export interface PeerIdentity {
   isKnown(id: number): boolean;
   /** Members of the applied configuration, for peers that lag. */
   readonly members: PeerMembers;
-  /** These three are sent periodically, and at once by `Transport.announceIntent`. */
+  /** These four are sent periodically, and at once by `Transport.announceIntent`. */
   readonly declinesLeadership: boolean;
   readonly electionsPaused?: boolean;
+  readonly declineCause?: DeclineCause | undefined;
   readonly space: SpaceLevel;
   /** The newest committed entry on this node's disk. Peers remember it and report it back after a restart. */
   readonly committed?: EntryId | undefined;

@@ -227,13 +227,14 @@ export class LiveStream {
     if (!this.stream.canWrite()) return;
     this.isPingDue = false;
     const { identity, clock, runId } = this.context;
-    const { declinesLeadership, electionsPaused, space, committed, hasMoved, configIndex } = identity;
+    const { declinesLeadership, electionsPaused, declineCause, space, committed, hasMoved, configIndex } = identity;
     const members = configIndex === this.sentConfigIndex ? undefined : identity.members;
     this.sentConfigIndex = configIndex;
     const elsewhere = this.context.movedPeers().filter(({ id }) => id !== this.hello.from);
     const nonce = this.pulse.ping(clock());
     const distances = identity.distances && { peers: identity.distances };
-    const state = { declinesLeadership, electionsPaused, space, committed, hasMoved, elsewhere, members, distances };
+    const intent = { declinesLeadership, electionsPaused, declineCause, space };
+    const state = { committed, hasMoved, elsewhere, members, distances, ...intent };
     const expectsDelay = identity.isDelayed?.(this.hello.from);
     this.stream.write({ $case: 'ping', value: { nonce, echo: false, runId, expectsDelay, ...state } });
   }

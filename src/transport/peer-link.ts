@@ -195,6 +195,7 @@ export class PeerLink {
         live && peerClockMs !== undefined ? Math.round(peerClockMs - this.context.identity.wallClockMs) : undefined,
       declinesLeadership: live?.lastPing && (live.lastPing.declinesLeadership ?? false),
       electionsPaused: live?.lastPing?.electionsPaused,
+      declineCause: live?.lastPing?.declineCause,
       commit: live?.lastPing?.committed?.index,
       space: live?.lastPing?.space,
       hasMoved: live?.lastPing?.hasMoved ?? false,

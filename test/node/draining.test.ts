@@ -153,7 +153,8 @@ describe('a drain', () => {
     await expect(leader.node.drain()).rejects.toMatchObject({
       code: 'E_REFUSED',
       message: `no other voter wants to lead: without node ${leader.id}, writes would stop`,
-      hint: `raftctl node undrain ${others[0]}, or raftctl node election resume ${others[0]}; otherwise raftctl doctor`,
+      hint: `raftctl node undrain ${others[0]}`,
+      facts: others.map((id) => `node ${id}: it is drained`),
     });
     expect(leader.node.status()).toMatchObject({ drained: false, leader: leader.id });
   });
@@ -272,6 +273,8 @@ describe('a leader that steps down', () => {
     await cluster.leader();
     await expect(cluster.at(to).node.transferLeader(leader.id, undefined)).rejects.toMatchObject({
       code: 'E_TARGET_DECLINES',
+      message: `node ${leader.id} does not want to lead: it is cooling down after a step-down`,
+      hint: `raftctl node election resume ${leader.id}`,
     });
     // The third node can be elected only with a complete log, so the old leader must not get later entries than it.
     const third = others.find((id) => id !== to) ?? 0;

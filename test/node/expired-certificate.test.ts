@@ -21,7 +21,8 @@ test('a leader whose certificate expires hands over, and leads again only after 
   certificate.endsMs = 0;
   await cluster.until(() => !cluster.at(2).node.isLeader() || undefined);
   await expect((await leader()).transferLeader(2, undefined)).rejects.toMatchObject({
-    message: expect.stringContaining('bad disk or certificate'),
+    message: 'node 2 does not want to lead: its certificate has expired, or does not name its address',
+    hint: 'raftctl doctor',
   });
   certificate.endsMs = Number.MAX_SAFE_INTEGER;
   const next = await leader();

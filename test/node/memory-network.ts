@@ -178,6 +178,7 @@ export class MemoryTransport implements Transport {
           abilities: this.heard.get(id),
           declinesLeadership: other?.declinesLeadership,
           electionsPaused: other?.electionsPaused,
+          declineCause: other?.declineCause,
           space: other?.space,
           saysAddress: other?.address,
           hasMoved: other?.hasMoved,

@@ -147,6 +147,12 @@ describe('a cluster', () => {
     });
     while (!leader.node.status().diskSlow) await put(leader, 'a');
     await cluster.until(() => ![0, leader.id].includes(leader.node.status().leader) || undefined);
+    await expect(
+      (await cluster.leader()).node.transferLeader(leader.id, Number.MAX_SAFE_INTEGER),
+    ).rejects.toMatchObject({
+      message: `node ${leader.id} does not want to lead: its disk is slow or hung`,
+      hint: 'raftctl doctor',
+    });
     slow.mockRestore();
   });
 

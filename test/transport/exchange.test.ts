@@ -2,6 +2,7 @@ import { randomFillSync } from 'node:crypto';
 import { type AddressInfo, createServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { type Message, MessageType } from '../../src/gen/raft/v1/raft.js';
+import { DeclineCause } from '../../src/gen/raftctl/v1/transport.js';
 import { append, cluster, introduce, message, Nodes, RecordingLogger, type TestNode } from './network.js';
 
 const nodes = new Nodes();
@@ -91,13 +92,14 @@ describe('nodes that know each other', () => {
   it('report whether they decline to lead, on connecting and on each change', async () => {
     const [one, two, three] = [
       nodes.make(1, slow),
-      nodes.make(2, { ...slow, identity: { declinesLeadership: true } }),
+      nodes.make(2, { ...slow, identity: { declinesLeadership: true, declineCause: DeclineCause.DRAINED } }),
       nodes.make(3, slow),
     ];
     await cluster(one, two, three);
     expect(one.link(2).declinesLeadership).toBeUndefined();
     await one.until(() => one.link(2).declinesLeadership !== undefined && one.link(3).declinesLeadership !== undefined);
     expect([one.link(2).declinesLeadership, one.link(3).declinesLeadership]).toEqual([true, false]);
+    expect([one.link(2).declineCause, one.link(3).declineCause]).toEqual([DeclineCause.DRAINED, undefined]);
 
     // The next ping would come in a minute only.
     Object.assign(two.identity, { declinesLeadership: false });

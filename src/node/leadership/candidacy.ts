@@ -2,6 +2,7 @@ import { deferred } from '../../base/deferred.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../../gen/raftctl/v1/node.js';
+import { DeclineCause } from '../../gen/raftctl/v1/transport.js';
 import { STOPPED, tolerance, unreached, voterSets } from '../../membership/index.js';
 import { except } from '../../membership/target.js';
 import type { CallOptions, TransferResult } from '../api.js';
@@ -38,10 +39,16 @@ export class Candidacy {
   }
 
   private get isWilling(): boolean {
+    return !this.settings.electionsPaused && this.declineCause === undefined;
+  }
+
+  /** Why this node does not want to lead, apart from a pause. Faults come first: they must be repaired first. */
+  get declineCause(): DeclineCause | undefined {
     const { ticks, stalls } = this.context;
-    const { drained, electionsPaused } = this.settings;
-    const isDiskWell = stalls.diskStalledMs === undefined && !stalls.isDiskSlow;
-    return !drained && !electionsPaused && ticks >= this.cooldownEndTick && isDiskWell && !this.certificateFault;
+    if (stalls.diskStalledMs !== undefined || stalls.isDiskSlow) return DeclineCause.DISK;
+    if (this.certificateFault !== undefined) return DeclineCause.CERTIFICATE;
+    if (this.settings.drained) return DeclineCause.DRAINED;
+    return ticks < this.cooldownEndTick ? DeclineCause.COOLDOWN : undefined;
   }
 
   /** Why clients would refuse the certificate of this node. It may still have links to its peers. */

@@ -2,6 +2,7 @@ import { RaftctlError } from '../../base/errors.js';
 import { formatDuration, nameOrDefault } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
+import { DeclineCause } from '../../gen/raftctl/v1/transport.js';
 import {
   describeTooFar,
   isTooFarToWin,
@@ -264,15 +265,19 @@ function missingLinks(context: NodeContext, leader: number): number[] {
 
 /** Why a peer declines the leadership, as far as its link tells, and what would change that. */
 export function whyDeclines(context: NodeContext, id: number): { reason: string; hint: string } {
-  const { space, electionsPaused } = context.linkTo(id) ?? {};
+  const { space, electionsPaused, declineCause } = context.linkTo(id) ?? {};
   if (space === SpaceLevel.LOW || space === SpaceLevel.FULL) {
     return { reason: 'its disk is low on space', hint: `free some space there; raftctl node show ${id}` };
   }
-  if (electionsPaused) return { reason: 'its elections are paused', hint: `raftctl node election resume ${id}` };
-  return {
-    reason: 'it is drained, has stepped down, or has a bad disk or certificate',
-    hint: `raftctl node undrain ${id}, or raftctl node election resume ${id}; otherwise raftctl doctor`,
-  };
+  const [resume, doctor] = [`raftctl node election resume ${id}`, 'raftctl doctor'];
+  if (declineCause === DeclineCause.DISK) return { reason: 'its disk is slow or hung', hint: doctor };
+  if (declineCause === DeclineCause.CERTIFICATE) {
+    return { reason: 'its certificate has expired, or does not name its address', hint: doctor };
+  }
+  if (declineCause === DeclineCause.DRAINED) return { reason: 'it is drained', hint: `raftctl node undrain ${id}` };
+  if (electionsPaused) return { reason: 'its elections are paused', hint: resume };
+  if (declineCause === DeclineCause.COOLDOWN) return { reason: 'it is cooling down after a step-down', hint: resume };
+  return { reason: 'it does not say why', hint: doctor };
 }
 
 /** Waits for a condition, but no longer than a transfer may take. */

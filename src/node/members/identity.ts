@@ -1,5 +1,6 @@
 import type { BootstrapSpec } from '../../gen/raftctl/v1/cluster.js';
 import type { NodeContext } from '../context.js';
+import type { Candidacy } from '../leadership/candidacy.js';
 import { selfAbilities } from '../options.js';
 import type { PeerIdentity } from '../ports.js';
 import { lossShownBy } from './data-loss.js';
@@ -7,7 +8,12 @@ import type { KnownPeers } from './known-peers.js';
 import type { MemberUpdates } from './updates.js';
 
 /** The live view of this node that the transport uses in handshakes. */
-export function selfIdentity(context: NodeContext, updates: MemberUpdates, peers: KnownPeers): PeerIdentity {
+export function selfIdentity(
+  context: NodeContext,
+  updates: MemberUpdates,
+  peers: KnownPeers,
+  candidacy: Candidacy,
+): PeerIdentity {
   const { id, store, address, version, stateMachine, wallClock } = context.options;
   return {
     nodeId: id,
@@ -49,6 +55,9 @@ export function selfIdentity(context: NodeContext, updates: MemberUpdates, peers
     },
     get electionsPaused() {
       return context.options.store.settings.electionsPaused;
+    },
+    get declineCause() {
+      return candidacy.declineCause;
     },
     get space() {
       return context.space.level;
