@@ -32,6 +32,7 @@ afterEach(() => vi.unstubAllEnvs());
 describe('bad input 46: flags', () => {
   test.each([
     ['a slip of the pen', KvGet, ['key', '--consistancy', 'local'], 'did you mean --consistency?'],
+    ['a short flag that only resembles --key', Status, ['--yes'], 'hint: raftctl some command --help'],
     ['the output flag of etcdctl', Status, ['-w', 'json'], 'did you mean --output?'],
     ['the long output flag of etcdctl', KvGet, ['key', '--write-out=json'], 'did you mean --output?'],
     ['a flag twice', Status, ['--timeout', '5s', '--timeout', '6s'], '--timeout can only be specified once'],

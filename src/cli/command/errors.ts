@@ -144,7 +144,8 @@ const changedText = {
 /** The most similar name, if the word could be a typo of it. */
 export function closest(word: string, names: readonly string[]): string | undefined {
   let best: string | undefined;
-  let bestDistance = (word.length <= 4 ? 1 : Math.max(2, Math.floor(word.length / 3))) + 1;
+  const { length } = word.replace(/^-+/, '');
+  let bestDistance = (length <= 4 ? 1 : Math.max(2, Math.floor(length / 3))) + 1;
   for (const name of names) {
     const distance = editDistance(word, name);
     if (distance < bestDistance) [best, bestDistance] = [name, distance];
