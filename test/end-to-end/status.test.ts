@@ -125,6 +125,8 @@ describe('status', () => {
     expect(words).toMatch(/It cannot finish or be aborted: no majority of incoming/);
     const doctor = await cluster.runText(['doctor'], [1]);
     expect(doctor.stdout.replaceAll(/\s+/g, ' ')).toContain('1 of 3 voters of {1,4,5} is reachable, 2 are needed');
+    // The voters refuse connections, so the general advice of the change must not speak of a cut.
+    expect(doctor.stdout).not.toContain('may be cut');
     saveExample('stuck, what the doctor says', 'raftctl doctor', doctor.stdout);
   });
 });

@@ -295,5 +295,6 @@ function changeEvidence({ quorums, fromLeader, advice }: GetChangeResponse): str
     const count = `${fromLeader ? `${acked.length} of ` : ''}${needed} needed`;
     return `${set} {${formatIds(voters)}}: ${count}, ${missing.length === 0 ? 'all reachable' : `missing ${missing}`}`;
   });
-  return [...sets, ...advice];
+  // Without a leader, the finding about that has the advice. It can tell stopped voters from a cut.
+  return fromLeader ? [...sets, ...advice] : sets;
 }

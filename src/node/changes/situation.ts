@@ -1,4 +1,5 @@
 import { isSilent } from '../../base/limits.js';
+import { cutHint, destroyedHint } from '../../base/lost-quorum.js';
 import { majority } from '../../base/majority.js';
 import { refusalOf } from '../../base/peer-facts.js';
 import { nameIn, nameOrDefault } from '../../base/words.js';
@@ -205,8 +206,9 @@ function adviceFor(context: NodeContext, quorums: QuorumAcks[], absent: number[]
   }
   if (remedy !== undefined) advice.push(remedy);
   if (quorums.some(isBroken)) {
-    if (context.isJoint) advice.push('only if they are lost for good, and not cut off: raftctl recover --help');
-    return advice;
+    // A node cannot tell stopped voters from those that are cut off, so it never suggests a recovery.
+    const mayBeLedElsewhere = quorums.some(({ missing, needed }) => missing.length >= needed);
+    return [...(mayBeLedElsewhere ? [cutHint] : []), ...advice, ...(context.isJoint ? [destroyedHint] : [])];
   }
   if (context.isLeader && !isAcknowledged(quorums)) {
     advice.unshift('all required nodes are reachable: wait for their acknowledgements');

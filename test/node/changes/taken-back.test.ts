@@ -128,8 +128,9 @@ describe('a joint configuration without one of its majorities', () => {
         'leaving the joint configuration, forwards or back, needs 2 of {3,4,5}: n4, n5 are unreachable',
       );
       expect(situation.advice).toEqual([
+        'the network may be cut: check first whether the other side has a leader',
         'start or reconnect one of n4 at 127.0.0.1:7004, n5 at 127.0.0.1:7005: the incoming voters need 2 of {3,4,5}',
-        'only if they are lost for good, and not cut off: raftctl recover --help',
+        'only if their machines are destroyed: see docs/lost-quorum.md',
       ]);
     }
   });
