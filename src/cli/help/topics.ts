@@ -52,6 +52,7 @@ function optionsText(): string {
   return `Commands that talk to a cluster (a node ID may also be its name):\n${aligned(rows(connectionFlags))}
 Every command (all options here may also come before the command):\n${aligned(rows(outputFlags))}
 
+A command that sends several requests, such as doctor, can outlast --timeout.
 Durations: 500ms, 2s, 5m, 1h, 7d. Addresses: HOST:PORT, [IPV6]:PORT, unix:PATH.`;
 }
 
