@@ -121,6 +121,11 @@ export function reasonOf(thrown: unknown): string {
   return fileReasons[codeOf(thrown) ?? ''] ?? messageOf(thrown);
 }
 
+/** The answer to a request that the caller can do without; undefined if it fails with a `RaftctlError`. */
+export async function optional<Answer>(request: Promise<Answer> | undefined): Promise<Answer | undefined> {
+  return request?.catch((thrown) => (thrown instanceof RaftctlError ? undefined : Promise.reject(thrown)));
+}
+
 /** Rethrows the error of a step that follows durable changes, so that it does not claim that nothing was changed. */
 export function rethrowAfterChanges(thrown: unknown): never {
   throw thrown instanceof RaftctlError && thrown.changed === 'no' ? thrown.with({ changed: 'unknown' }) : thrown;

@@ -5,6 +5,8 @@ import MemberChangeList from '../../commands/member/change/list.js';
 import MemberChangeRevert from '../../commands/member/change/revert.js';
 import MemberChange from '../../commands/member/change.js';
 import { RaftctlError } from '../../src/base/errors.js';
+import { ConfState } from '../../src/gen/raft/v1/raft.js';
+import { PeerLink } from '../../src/gen/raftctl/v1/cluster.js';
 import { type ChangeMembersRequest, ChangePhase, ChangeResult } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, notLeader, startTrio, withoutLeader } from '../client/fake-node.js';
 import { bareEnvironment } from './bare-environment.js';
@@ -57,6 +59,19 @@ describe('member change', () => {
       requestId: changeId,
       by: expect.stringMatching(/^.+@.+$/),
     });
+  });
+
+  test('warns if a new voter has failed by the end', async () => {
+    nodes[0].onStream('changeMembers', () => telling(...storyOf()));
+    nodes[0].status.confState = ConfState.create({ voters: [1, 3, 4], learners: [5] });
+    const unreachableWithout = async (...silent: number[]) => {
+      nodes[0].status.links = [3, 4, 5].map((id) => PeerLink.create({ id, connected: !silent.includes(id) }));
+      const { exitCode, warnings } = documentOf(await change('--json'));
+      expect(exitCode).toBe(0);
+      return warnings.filter(({ code }) => code === 'W_UNREACHABLE').map(({ message }) => message);
+    };
+    expect(await unreachableWithout(3, 5)).toEqual([]);
+    expect(await unreachableWithout(4)).toEqual([expect.stringContaining('the new voter n4 does not answer')]);
   });
 
   test('says that the leader stays if there is nothing to change', async () => {

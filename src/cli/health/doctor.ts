@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { RaftctlError } from '../../base/errors.js';
+import { optional, RaftctlError } from '../../base/errors.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { compareClocks } from '../cluster/clocks.js';
@@ -47,10 +47,6 @@ async function findMisplaced(client: Adapter, nodes: readonly NodeStatus[]): Pro
   const silent = nodes.filter(({ id }, at) => answers[at]?.id !== id);
   // If no listed address answers, this client is outside the network of the cluster.
   return silent.length < nodes.length ? silent : silent.filter(({ saysAddress }) => saysAddress !== undefined);
-}
-
-async function optional<Answer>(request: Promise<Answer> | undefined): Promise<Answer | undefined> {
-  return request?.catch((thrown) => (thrown instanceof RaftctlError ? undefined : Promise.reject(thrown)));
 }
 
 /** Ranks the findings that are causes. */

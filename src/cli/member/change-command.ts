@@ -1,5 +1,7 @@
 import type { Command } from '@oclif/core';
-import { RaftctlError, rethrowAfterChanges, usageError } from '../../base/errors.js';
+import { optional, RaftctlError, rethrowAfterChanges, usageError } from '../../base/errors.js';
+import { isLinkAlive } from '../../base/limits.js';
+import { nameIn } from '../../base/words.js';
 import type {
   ChangeMembersRequest,
   ChangePlan,
@@ -117,14 +119,16 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
 
   async #ended(data: ChangeData, detached: boolean): Promise<Output> {
     const { id, phase, from, to } = data;
+    const newVoters = to.voters.filter((voter) => !from.voters.includes(voter));
     if (detached) {
       this.fail(stillRunning(id, phase));
     } else if (phase === 'joint' || phase === 'ready') {
-      const newVoters = to.voters.filter((voter) => !from.voters.includes(voter)).join(' ');
-      const next = phase === 'joint' ? `raftctl member change leave ${id}` : `raftctl member promote ${newVoters}`;
-      this.progress(`to continue: ${next}\nto roll back: raftctl member change abort ${id}`);
+      const next = phase === 'joint' ? `change leave ${id}` : `promote ${newVoters.join(' ')}`;
+      this.progress(`to continue: raftctl member ${next}\nto roll back: raftctl member change abort ${id}`);
     } else if (hasEnded(phase) && phase !== 'done') {
       return this.#fromRecord(id, false);
+    } else if (newVoters.length > 0) {
+      await this.#warnOfSilentVoters(newVoters);
     }
     return this.output(data);
   }
@@ -161,6 +165,18 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     const state = id === wanted ? `leads only until zone ${preferredZone} takes over` : 'still leads';
     const message = `node ${id} ${state}; to change that: raftctl leader transfer ${wanted}`;
     this.caution({ code: 'W_LEADER_STAYS', message });
+  }
+
+  /** A change also succeeds if a new voter fails after its promotion has begun. */
+  async #warnOfSilentVoters(newVoters: readonly number[]): Promise<void> {
+    const leader = await optional((await this.connect()).leader());
+    const { links = [], members = [], confState } = leader?.status ?? {};
+    for (const { id } of links.filter((link) => !isLinkAlive(link))) {
+      if (!newVoters.includes(id) || !confState?.voters.includes(id)) continue;
+      const silent = `the new voter ${nameIn(members, id)} does not answer the leader`;
+      const message = `${silent}, so the cluster may tolerate fewer failures than planned; see raftctl status`;
+      this.caution({ code: 'W_UNREACHABLE', message, nodes: [id] });
+    }
   }
 
   #showStartHint(): void {
