@@ -83,6 +83,18 @@ describe('the preferred zone', () => {
     await leads(3);
   });
 
+  it('does not wait longer after each drain', async () => {
+    await inZones('abc');
+    await prefer('c');
+    for (let round = 0; round < 2; round++) {
+      for (const id of [1, 2]) await cluster.untilCaughtUp(cluster.at(3), id);
+      expect(await node(3).drain()).toMatchObject({ leader: 1 });
+      await leaderAfter(1);
+      await node(3).undrain();
+      expect(await leaderAfter(13)).toBe(3);
+    }
+  });
+
   it('must have a member, and can be cleared', async () => {
     await inZones('abc');
     await expect(prefer('x')).rejects.toThrow('no member is in zone "x"; there are a, b, c');
@@ -167,9 +179,9 @@ describe('the preferred zone', () => {
     await stepDownToOne();
     // Together these last longer than the time after which attempts are forgotten.
     for (let failure = 0; failure < 80; failure++) {
-      await node(3).drain();
+      cluster.network.blockDialling(2, 3);
       await leaderAfter(1);
-      await node(3).undrain();
+      cluster.network.heal();
       expect(await leaderAfter(7)).not.toBe(3);
     }
     expect(await leaderAfter(7)).not.toBe(3);

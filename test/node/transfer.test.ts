@@ -229,6 +229,24 @@ describe('a transfer of the leadership', () => {
     });
   });
 
+  it('to any voter goes on to the next one if the best one does not campaign', async () => {
+    const { leader, others } = await three();
+    await leader.node.updateMember(UpdateMemberRequest.create({ id: others[0], priority: 9 }));
+    await leader.node.updateMember(UpdateMemberRequest.create({ id: others[1], priority: 1 }));
+    cluster.network.lose(MessageType.TIMEOUT_NOW, others[0]);
+    expect(await leader.node.transferLeader(0, undefined)).toMatchObject({ to: others[1] });
+  });
+
+  it('to any voter fails if no election succeeds', async () => {
+    const { leader, others } = await three();
+    cluster.network.lose(MessageType.REQUEST_VOTE_RESPONSE, leader.id, ...others);
+    await expect(leader.node.transferLeader(0, undefined)).rejects.toMatchObject({
+      code: 'E_TRANSFER_TIMEOUT',
+      changed: 'unknown',
+      message: expect.stringContaining('no other voter has taken over: no leader is known'),
+    });
+  });
+
   it('that ends with a third leader says so', async () => {
     const { leader, others } = await three();
     const [target, third] = others;

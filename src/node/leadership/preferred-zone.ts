@@ -1,5 +1,6 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { PreferZoneResponse } from '../../gen/raftctl/v1/leader.js';
+import { DeclineCause } from '../../gen/raftctl/v1/transport.js';
 import { countCutOff, dialFailures, idsIn, isDialUntested, isTooFarToWin } from '../../membership/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
@@ -10,6 +11,7 @@ import {
   requireCaughtUp,
   successionOf,
   transferLeadership,
+  transferToAny,
   untilLinked,
 } from './transfer.js';
 
@@ -59,14 +61,19 @@ export class PreferredZone {
     return { previous, leader, leaderZone: context.memberById(leader)?.zone ?? '' };
   }
 
-  /** An operator's transfer. A named target outside the zone is pinned for its term. Throws as `transferLeadership`. */
+  /**
+   * An operator's transfer. A named target outside the zone is pinned for its term.
+   * @param target 0 for any voter
+   * @throws RaftctlError as `transferLeadership` or `transferToAny`
+   */
   async transfer(target: number, maxLag: number | undefined, call?: CallOptions): Promise<TransferResult> {
     const { context } = this;
     context.requireLeader();
-    await untilLinked(context, target === 0 ? undefined : [target]);
+    if (target === 0) return transferToAny(context, maxLag, call);
+    await untilLinked(context, [target]);
     if (target !== context.options.id) await requireDialable(context, target);
-    if (target !== 0 && maxLag === undefined) await requireCaughtUp(context, target);
-    if (target !== 0 && this.isOutside(target)) {
+    if (maxLag === undefined) await requireCaughtUp(context, target);
+    if (this.isOutside(target)) {
       context.requireLeader();
       const stays = target === context.options.id;
       if (!stays) checkTarget(context, target, maxLag ?? context.options.config.maxLagEntries);
@@ -89,7 +96,7 @@ export class PreferredZone {
     const { ticks, options } = this.context;
     const { electionTicks } = options.config;
     const healthy = this.healthyVoters();
-    if (ticks - this.quietSinceTick > forgetElections * electionTicks) this.attempts = 0;
+    if (ticks - this.quietSinceTick > forgetElections * electionTicks || this.isWithdrawn()) this.attempts = 0;
     if (healthy.length === 0 && this.healthySince.size > 0) this.quietSinceTick = ticks;
     this.healthySince = new Map(healthy.map((id) => [id, this.healthySince.get(id) ?? ticks]));
 
@@ -121,6 +128,14 @@ export class PreferredZone {
     const { context } = this;
     if (!context.isLeader || !this.isOutside(context.options.id) || context.isPinned) return false;
     return context.hasAppliedOwnTerm && context.core.raft.leadTransferee === 0 && !this.isChanging();
+  }
+
+  /** Whether an operator has drained, paused or removed all voters of the zone. That is not a failure of the zone. */
+  private isWithdrawn(): boolean {
+    const { context } = this;
+    const voters = idsIn(context, context.preference.zone).filter((id) => context.isVoter(id));
+    const links = voters.map((id) => context.linkTo(id));
+    return links.every((link) => link?.electionsPaused || link?.declineCause === DeclineCause.DRAINED);
   }
 
   /** The voters of the zone that answer, want to lead, reach all live voters in time, and keep up with the log. */

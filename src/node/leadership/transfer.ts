@@ -26,7 +26,7 @@ const patienceElections = 3;
 const backlogElections = 10;
 
 /**
- * Transfers the leadership to `target`, or to the best voter if it is 0. Resolves when the target leads.
+ * Transfers the leadership to `target`. Resolves when the target leads.
  * @param maxLag entries by which the target may lag at the start
  * @throws RaftctlError as `requireLeader` and `checkTarget`; E_TRANSFER_TIMEOUT, which names the current leader
  */
@@ -39,21 +39,20 @@ export async function transferLeadership(
   const { core, options } = context;
   context.requireLeader();
   const startedMs = options.clock();
-  const chosen = target === 0 ? bestSuccessor(context) : target;
-  if (chosen === options.id) return { ...resultOf(context, startedMs), unchanged: true };
-  checkTarget(context, chosen, maxLag);
+  if (target === options.id) return { ...resultOf(context, startedMs), unchanged: true };
+  checkTarget(context, target, maxLag);
   const oldTerm = core.raft.term;
   // Send the commit index first, so that the target knows it as soon as it leads.
   core.ping();
-  core.transferLeader(chosen);
+  core.transferLeader(target);
   context.wake();
-  const isExpired = transferTimer(context, chosen);
-  const failure = () => timeoutError(context, chosen, startedMs, oldTerm);
+  const isExpired = transferTimer(context, target);
+  const failure = () => timeoutError(context, target, startedMs, oldTerm);
   const probe = () => {
     const { leaderId, leadTransferee, term } = core.raft;
-    if (leaderId === chosen && term > oldTerm) return resultOf(context, startedMs);
+    if (leaderId === target && term > oldTerm) return resultOf(context, startedMs);
     const hasFailed =
-      leaderId === options.id ? leadTransferee === 0 || term > oldTerm : leaderId !== 0 && leaderId !== chosen;
+      leaderId === options.id ? leadTransferee === 0 || term > oldTerm : leaderId !== 0 && leaderId !== target;
     if (hasFailed || isExpired()) throw failure();
     return undefined;
   };
@@ -87,10 +86,11 @@ function transferTimer(context: NodeContext, target: number): () => boolean {
 
 /**
  * Transfers the leadership to any voter that accepts it, best first. Waits for a transfer already in progress.
+ * @param maxLag as for `transferLeadership`
  * @returns the new leader; `to` is 0 if the election is still running
  * @throws RaftctlError E_NOT_LEADER; E_REFUSED, with a fact per voter, if this node remains the leader
  */
-export async function handOver(context: NodeContext, call: CallOptions = {}): Promise<TransferResult> {
+export async function handOver(context: NodeContext, call: CallOptions = {}, maxLag?: number): Promise<TransferResult> {
   const { core, options } = context;
   const startedMs = options.clock();
   if (!context.isLeader) throw context.notLeaderError();
@@ -102,7 +102,7 @@ export async function handOver(context: NodeContext, call: CallOptions = {}): Pr
   for (const target of successors(context)) {
     if (!stillLeads()) break;
     try {
-      return await transferLeadership(context, target, undefined, call);
+      return await transferLeadership(context, target, maxLag, call);
     } catch (thrown) {
       if (!(thrown instanceof RaftctlError) || call.signal?.aborted) throw thrown;
       failures.push(thrown.message);
@@ -113,11 +113,21 @@ export async function handOver(context: NodeContext, call: CallOptions = {}): Pr
   return resultOf(context, startedMs);
 }
 
+/** Like `handOver`, but resolves only if another node leads. @throws RaftctlError E_TRANSFER_TIMEOUT otherwise */
+export async function transferToAny(context: NodeContext, maxLag?: number, call?: CallOptions) {
+  const result = await handOver(context, call, maxLag);
+  const { from, to, term } = result;
+  if (to !== 0 && to !== from) return result;
+  const outcome = to === 0 ? 'no leader is known' : `node ${from} was elected again`;
+  const details = { changed: to === 0 ? 'unknown' : 'yes', hint: 'raftctl status' } as const;
+  throw new RaftctlError('E_TRANSFER_TIMEOUT', `no other voter has taken over: ${outcome}, in term ${term}`, details);
+}
+
 /**
- * The best of `among` to lead the configuration `goal`. The defaults are its voters, and the applied configuration.
+ * The best of `among` to lead the configuration `goal`. The default is the applied configuration.
  * @throws RaftctlError E_REFUSED if none can lead
  */
-export function bestSuccessor(context: NodeContext, among?: readonly number[], goal?: ConfState): number {
+export function bestSuccessor(context: NodeContext, among: readonly number[], goal?: ConfState): number {
   const [best] = successors(context, among, goal);
   if (best === undefined) throw noSuccessorError(context, []);
   return best;
