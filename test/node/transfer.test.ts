@@ -237,6 +237,25 @@ describe('a transfer of the leadership', () => {
     expect(await leader.node.transferLeader(0, undefined)).toMatchObject({ to: others[1] });
   });
 
+  it('to any voter waits for the attempts of another caller', async () => {
+    const { leader, others } = await three();
+    await leader.node.updateMember(UpdateMemberRequest.create({ id: others[0], priority: 9 }));
+    await leader.node.updateMember(UpdateMemberRequest.create({ id: others[1], priority: 1 }));
+    cluster.network.lose(MessageType.TIMEOUT_NOW, others[0]);
+    const both = [1, 2].map(() => leader.node.transferLeader(0, undefined));
+    expect(await Promise.all(both)).toMatchObject([{ to: others[1] }, { to: others[1] }]);
+  });
+
+  it('to any voter does not report that nothing has changed if the leader is cut off meanwhile', async () => {
+    const { leader, others } = await three();
+    cluster.network.lose(MessageType.TIMEOUT_NOW, ...others);
+    const transfer = leader.node.transferLeader(0, undefined);
+    await cluster.until(() => leader.node.status().transferee || undefined);
+    await cluster.turns(leader.id, 5);
+    for (const id of others) cluster.network.cut(leader.id, id);
+    await expect(transfer).rejects.toMatchObject({ code: 'E_TRANSFER_TIMEOUT', changed: 'unknown' });
+  });
+
   it('to any voter fails if no election succeeds', async () => {
     const { leader, others } = await three();
     cluster.network.lose(MessageType.REQUEST_VOTE_RESPONSE, leader.id, ...others);

@@ -96,10 +96,11 @@ export async function handOver(context: NodeContext, call: CallOptions = {}, max
   if (!context.isLeader) throw context.notLeaderError();
   const { term } = core.raft;
   const stillLeads = () => context.isLeader && core.raft.term === term;
-  await waitBriefly(context, () => core.raft.leadTransferee === 0 || !stillLeads(), call);
+  const isOtherRunning = () => stillLeads() && core.raft.leadTransferee !== 0;
   await untilLinked(context);
   const failures: string[] = [];
   for (const target of successors(context)) {
+    while (isOtherRunning()) await waitBriefly(context, () => !isOtherRunning(), call);
     if (!stillLeads()) break;
     try {
       return await transferLeadership(context, target, maxLag, call);
@@ -107,7 +108,11 @@ export async function handOver(context: NodeContext, call: CallOptions = {}, max
       if (!(thrown instanceof RaftctlError) || call.signal?.aborted) throw thrown;
       failures.push(thrown.message);
     }
+    // A leader without a quorum is about to step down, and the target may have won out of its reach.
+    // A shutdown needs no result, and its peers may be stopping too.
+    await waitBriefly(context, () => !stillLeads() || context.quorum.isReachable || context.isShuttingDown, call);
   }
+  await waitBriefly(context, () => !isOtherRunning(), call);
   if (stillLeads()) throw noSuccessorError(context, failures);
   await waitBriefly(context, () => core.raft.leaderId !== 0, call);
   return resultOf(context, startedMs);
