@@ -70,8 +70,8 @@ describe('member change', () => {
       expect(exitCode).toBe(0);
       return warnings.filter(({ code }) => code === 'W_UNREACHABLE').map(({ message }) => message);
     };
-    expect(await unreachableWithout(3, 5)).toEqual([]);
-    expect(await unreachableWithout(4)).toEqual([expect.stringContaining('the new voter n4 does not answer')]);
+    expect(await unreachableWithout(5)).toEqual([]);
+    expect(await unreachableWithout(4)).toEqual([expect.stringContaining('voter n4 does not answer')]);
   });
 
   test('says that the leader stays if there is nothing to change', async () => {
@@ -250,6 +250,13 @@ describe('member change leave', () => {
     const run = await runCommand(MemberChangeLeave, 'member:change:leave', [changeId, ...at]);
     expect(run).toMatchObject({ exitCode: 0, stdout: 'stable @120   voters 1,3,4\n' });
     expect(nodes[0].requests('leaveJoint')).toMatchObject([{ changeId }]);
+  });
+
+  test('warns of a voter that does not answer', async () => {
+    nodes[0].on('leaveJoint', () => ({ configIndex: 120, confState: { ...emptyConfState, voters: [1, 2, 3] } }));
+    nodes[0].status.links = [PeerLink.create({ id: 3, connected: false })];
+    const run = await runCommand(MemberChangeLeave, 'member:change:leave', [changeId, ...at]);
+    expect(run).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('voter n3 does not answer') });
   });
 });
 

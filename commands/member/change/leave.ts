@@ -2,6 +2,7 @@ import { Args } from '@oclif/core';
 import { configText, toConfigData } from '../../../src/cli/cluster/configuration.js';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { needlessYesFlag } from '../../../src/cli/member/change-flags.js';
+import { silentVoterWarnings } from '../../../src/cli/member/change-status.js';
 
 export default class MemberChangeLeave extends ClusterCommand<typeof MemberChangeLeave> {
   static override summary = 'leave the joint configuration after --explicit-leave';
@@ -20,6 +21,7 @@ export default class MemberChangeLeave extends ClusterCommand<typeof MemberChang
   async execute() {
     const client = await this.connect();
     const { configIndex, confState } = await client.changes.leave(this.args.id ?? '');
+    for (const warning of await silentVoterWarnings(client)) this.caution(warning);
     const data = toConfigData(configIndex, confState);
     return { data, text: configText(data) };
   }

@@ -1,7 +1,5 @@
 import type { Command } from '@oclif/core';
-import { optional, RaftctlError, rethrowAfterChanges, usageError } from '../../base/errors.js';
-import { isLinkAlive } from '../../base/limits.js';
-import { nameIn } from '../../base/words.js';
+import { RaftctlError, rethrowAfterChanges, usageError } from '../../base/errors.js';
 import type {
   ChangeMembersRequest,
   ChangePlan,
@@ -25,7 +23,7 @@ import {
   toleranceError,
 } from './change-data.js';
 import { type ChangeFlagValues, type ChangeTarget, changeFlags, toRequest } from './change-flags.js';
-import { fetchChange } from './change-status.js';
+import { fetchChange, silentVoterWarnings } from './change-status.js';
 import { beginTimeoutMs, followChange, reportFor, restingPhases } from './follow.js';
 import { checkNewNodes, type Joiner, resolveJoiner } from './joiner.js';
 import { changeLine, planText } from './plan-text.js';
@@ -128,7 +126,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     } else if (hasEnded(phase) && phase !== 'done') {
       return this.#fromRecord(id, false);
     } else if (newVoters.length > 0) {
-      await this.#warnOfSilentVoters(newVoters);
+      for (const warning of await silentVoterWarnings(await this.connect())) this.caution(warning);
     }
     return this.output(data);
   }
@@ -165,18 +163,6 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     const state = id === wanted ? `leads only until zone ${preferredZone} takes over` : 'still leads';
     const message = `node ${id} ${state}; to change that: raftctl leader transfer ${wanted}`;
     this.caution({ code: 'W_LEADER_STAYS', message });
-  }
-
-  /** A change also succeeds if a new voter fails after its promotion has begun. */
-  async #warnOfSilentVoters(newVoters: readonly number[]): Promise<void> {
-    const leader = await optional((await this.connect()).leader());
-    const { links = [], members = [], confState } = leader?.status ?? {};
-    for (const { id } of links.filter((link) => !isLinkAlive(link))) {
-      if (!newVoters.includes(id) || !confState?.voters.includes(id)) continue;
-      const silent = `the new voter ${nameIn(members, id)} does not answer the leader`;
-      const message = `${silent}, so the cluster may tolerate fewer failures than planned; see raftctl status`;
-      this.caution({ code: 'W_UNREACHABLE', message, nodes: [id] });
-    }
   }
 
   #showStartHint(): void {

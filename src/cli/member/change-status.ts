@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RaftctlError, rethrowAfterChanges } from '../../base/errors.js';
-import { formatDuration } from '../../base/words.js';
+import { optional, RaftctlError, rethrowAfterChanges } from '../../base/errors.js';
+import { isLinkAlive } from '../../base/limits.js';
+import { formatDuration, nameIn } from '../../base/words.js';
 import type { ChangeRecord, Client } from '../../client/index.js';
 import { nodeName } from '../../membership/words.js';
 import { localUser } from '../command/connection.js';
@@ -57,6 +58,18 @@ function stuckError(record: ChangeRecord, data: ChangeStatusData): RaftctlError 
 
 function abortObstacleFacts({ abortRequested, abortObstacle }: ChangeStatusData): string[] {
   return abortRequested || abortObstacle === null ? [] : [`it cannot be aborted now: ${abortObstacle}`];
+}
+
+/** For the end of a change, which also succeeds if a voter has failed on the way. Empty if no leader answers. */
+export async function silentVoterWarnings(client: Client) {
+  const { links = [], members = [], confState } = (await optional(client.leader()))?.status ?? {};
+  const effect = 'so the cluster tolerates fewer failures; see raftctl status';
+  return links
+    .filter((link) => confState?.voters.includes(link.id) && !isLinkAlive(link))
+    .map(({ id }) => {
+      const message = `voter ${nameIn(members, id)} does not answer the leader, ${effect}`;
+      return { code: 'W_UNREACHABLE', message, nodes: [id] };
+    });
 }
 
 /** Shows a change: its target, its phase, the acknowledgements, and advice. */
