@@ -19,8 +19,17 @@ export default class NodeUndrain extends ClusterCommand<typeof NodeUndrain> {
     const { id } = this.args;
     const client = await this.connect();
     const { unchanged } = await client.undrain(id);
-    const { leader } = await client.nodeStatus(id).catch(rethrowAfterChanges);
+    const { leader, electionsPaused, cooldownMs } = await client.nodeStatus(id).catch(rethrowAfterChanges);
+    if (electionsPaused || cooldownMs) {
+      const cause = electionsPaused ? 'its elections are paused' : 'it is cooling down after a step-down';
+      const message = `node ${id} does not lead yet: ${cause}; to end that: raftctl node election resume ${id}`;
+      this.caution({ code: 'W_ELECTIONS_PAUSED', message, nodes: [id] });
+    }
     const data = { id, drained: false, unchanged, wasLeader: false, leader: leader || null, ms: null };
-    return { data, text: `node ${id} ${unchanged ? 'was not drained' : 'may lead again'}`, names: [`node/${id}`] };
+    return {
+      data,
+      text: `node ${id} ${unchanged ? 'was not drained' : 'is no longer drained'}`,
+      names: [`node/${id}`],
+    };
   }
 }

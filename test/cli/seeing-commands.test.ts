@@ -129,6 +129,14 @@ describe('taking nodes out of service', () => {
     expect(run).toMatchObject({ exitCode: 0, stdout: 'node 2 was not drained\n' });
   });
 
+  test('an undrain warns if the elections of the node are still paused', async () => {
+    nodes[1].on('undrain', () => ({ unchanged: false }));
+    nodes[1].status.electionsPaused = true;
+    const { stdout, stderr } = await runCommand(NodeUndrain, 'node:undrain', ['2', ...at]);
+    expect(stdout).toBe('node 2 is no longer drained\n');
+    expect(stderr).toContain('raftctl node election resume 2');
+  });
+
   test('pauses and resumes elections', async () => {
     nodes[2].on('setElections', () => ({ unchanged: false, leader: 1 }));
     expect((await runCommand(NodeElectionPause, 'node:election:pause', ['3', ...at])).stdout).toBe(
