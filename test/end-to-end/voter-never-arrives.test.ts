@@ -168,7 +168,7 @@ describe('a new voter that never arrives', () => {
       nodes: [absent, frozen],
       next: expect.arrayContaining([`start n${absent} or n${frozen}`]),
     });
-    expect(findings.get('change-stuck')?.evidence.join('\n')).toContain(helps);
+    expect(findings.get('change-stuck')?.evidence[0]).toContain(`missing ${absent},${frozen}`);
   }, 120_000);
 
   test('can be rolled back in one step when one missing node returns, and no write is lost', async () => {
