@@ -153,11 +153,7 @@ export const connectionFlags = inGroup('CONNECTION', {
   }),
   context: nameFlag({ description: 'cluster from the configuration file', env: clusterVariables.context }),
   node: idFlag({ description: 'ask only this node, even if it is not the leader' }),
-  timeout: durationFlag({
-    description: 'timeout for a request, with its retries',
-    default: 10_000,
-    env: 'RAFTCTL_TIMEOUT',
-  }),
+  timeout: durationFlag({ description: 'timeout for each request', default: 10_000, env: 'RAFTCTL_TIMEOUT' }),
   'dial-timeout': durationFlag({ description: 'timeout for one address', default: 2000, env: 'RAFTCTL_DIAL_TIMEOUT' }),
   'no-discover': Flags.boolean({ description: 'use only the given endpoints' }),
   cacert: fileFlag({ description: 'CA that signed the node certificates', env: clusterVariables.cacert }),

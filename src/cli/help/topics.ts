@@ -52,7 +52,6 @@ function optionsText(): string {
   return `Commands that talk to a cluster (a node ID may also be its name):\n${aligned(rows(connectionFlags))}
 Every command (all options here may also come before the command):\n${aligned(rows(outputFlags))}
 
-A command that sends several requests, such as doctor, can outlast --timeout.
 Durations: 500ms, 2s, 5m, 1h, 7d. Addresses: HOST:PORT, [IPV6]:PORT, unix:PATH.`;
 }
 
@@ -192,5 +191,8 @@ unknown (exit 7):
   job="job-$(date +%s)-$$"
   put() { raftctl kv put greeting hello --request-id "$job"; }
   put || { code=$?; [ "$code" -eq 7 ] && put; } || exit "$code"
+
+--timeout limits one request with its retries. A command that sends several,
+such as doctor, can take longer.
 
 Parse JSON or YAML (raftctl help output), never the tables.`;
