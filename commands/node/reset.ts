@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { RaftctlError, usageError } from '../../src/base/errors.js';
+import { optional, usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { isClusterNamed } from '../../src/cli/command/connection.js';
 import { backupDirFlag, confirmFlag, dataDirFlag, riskFlag } from '../../src/cli/command/flags.js';
@@ -49,12 +49,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   /** The current context may be meant for something else. So it counts only if the node's own cluster answers. */
   async #askCluster(clusterId: string) {
     if (isClusterNamed(this.flags)) return this.view();
-    try {
-      const view = await (await this.connect()).view();
-      return view.clusterId === clusterId ? view : undefined;
-    } catch (thrown) {
-      if (thrown instanceof RaftctlError) return undefined;
-      throw thrown;
-    }
+    const view = await optional(this.connect().then((client) => client.view()));
+    return view?.clusterId === clusterId ? view : undefined;
   }
 }

@@ -26,10 +26,7 @@ export default class NodeUndrain extends ClusterCommand<typeof NodeUndrain> {
       this.caution({ code: 'W_ELECTIONS_PAUSED', message, nodes: [id] });
     }
     const data = { id, drained: false, unchanged, wasLeader: false, leader: leader || null, ms: null };
-    return {
-      data,
-      text: `node ${id} ${unchanged ? 'was not drained' : 'is no longer drained'}`,
-      names: [`node/${id}`],
-    };
+    const text = `node ${id} ${unchanged ? 'was not drained' : 'is no longer drained'}`;
+    return { data, text, names: [`node/${id}`] };
   }
 }

@@ -222,7 +222,7 @@ describe('a voter that is over an election timeout behind', () => {
     expect(transfer).not.toHaveBeenCalled();
   });
 
-  it('is told from a dead voter in a plan, once it no longer counts as live', async () => {
+  it('is reported as lagging in a plan, and as not live only after it has stopped', async () => {
     await withLaggingThree();
     await cluster.until(
       () =>

@@ -121,11 +121,13 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     if (detached) {
       this.fail(stillRunning(id, phase));
     } else if (phase === 'joint' || phase === 'ready') {
-      const next = phase === 'joint' ? `change leave ${id}` : `promote ${newVoters.join(' ')}`;
-      this.progress(`to continue: raftctl member ${next}\nto roll back: raftctl member change abort ${id}`);
+      const promote = `raftctl member promote ${newVoters.join(' ')}`;
+      const next = phase === 'joint' ? `raftctl member change leave ${id}` : promote;
+      this.progress(`to continue: ${next}\nto roll back: raftctl member change abort ${id}`);
     } else if (hasEnded(phase) && phase !== 'done') {
       return this.#fromRecord(id, false);
     } else if (newVoters.length > 0) {
+      // A change succeeds even if a voter fails during it.
       for (const warning of await silentVoterWarnings(await this.connect())) this.caution(warning);
     }
     return this.output(data);

@@ -60,7 +60,7 @@ function abortObstacleFacts({ abortRequested, abortObstacle }: ChangeStatusData)
   return abortRequested || abortObstacle === null ? [] : [`it cannot be aborted now: ${abortObstacle}`];
 }
 
-/** For the end of a change, which also succeeds if a voter has failed on the way. Empty if no leader answers. */
+/** A warning for each voter that does not answer the leader. Empty if no leader answers. */
 export async function silentVoterWarnings(client: Client) {
   const { links = [], members = [], confState } = (await optional(client.leader()))?.status ?? {};
   const effect = 'so the cluster tolerates fewer failures; see raftctl status';

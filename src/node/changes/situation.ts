@@ -206,9 +206,10 @@ function adviceFor(context: NodeContext, quorums: QuorumAcks[], absent: number[]
   }
   if (remedy !== undefined) advice.push(remedy);
   if (quorums.some(isBroken)) {
-    // A node cannot tell stopped voters from those that are cut off, so it never suggests a recovery.
-    const mayBeLedElsewhere = quorums.some(({ missing, needed }) => missing.length >= needed);
-    return [...(mayBeLedElsewhere ? [cutHint] : []), ...advice, ...(context.isJoint ? [destroyedHint] : [])];
+    // The missing voters may only be cut off, and have a leader. So a node never suggests a recovery.
+    if (quorums.some(({ missing, needed }) => missing.length >= needed)) advice.unshift(cutHint);
+    if (context.isJoint) advice.push(destroyedHint);
+    return advice;
   }
   if (context.isLeader && !isAcknowledged(quorums)) {
     advice.unshift('all required nodes are reachable: wait for their acknowledgements');

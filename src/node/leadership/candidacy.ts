@@ -42,7 +42,7 @@ export class Candidacy {
     return !this.settings.electionsPaused && this.declineCause === undefined;
   }
 
-  /** Why this node does not want to lead, apart from a pause. Faults come first: they must be repaired first. */
+  /** Why this node does not want to lead, apart from a pause. A fault takes precedence over a drain or a cooldown. */
   get declineCause(): DeclineCause | undefined {
     const { ticks, stalls } = this.context;
     if (stalls.diskStalledMs !== undefined || stalls.isDiskSlow) return DeclineCause.DISK;

@@ -100,6 +100,7 @@ export async function handOver(context: NodeContext, call: CallOptions = {}, max
   await untilLinked(context);
   const failures: string[] = [];
   for (const target of successors(context)) {
+    // Another caller may start its next attempt before this one wakes.
     while (isOtherRunning()) await waitBriefly(context, () => !isOtherRunning(), call);
     if (!stillLeads()) break;
     try {
@@ -108,8 +109,8 @@ export async function handOver(context: NodeContext, call: CallOptions = {}, max
       if (!(thrown instanceof RaftctlError) || call.signal?.aborted) throw thrown;
       failures.push(thrown.message);
     }
-    // A leader without a quorum is about to step down, and the target may have won out of its reach.
-    // A shutdown needs no result, and its peers may be stopping too.
+    // Without a quorum, this node would not hear that the target has won. So it waits until it steps down.
+    // A shutdown does not wait, because the peers may be stopping too.
     await waitBriefly(context, () => !stillLeads() || context.quorum.isReachable || context.isShuttingDown, call);
   }
   await waitBriefly(context, () => !isOtherRunning(), call);
