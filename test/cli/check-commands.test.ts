@@ -164,6 +164,16 @@ describe('check net', () => {
     expect(data.results.at(-1)).toMatchObject({ warning: findings[0]?.what, advice });
   });
 
+  test('warns of an unfinished change of the tick as status and doctor do', () => {
+    const view = linked(steady());
+    Object.assign(view.nodes[0]!.status!, { tickMs: 300, electionTimeoutMs: 3000 });
+    Object.assign(view.nodes[1]!.status!, { tickMs: 100, electionTimeoutMs: 1000 });
+    const { what, next } = assess(view).findings[0]!;
+    const row = { name: 'election-timeouts', pass: true, warning: what, advice: next?.[0] };
+    expect(what).toContain('different election timeouts');
+    expect(toCheckNetData([view]).results.at(-1)).toMatchObject(row);
+  });
+
   test('fails if an election does not fit into its timeout, but not for a distant learner', () => {
     expect(checkNetError(toCheckNetData([linked(steady(), 600)]))?.hint).toContain(
       '500ms, then again with --tick 700ms',

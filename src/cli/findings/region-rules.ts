@@ -16,20 +16,8 @@ export const regionRules: Rules = {
   },
 
   *mixedTimeouts({ view }) {
-    const voters = votersIn(view).filter(({ tickMs }) => tickMs !== undefined);
-    const timeouts = [...new Set(voters.map((voter) => voter.electionTimeoutMs))].sort((a, b) => a - b);
-    if (timeouts.length < 2) return;
-    yield {
-      id: 'mixed-timeouts',
-      code: 'W_MIXED_TIMEOUTS',
-      severity: 'warning',
-      what: `the voters have different election timeouts: ${timeouts.map(formatDuration).join(', ')}`,
-      evidence: voters.map(
-        ({ name, tickMs = 1, electionTimeoutMs }) =>
-          `${name} --tick ${tickMs}ms --election-ticks ${electionTimeoutMs / tickMs}`,
-      ),
-      next: ['restart the nodes one at a time, with the same values'],
-    };
+    const finding = compareTimeouts(view);
+    if (finding !== undefined) yield finding;
   },
 
   *leaderZone(facts) {
@@ -63,7 +51,9 @@ function whyOutside(facts: Facts, zone: string): Pick<Finding, 'severity' | 'wha
     const next = ['for a longer election timeout: raftctl check net', endPreference];
     return { severity: 'warning', what: 'its voters are too far from a majority for the election timeout', next };
   }
-  if (data.changeState && data.changeState.phase !== 'ready') return { severity: 'note', what: 'a change is running' };
+  if (data.changeState && data.changeState.phase !== 'ready') {
+    return { severity: 'note', what: 'it hands over after the running change', next: ['raftctl member change status'] };
+  }
   return { severity: 'note', what: 'it hands over once a voter there has stayed healthy', next: now };
 }
 
@@ -122,6 +112,24 @@ export function judgeTimeout(view: ClusterView): { rttMs: number; limitMs: numbe
     nodes: [from.id, to],
   };
   return { rttMs, limitMs, finding };
+}
+
+/** A finding if the voters have different election timeouts, as in the middle of a rolling restart. */
+export function compareTimeouts(view: ClusterView): Finding | undefined {
+  const voters = votersIn(view).filter(({ tickMs }) => tickMs !== undefined);
+  const timeouts = [...new Set(voters.map((voter) => voter.electionTimeoutMs))].sort((a, b) => a - b);
+  if (timeouts.length < 2) return undefined;
+  return {
+    id: 'mixed-timeouts',
+    code: 'W_MIXED_TIMEOUTS',
+    severity: 'warning',
+    what: `the voters have different election timeouts: ${timeouts.map(formatDuration).join(', ')}`,
+    evidence: voters.map(
+      ({ name, tickMs = 1, electionTimeoutMs }) =>
+        `${name} --tick ${tickMs}ms --election-ticks ${electionTimeoutMs / tickMs}`,
+    ),
+    next: ['restart the nodes one at a time, with the same values'],
+  };
 }
 
 function votersIn(view: ClusterView) {

@@ -3,12 +3,13 @@ import type { RaftctlError } from '../../base/errors.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
 import { membersIn } from '../cluster/configuration.js';
+import type { Finding } from '../findings/finding.js';
 import { flappingLinks, flapsText, linkProblem } from '../findings/network-rules.js';
-import { judgeTimeout } from '../findings/region-rules.js';
+import { compareTimeouts, judgeTimeout } from '../findings/region-rules.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
 import { formatLatency, orUnknown } from '../terminal/units.js';
-import { type CheckResult, checkError, judge, toThousandths } from './checks.js';
+import { type CheckResult, checkError, judge, judgeWord, toThousandths } from './checks.js';
 
 /** `data` of `check net`. */
 export type CheckNetData = ReturnType<typeof toCheckNetData>;
@@ -39,7 +40,7 @@ export function toCheckNetData(views: readonly ClusterView[]) {
   const statuses = members.flatMap(({ status }) => status ?? []);
   const electionTimeoutMs = Math.min(...statuses.map((status) => status.electionTimeoutMs));
   const heartbeatIntervalMs = Math.max(...statuses.map((status) => status.heartbeatIntervalMs));
-  const results = [...judgeLinks(fromHere, between), ...views.slice(-1).flatMap(judgeRoundTrip)];
+  const results = [...judgeLinks(fromHere, between), ...views.slice(-1).flatMap(judgeTimeouts)];
   return { electionTimeoutMs, heartbeatIntervalMs, looks: views.length, links: [...fromHere, ...between], results };
 }
 
@@ -60,13 +61,19 @@ function* judgeLinks(fromHere: Link[], between: Link[]): Iterable<CheckResult> {
   yield judge('links-lost', countUp(broken), 'count', { most: 0, advice: inspect });
 }
 
-/** The finding of `status` and `doctor` as a row. It fails only if that finding is critical. */
-function judgeRoundTrip(view: ClusterView): CheckResult[] {
-  const judged = judgeTimeout(view);
-  if (judged === undefined) return [];
-  const { rttMs, limitMs, finding } = judged;
-  const result = judge('rtt-between-nodes', rttMs, 'ms', { most: limitMs, advice: finding?.next?.[0] ?? null });
-  return [{ ...result, pass: finding?.severity !== 'acts-now', ...(finding && { warning: finding.what }) }];
+/** The findings of `status` and `doctor` about election timeouts, as rows. */
+function judgeTimeouts(view: ClusterView): CheckResult[] {
+  const [trip, mixed] = [judgeTimeout(view), compareTimeouts(view)];
+  return [
+    ...(trip ? [withFinding(judge('rtt-between-nodes', trip.rttMs, 'ms', { most: trip.limitMs }), trip.finding)] : []),
+    ...(mixed ? [withFinding(judgeWord('election-timeouts', 'mixed', null), mixed)] : []),
+  ];
+}
+
+/** Lets a finding decide a row. The row fails only if the finding is critical. */
+function withFinding(row: CheckResult, finding: Finding | undefined): CheckResult {
+  const pass = finding?.severity !== 'acts-now';
+  return { ...row, pass, advice: finding?.next?.[0] ?? null, ...(finding && { warning: finding.what }) };
 }
 
 /** Sums up both directions of a link. @param from undefined for this machine */
