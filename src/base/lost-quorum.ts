@@ -3,14 +3,20 @@
  * second cluster, so every command must take the same care before it suggests one.
  */
 
+import { isLocalAddress } from './address.js';
+
+/** The result of a connection to a member. */
+interface Attempt {
+  /** `HOST:PORT`, or a URL of etcd. */
+  readonly address: string;
+  /** Absent if a node answers there. */
+  readonly error?: { readonly code: string } | null | undefined;
+}
+
 /** A voter that a majority lacks. */
-export interface MissingVoter {
-  /** The code of the error at its address; undefined if a node answers there. */
-  readonly errorCode: string | undefined;
+export interface MissingVoter extends Attempt {
   /** The voter may be running, and refuse the certificate of this client. */
   readonly mayDistrust: boolean;
-  /** No node in the voter's zone answers. */
-  readonly isZoneLost: boolean;
   /** The voter runs in another incarnation of the same cluster. */
   readonly isOtherIncarnation: boolean;
 }
@@ -18,25 +24,28 @@ export interface MissingVoter {
 /**
  * Why a majority is missing. Only `stopped` allows the advice to recover.
  * @param shortfall the number of voters that the majority lacks
- * @param needed the size of the majority
  * @returns `incarnations` if enough voters run, but only some have applied the plan of a recovery or restore;
  * `network` if a voter may be running out of reach; `certificates` if it may be running with another authority
  */
-export function causeOfShortage(missing: readonly MissingVoter[], shortfall: number, needed: number) {
+export function causeOfShortage(missing: readonly MissingVoter[], shortfall: number) {
   if (missing.filter(({ isOtherIncarnation }) => isOtherIncarnation).length >= shortfall) return 'incarnations';
-  if (missing.some(({ errorCode }) => mayBeCutOff(errorCode))) return 'network';
+  if (missing.some(isUnanswered)) return 'network';
   if (missing.some(({ mayDistrust }) => mayDistrust)) return 'certificates';
-  // A firewall between zones can refuse a connection just as a stopped node does.
-  const refusing = missing.filter(({ errorCode, isZoneLost }) => isZoneLost && errorCode === 'E_CONN_REFUSED');
-  return refusing.length >= needed ? 'network' : 'stopped';
+  return missing.some(mayBeCutOff) ? 'network' : 'stopped';
 }
 
-type Zoned = { readonly id: number; readonly zone?: string | undefined };
+/**
+ * Whether a node may be running although the connection to it failed. A firewall can refuse a connection just as a
+ * stopped node does, so a refusal is proof only on this machine.
+ */
+export function mayBeCutOff(attempt: Attempt): boolean {
+  const isLocal = isLocalAddress(attempt.address.replace(/^https?:\/\//, ''));
+  return isUnanswered(attempt) || (attempt.error?.code === 'E_CONN_REFUSED' && !isLocal);
+}
 
-/** Whether a member has a zone, and none of the nodes that answer is in it. */
-export function isZoneLost(id: number, members: readonly Zoned[], answering: readonly { id: number }[]): boolean {
-  const zone = members.find((member) => member.id === id)?.zone;
-  return !!zone && !members.some((member) => member.zone === zone && answering.some((node) => node.id === member.id));
+/** A cut can also hide the name of a node. */
+function isUnanswered({ error }: Attempt): boolean {
+  return error?.code === 'E_CONN_TIMEOUT' || error?.code === 'E_DNS';
 }
 
 type Identity = { readonly clusterId: string; readonly incarnation: number };
@@ -46,11 +55,6 @@ export function runsInOtherIncarnation(id: number, cluster: Identity, nodes: rea
   return nodes.some(
     (node) => node.id === id && node.clusterId === cluster.clusterId && node.incarnation !== cluster.incarnation,
   );
-}
-
-/** Whether a node may be running although a connection to it failed with this code. A cut can also hide its name. */
-export function mayBeCutOff(code: string | undefined): boolean {
-  return code === 'E_CONN_TIMEOUT' || code === 'E_DNS';
 }
 
 /** The stopped voters of one set, and how many of them its majority lacks. */
@@ -69,7 +73,7 @@ function startAdviceForSet({ names, count }: StoppedVoters): string {
   return count === 1 ? `start ${names.join(' or ')}` : `start ${count} of ${names.join(', ')}`;
 }
 
-/** The first advice if a majority is silent. */
+/** The first advice if a majority may be cut off. */
 export const cutHint = 'the network may be cut: check first whether the other side has a leader';
 
 /** The first advice if a majority closes its connections. */

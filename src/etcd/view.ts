@@ -202,7 +202,7 @@ function explainAbsence(voters: readonly NodeView[], leader: NodeView | undefine
   const details = { retryable: true, hint: 'raftctl doctor' };
   if (up >= majority(voters.length))
     return leader ? undefined : new RaftctlError('E_NO_LEADER', 'there is no leader', details);
-  const mayBeCut = voters.some(({ isRunning, error }) => !isRunning && mayBeCutOff(error?.code));
+  const mayBeCut = voters.some((voter) => !voter.isRunning && mayBeCutOff(voter));
   details.hint = mayBeCut
     ? `${cutHint}; if not, run raftctl doctor`
     : 'raftctl doctor; quorum lost? etcdutl snapshot restore --help';

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { RaftctlError } from '../../src/base/errors.js';
 import { standInFor } from '../../src/base/wide-ids.js';
 import { assess } from '../../src/cli/findings/assess.js';
 import { type Metrics, parseMetrics } from '../../src/etcd/metrics.js';
@@ -53,6 +54,26 @@ const flushes = (fast: number) =>
       .map(([end, count]) => `etcd_disk_wal_fsync_duration_seconds_bucket{le="${end}"} ${count}`)
       .join('\n'),
   );
+
+test.each([
+  ['10.0.0', /^the network may be cut/],
+  ['127.0.0', /^start infra2 or infra3|quorum lost/],
+])('the first advice if a majority refuses connections at %s.N', (subnet, advice) => {
+  const members = [1, 2, 3].map((id) => ({
+    id,
+    name: `infra${id}`,
+    peerUrls: [`http://${subnet}.${id}:2380`],
+    clientUrls: [`http://${subnet}.${id}:2379`],
+    isLearner: false,
+    url: `http://${subnet}.${id}:2379`,
+    error: id === 1 ? undefined : new RaftctlError('E_CONN_REFUSED', 'refused'),
+    status: id === 1 ? StatusResponse.create() : undefined,
+  }));
+  const survey = { clusterId: 'c', members, leader: undefined, strangers: [], hasTwin: false };
+  const view = toView(survey, [], { endpoints: [] }, []);
+  expect(view.absence?.hint).toMatch(advice);
+  expect(assess(view).findings[0]?.next?.[0]).toMatch(advice);
+});
 
 test('a few slow flushes and a database at 80% are no findings', () => {
   expect(findingsWith({ metrics: flushes(995), status: { dbSize: 800, dbSizeInUse: 700 } })).toEqual([]);

@@ -6,6 +6,7 @@ import { parseZonedAddress } from '../../src/cli/command/flag-values.js';
 import { assess, outageOf } from '../../src/cli/findings/assess.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
+import { Member } from '../../src/gen/raftctl/v1/member.js';
 import { leaderless, oneDown, steady } from './views.js';
 
 const found = (view: ClusterView) => assess(view).findings.map(({ what }) => what);
@@ -108,13 +109,11 @@ test('without a leader, a voter that runs with an empty data directory is not li
 });
 
 test.each(['E_CONN_TIMEOUT', 'E_CONN_REFUSED'] as const)(
-  'a zone that fails with %s may be cut off, says the doctor',
+  'voters without a zone that fail with %s may be cut off, says the doctor',
   (code) => {
     const view = leaderless();
     const error = new RaftctlError(code, 'failed');
-    const nodes = view.nodes.map((node) =>
-      node.status ? node : { ...node, error, member: { ...node.member!, zone: 'b' } },
-    );
+    const nodes = view.nodes.map((node) => ({ ...node, member: undefined, ...(!node.status && { error }) }));
     const next = assess({ ...view, nodes }).findings[0]?.next?.join('\n');
     expect(next).toMatch(/^the network may be cut/);
     expect(next).not.toContain('raftctl recover');
@@ -147,16 +146,16 @@ test('a distant client judges the clocks by the pings of the leader', () => {
 });
 
 test.each([
-  ['E_CONN_TIMEOUT', 'a', /^the network may be cut: .* start n2 or n3; only if/],
-  ['E_DNS', 'a', /^the network may be cut: .* start n2 or n3; only if/],
-  ['E_CONN_REFUSED', 'a', /^start n2 or n3; quorum lost/],
-  ['E_CONN_REFUSED', 'b', /^the network may be cut: .* start n2 or n3; only if/],
-] as const)('the hint for a majority that fails with %s in zone %s, seen from zone a', (code, zone, hint) => {
-  const { nodes } = leaderless();
-  const members = nodes.map(({ id, member }) => ({ ...member!, zone: id === 1 ? 'a' : zone }));
-  const probes = nodes.map(({ address, status }) =>
-    status
-      ? { address, status: { ...status, members }, rttMs: 1, clockAheadMs: 0, isForeign: false }
+  ['E_CONN_TIMEOUT', '127.0.0', /^the network may be cut: .* start n2 or n3; only if/],
+  ['E_DNS', '10.0.0', /^the network may be cut: .* start n2 or n3; only if/],
+  ['E_CONN_REFUSED', '10.0.0', /^the network may be cut: .* start n2 or n3; only if/],
+  ['E_CONN_REFUSED', '127.0.0', /^start n2 or n3; quorum lost/],
+] as const)('the hint for a majority without zones that fails with %s at %s.N', (code, subnet, hint) => {
+  const members = [1, 2, 3].map((id) => Member.create({ id, name: `n${id}`, address: `${subnet}.${id}:7400` }));
+  const status = { ...leaderless().nodes[0]!.status!, members };
+  const probes = members.map(({ id, address }) =>
+    id === 1
+      ? { address, status, rttMs: 1, clockAheadMs: 0, isForeign: false }
       : { address, error: new RaftctlError(code, 'failed') },
   );
   expect(explainAbsence(probes, true).hint).toMatch(hint);

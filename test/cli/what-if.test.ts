@@ -133,7 +133,10 @@ describe('node ok-to-stop', () => {
       reasons: ['without 1,2 there is no majority'],
     });
     expect(toOkToStopData(oneDown(), [2])).toMatchObject({ ok: false });
-    expect(toOkToStopData(leaderless(), [4])).toMatchObject({ ok: false, reasons: ['writes have stopped already'] });
+    const view = leaderless();
+    expect(toOkToStopData(view, [4]).reasons[0]).toMatch(/^no majority answers here; the network may be cut/);
+    const local = { ...view, nodes: view.nodes.map((node) => ({ ...node, address: `127.0.0.${node.id}:7400` })) };
+    expect(toOkToStopData(local, [4])).toMatchObject({ ok: false, reasons: ['writes have stopped already'] });
   });
 
   test.each([

@@ -52,7 +52,7 @@ test('a joint configuration that lacks both majorities needs a voter of each set
 test('a recovery is not suggested if a majority closes its TLS connections', () => {
   const asked = answer(1, 'ours', 1);
   const closing = members.slice(1).map(({ address }) => ({ address, error: disconnectError('closed') }));
-  expect(explainAbsence([asked, ...closing], true).hint).toContain('raftctl recover');
+  expect(explainAbsence([asked, ...closing], true).hint).not.toContain('CA file');
   asked.status.certificateEndsMs = 1;
   expect(explainAbsence([asked, ...closing], true).hint).toMatch(
     /another CA file: .* start n2 or n3; only if .* destroyed/,

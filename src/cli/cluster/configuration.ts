@@ -1,5 +1,5 @@
 import { isSilent } from '../../base/limits.js';
-import { causeOfShortage, isZoneLost, runsInOtherIncarnation } from '../../base/lost-quorum.js';
+import { causeOfShortage, runsInOtherIncarnation } from '../../base/lost-quorum.js';
 import type { ChangeRecord, ClusterView, ConfState, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
 import { mayDistrust } from '../../client/routing/status-error.js';
 import { spaceNames } from '../../client/wire-names.js';
@@ -97,16 +97,13 @@ export function shortageOf(view: ClusterView) {
   if (short.length === 0) return undefined;
   const missing = view.nodes.filter(({ id }) => !live.has(id) && short.some(({ voters }) => voters.includes(id)));
   const shortfall = Math.max(...short.map((set) => set.needed - set.live));
-  const members = view.nodes.flatMap(({ member }) => member ?? []);
-  const answering = [...view.nodes.filter(({ status }) => status), ...view.strangers];
-  const missingVoters = missing.map(({ id, error }) => ({
-    errorCode: error?.code,
+  const missingVoters = missing.map(({ id, address, error }) => ({
+    address,
+    error,
     mayDistrust: mayDistrust(error, usesTls(view)),
-    isZoneLost: isZoneLost(id, members, answering),
     isOtherIncarnation: runsInOtherIncarnation(id, view, view.strangers),
   }));
-  const cause = causeOfShortage(missingVoters, shortfall, Math.min(...short.map(({ needed }) => needed)));
-  return { sets: short, missing, cause } as const;
+  return { sets: short, missing, cause: causeOfShortage(missingVoters, shortfall) } as const;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { mayBeCutOff } from '../../base/lost-quorum.js';
+import { cutHint, mayBeCutOff } from '../../base/lost-quorum.js';
 import { quorumShortage } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { evenVotersWarning } from '../../membership/tolerance.js';
@@ -16,9 +16,9 @@ export const etcdMemberRules: Rules = {
     const cause = isShort
       ? quorumShortage(quorum.sets[0]?.live ?? 0, voters.length)
       : 'enough voters run, but they have not agreed on a leader';
-    const mayBeCut = down.some((node) => !isNotStarted(node) && (leader !== null || mayBeCutOff(node.error?.code)));
+    const mayBeCut = down.some((node) => !isNotStarted(node) && (leader !== null || mayBeCutOff(node)));
     const restore = [
-      ...(mayBeCut ? ['the others may run out of reach: check first with etcdctl endpoint health'] : []),
+      ...(mayBeCut ? [cutHint] : []),
       `start ${down.map(({ name }) => name).join(' or ')}`,
       // A voter that never started has no data, so the only other voter has all of it.
       voters.length - down.length === 1 && down.every(isNotStarted)
@@ -114,7 +114,8 @@ export const etcdMemberRules: Rules = {
   },
 
   *unreachable({ view, members, data: { quorum } }) {
-    for (const { id, name, set, running, error } of members.filter((node) => !node.reachable && !isNotStarted(node))) {
+    const silent = members.filter((node) => !node.reachable && !isNotStarted(node));
+    for (const { id, name, address, set, running, error } of silent) {
       const finding = { code: 'W_UNREACHABLE', nodes: [id], checks: { members: 'warn' } } as const;
       const reason = ` (${error?.message ?? 'it was not asked'})`;
       if (running) {
@@ -126,7 +127,7 @@ export const etcdMemberRules: Rules = {
         yield { ...finding, id: 'unserved-here', severity: 'warning', what, next };
         continue;
       }
-      const next = [`start ${name}`];
+      const next = [mayBeCutOff({ address, error }) ? `start ${name}, or repair the network to it` : `start ${name}`];
       if (quorum.available) next.push(`gone for good? raftctl member remove ${id}`);
       if (quorum.available && set === 'voter') next.push(`or: raftctl member replace ${id} --with NAME=PEER-URL`);
       yield { ...finding, id: 'unreachable-node', severity: 'acts-now', what: `${name} is unreachable${reason}`, next };

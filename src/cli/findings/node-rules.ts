@@ -1,3 +1,4 @@
+import { mayBeCutOff } from '../../base/lost-quorum.js';
 import { replaceCommand } from '../../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
@@ -210,15 +211,14 @@ export const nodeRules = {
 
 /** The first advice for a member that neither this client nor the leader hears. */
 function reviveAdvice(id: number, view: ClusterView): string {
-  const { name = '', error } = view.nodes.find((node) => node.id === id) ?? {};
+  const { name = '', address = '', error } = view.nodes.find((node) => node.id === id) ?? {};
   const compare = 'compare its certificate and CA file with those of the other nodes';
   if (isCertificateExpired(error)) return `${name} runs: renew its certificate, or check the clock of this machine`;
   if (error?.code === 'E_TLS') return `${name} runs: ${compare}`;
   if (error?.code === 'E_TLS_REQUIRED') return `start ${name}; if it runs, check that all nodes or none use TLS`;
   if (mayDistrust(error, usesTls(view))) return `start ${name}; if it runs, ${compare}`;
-  return error?.code === 'E_CONN_TIMEOUT'
-    ? `start ${name}, resume it if it hangs, or repair the network to it`
-    : `start ${name}`;
+  if (error?.code === 'E_CONN_TIMEOUT') return `start ${name}, resume it if it hangs, or repair the network to it`;
+  return mayBeCutOff({ address, error }) ? `start ${name}, or repair the network to it` : `start ${name}`;
 }
 
 /** Suggests a transfer if the leader does not hear node `id`, and another voter hears all nodes. */

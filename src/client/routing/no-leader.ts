@@ -5,7 +5,6 @@ import {
   cutHint,
   destroyedHint,
   distrustHint,
-  isZoneLost,
   type MissingVoter,
   runsInOtherIncarnation,
   startAdvice,
@@ -131,7 +130,7 @@ function noLeader(
       certificates: `${distrustHint}; if not, ${start}; ${destroyedHint}`,
       stopped: `${start}; quorum lost? raftctl recover --help`,
     };
-    return error(hints[causeOfShortage(missingVoters, count, majority(set.length))]);
+    return error(hints[causeOfShortage(missingVoters, count)]);
   }
   const voters = statuses.filter(({ id }) => sets.flat().includes(id));
   const arePaused = everyVoterAsked && voters.every(({ electionsPaused }) => electionsPaused);
@@ -155,11 +154,12 @@ function countVoters(set: readonly number[], known: NodeStatus, probes: readonly
 
 function toMissingVoter(id: number, known: NodeStatus, probes: readonly Probe[]): MissingVoter {
   const statuses = probes.filter(isAnswer).map(({ status }) => status);
-  const error = errorAt(memberOf(id, known).address, probes);
+  const { address = '' } = memberOf(id, known);
+  const error = errorAt(address, probes);
   return {
-    errorCode: error?.code,
+    address,
+    error,
     mayDistrust: mayDistrust(error, known.certificateEndsMs !== undefined),
-    isZoneLost: isZoneLost(id, known.members, statuses),
     isOtherIncarnation: runsInOtherIncarnation(id, known, statuses),
   };
 }
