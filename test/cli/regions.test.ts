@@ -7,7 +7,7 @@ import { assess, outageOf } from '../../src/cli/findings/assess.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
-import { leaderless, oneDown, steady } from './views.js';
+import { leaderless, link, oneDown, steady } from './views.js';
 
 const found = (view: ClusterView) => assess(view).findings.map(({ what }) => what);
 
@@ -78,6 +78,27 @@ test('a cut between two followers is reported although this client reaches only 
   const hidden = { status: undefined, error: new RaftctlError('E_CONN_TIMEOUT', 'no answer') };
   const nodes = view.nodes.map((node) => (node.id === 3 ? { ...node, ...hidden } : node));
   expect(found({ ...view, nodes })).toContain('n2 does not hear n3, but the leader does');
+});
+
+/** The finding about node 3, which only node 2 hears. The leader has not heard it for this long. */
+function heardByFollower(lastSeenMs: number) {
+  const view = oneDown();
+  view.leader!.links[1] = link(3, { connected: false, lastSeenMs });
+  view.nodes[1]!.status!.links = [link(1), link(3), link(4)];
+  const nodes = view.nodes.map((node) => ({ ...node, isRunning: true }));
+  return assess({ ...view, nodes }).findings.find(({ id }) => id === 'unreachable-node');
+}
+
+test('doctor does not advise starting or replacing a node that a follower hears', () => {
+  expect(heardByFollower(7000)).toMatchObject({
+    what: 'n3 runs, but answers neither the leader nor this client (10.0.0.3:7400 refused the connection)',
+    evidence: ['it answers n2'],
+    next: ['repair the network between n1 and n3', 'until the link is repaired: raftctl leader transfer 2'],
+  });
+});
+
+test('a node that has just stopped is not said to run because a follower has not noticed it yet', () => {
+  expect(heardByFollower(1200)?.next?.[0]).toMatch(/^start n3/);
 });
 
 test('if the leader is hidden from this client, a voter that does not follow it is not live', () => {

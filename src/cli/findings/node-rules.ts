@@ -1,13 +1,14 @@
+import { isLinkAlive, MISSED_PING_MS } from '../../base/limits.js';
 import { mayBeCutOff } from '../../base/lost-quorum.js';
 import { replaceCommand } from '../../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { isCertificateExpired, mayDistrust } from '../../client/routing/status-error.js';
-import { nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/cluster-data.js';
+import { type NodeData, nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/cluster-data.js';
 import { usesTls } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import { formatTime, orUnknown } from '../terminal/units.js';
-import { type Finding, nodeLine, type Rules, votes } from './finding.js';
+import { type Facts, type Finding, nodeLine, type Rules, votes } from './finding.js';
 import { flappingLinks, flapsText, isReachedByAll, linkProblem, returnHint } from './network-rules.js';
 
 /** The free space that the disk of a node should have. */
@@ -15,40 +16,22 @@ export const diskFreeBytesMin = 1024 ** 3;
 /** On a slow line, one chunk of a snapshot takes seconds. */
 const snapshotStillMsMax = 15_000;
 
+/** The effects of a node that gets no entries. */
+const lagging = ['W_LAG', 'W_NEEDS_SNAPSHOT'] as const;
+
 /** Findings about single members: down, lagging, disk full, drained. */
 export const nodeRules = {
-  *unreachable({ view, members, data }) {
-    for (const { id, name, role, reachable, running, progress, lastSeenMs, error } of members) {
+  *unreachable(facts) {
+    for (const node of facts.members) {
+      const { id, role, reachable, running, progress, lastSeenMs } = node;
       if (reachable) continue;
       const checks: Finding['checks'] = { members: 'warn', ...(role === 'leader' && { leader: 'warn' }) };
       const finding = { code: 'W_UNREACHABLE', nodes: [id], checks, forMs: lastSeenMs } as const;
-      const reason = error === null ? '' : ` (${error.message})`;
       if (running && progress?.recentActive !== false) {
-        const problem =
-          error === null ? 'is at none of the addresses that were asked' : `does not serve this client${reason}`;
-        const what = `${name} ${progress ? 'answers the leader' : 'runs'}, but ${problem}`;
-        const next = [view.nodes.find((node) => node.id === id)?.error?.hint ?? `raftctl node show ${id}`];
-        // Other clients probably refuse the same certificate, so none of them can write.
-        const severity = role === 'leader' && error?.code === 'E_TLS' ? 'acts-now' : 'warning';
-        yield { ...finding, id: 'unserved-here', severity, what, next };
+        yield { ...finding, id: 'unserved-here', ...describeUnserved(node, facts) };
       } else {
-        // A shorter silence is only the time since the last heartbeat.
-        const duration =
-          lastSeenMs === null || lastSeenMs < (data.electionTimeoutMs ?? 0) ? '' : ` for ${formatDuration(lastSeenMs)}`;
-        const what = `${name} is unreachable${duration}${reason}`;
-        const next = [reviveAdvice(id, view), `raftctl wait node=${id}:caught-up`];
-        const replace = data.change === null ? replaceCommand(id) : `first finish or abort change ${data.change}`;
-        if (data.quorum.available && error?.code !== 'E_TLS') next.push(`gone for good? ${replace}`);
-        const evidence = progress?.needsSnapshot ? ['it is behind the compacted log and will need a snapshot'] : [];
-        yield {
-          ...finding,
-          id: 'unreachable-node',
-          severity: 'acts-now',
-          what,
-          evidence,
-          next,
-          explains: ['W_LAG', 'W_NEEDS_SNAPSHOT'],
-        };
+        const text = describeCutOff(node, facts) ?? describeDown(node, facts);
+        yield { ...finding, id: 'unreachable-node', severity: 'acts-now', ...text, explains: lagging };
       }
     }
   },
@@ -66,7 +49,7 @@ export const nodeRules = {
           ...linkProblems(node.id, view),
         ],
         next: ['raftctl check net', `raftctl node show ${node.id}`, ...betterLeaderHint(node.id, view)],
-        explains: ['W_LINK', 'W_LAG', 'W_NEEDS_SNAPSHOT'],
+        explains: ['W_LINK', ...lagging],
         nodes: [node.id],
         checks: { members: 'warn' },
         forMs: node.lastSeenMs,
@@ -209,6 +192,53 @@ export const nodeRules = {
   },
 } satisfies Rules;
 
+type Description = Pick<Finding, 'what' | 'evidence' | 'next'>;
+
+/** A member that takes part in the cluster, but does not answer this client. */
+function describeUnserved(node: NodeData, { view }: Facts): Description & Pick<Finding, 'severity'> {
+  const { id, name, role, progress, error } = node;
+  const problem =
+    error === null ? 'is at none of the addresses that were asked' : `does not serve this client${reasonOf(node)}`;
+  return {
+    // Other clients probably refuse the same certificate, so none of them can write.
+    severity: role === 'leader' && error?.code === 'E_TLS' ? 'acts-now' : 'warning',
+    what: `${name} ${progress ? 'answers the leader' : 'runs'}, but ${problem}`,
+    next: [view.nodes.find((other) => other.id === id)?.error?.hint ?? `raftctl node show ${id}`],
+  };
+}
+
+/** A member that only some followers hear. Undefined if none does, or if its certificate is the cause. */
+function describeCutOff(node: NodeData, { view }: Facts): Description | undefined {
+  const { id, name, lastSeenMs, error } = node;
+  const hears = ({ links }: NodeStatus) => links.some((link) => link.id === id && isLinkAlive(link));
+  const witnesses = statusesOf(view).filter((other) => other.id !== view.leader?.id && hears(other));
+  // If the member has just stopped, some followers have not noticed it yet.
+  const isRecent = (lastSeenMs ?? Infinity) < 2 * MISSED_PING_MS;
+  if (view.leader === undefined || witnesses.length === 0 || isRecent || error?.code === 'E_TLS') return undefined;
+  return {
+    what: `${name} runs, but answers neither the leader nor this client${reasonOf(node)}`,
+    evidence: [`it answers ${witnesses.map((other) => nameOf(other.id, view)).join(', ')}`],
+    next: [`repair the network between ${nameOf(view.leader.id, view)} and ${name}`, ...betterLeaderHint(id, view)],
+  };
+}
+
+/** A member that may have stopped. */
+function describeDown(node: NodeData, { view, data }: Facts): Description {
+  const { id, name, progress, lastSeenMs, error } = node;
+  // A shorter silence is only the time since the last heartbeat.
+  const duration =
+    lastSeenMs === null || lastSeenMs < (data.electionTimeoutMs ?? 0) ? '' : ` for ${formatDuration(lastSeenMs)}`;
+  const next = [reviveAdvice(id, view), `raftctl wait node=${id}:caught-up`];
+  const replace = data.change === null ? replaceCommand(id) : `first finish or abort change ${data.change}`;
+  if (data.quorum.available && error?.code !== 'E_TLS') next.push(`gone for good? ${replace}`);
+  const evidence = progress?.needsSnapshot ? ['it is behind the compacted log and will need a snapshot'] : [];
+  return { what: `${name} is unreachable${duration}${reasonOf(node)}`, evidence, next };
+}
+
+function reasonOf({ error }: NodeData): string {
+  return error === null ? '' : ` (${error.message})`;
+}
+
 /** The first advice for a member that neither this client nor the leader hears. */
 function reviveAdvice(id: number, view: ClusterView): string {
   const { name = '', address = '', error } = view.nodes.find((node) => node.id === id) ?? {};
@@ -223,11 +253,11 @@ function reviveAdvice(id: number, view: ClusterView): string {
 
 /** Suggests a transfer if the leader does not hear node `id`, and another voter hears all nodes. */
 function betterLeaderHint(id: number, view: ClusterView): string[] {
-  const statuses = statusesOf(view);
+  const running = view.nodes.filter(({ isRunning }) => isRunning);
   const hearsAll = (node: NodeStatus) =>
-    statuses.every((peer) => peer === node || node.links.some((link) => link.id === peer.id && link.connected));
+    running.every((peer) => peer.id === node.id || node.links.some((link) => link.id === peer.id && link.connected));
   if (view.etcd || view.leader === undefined || linkProblem(view.leader, { id }) === undefined) return [];
-  const others = statuses.filter((node) => node.id !== view.ledBy?.id && votes(node.id, view));
+  const others = statusesOf(view).filter((node) => node.id !== view.ledBy?.id && votes(node.id, view));
   const willing = others.filter(({ drained, electionsPaused }) => !drained && !electionsPaused);
   const better = willing.find((node) => hearsAll(node) && isReachedByAll(node.id, view));
   return better ? [`until the link is repaired: raftctl leader transfer ${better.id}`, ...returnHint(view)] : [];
