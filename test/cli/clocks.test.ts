@@ -71,3 +71,12 @@ test('both clocks are suspects if only two nodes run, and they disagree', () => 
     next: ['let NTP set the clock of n2 and of n1'],
   });
 });
+
+test('without a leader, a tie between two clocks names both', () => {
+  const view = oneDown();
+  const nodes = view.nodes
+    .filter(({ id }) => id !== 4)
+    .map((node) => (node.id === 2 ? { ...node, clockAheadMs: 60_000 } : node));
+  const { findings } = assess({ ...view, nodes, leader: undefined, ledBy: undefined });
+  expect(findings.find(({ code }) => code === 'W_CLOCK')?.what).toBe('the clock of n1 is 1m00s behind that of n2');
+});

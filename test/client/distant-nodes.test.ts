@@ -1,11 +1,14 @@
 import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { pipeline } from 'node:stream';
 import { describe, type TestContext, test, vi } from 'vitest';
+import { parseAddress } from '../../src/base/address.js';
 import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { Client } from '../../src/client/client.js';
 import { ClientContext } from '../../src/client/routing/context.js';
 import { toSettings } from '../../src/client/routing/options.js';
+import { probe } from '../../src/client/routing/survey.js';
 import { roleName } from '../../src/client/wire-names.js';
 import { NodeStatus, PeerProgress, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { GetResponse } from '../../src/gen/raftctl/v1/kv.js';
@@ -29,7 +32,7 @@ async function start({ onTestFinished, expect }: TestContext) {
     for (const node of nodes) node.stop();
   });
   const reader = async () => (await client.kv.get('key', 'local')).pair?.value;
-  return { nodes, client, directory: context.directory, reader, expect };
+  return { nodes, client, context, directory: context.directory, reader, expect };
 }
 
 /** Nodes 2 and 3 name node 3 as their leader. Node 1 does not notice, and never answers. */
@@ -54,6 +57,23 @@ test('a node that waits for its first snapshot is joining, not removed', ({ expe
   const roleAfterRemovalOf = (id: number) =>
     roleName(NodeStatus.fromPartial({ id: 4, role: Role.NONE, removed: [{ member: { id } }] }));
   expect([roleAfterRemovalOf(2), roleAfterRemovalOf(4)]).toEqual(['joining', 'removed']);
+});
+
+test('the time to connect does not distort the reading of a clock', async (story) => {
+  const { nodes, context, expect } = await start(story);
+  vi.useFakeTimers({ toFake: ['Date', 'performance'] });
+  nodes[0].on('getStatus', () => ({ status: { ...nodes[0].status, wallClockMs: Date.now() } }));
+  const slow = createServer((socket) => {
+    vi.advanceTimersByTime(1000);
+    pipeline(socket, connect(parseAddress(nodes[0].address)!), socket, () => {});
+  });
+  story.onTestFinished(() => {
+    vi.useRealTimers();
+    slow.close();
+  });
+  await once(slow.listen(0, '127.0.0.1'), 'listening');
+  const address = `127.0.0.1:${(slow.address() as AddressInfo).port}`;
+  expect(await probe(context, address, context.dialDeadline())).toMatchObject({ rttMs: 0, clockAheadMs: 0 });
 });
 
 describe.concurrent('distant nodes', () => {

@@ -35,7 +35,7 @@ export function compareClocks(view: ClusterView, earlier = view): { reference: n
     if (reading === undefined || reference === undefined) {
       return { node, name, aheadMs: link?.clockOffsetMs ?? null, uncertainMs: null };
     }
-    // The pings of the reference node are often more exact: a reading from here may include connecting and TLS.
+    // The pings of the reference node are more exact if this machine is far away.
     if (link?.clockOffsetMs !== undefined && link.rttMs !== undefined && link.rttMs < reading.rttMs + reference.rttMs) {
       return { node, name, aheadMs: link.clockOffsetMs, uncertainMs: Math.ceil(link.rttMs / 2) };
     }

@@ -107,7 +107,7 @@ function toNodeData(node: NodeView, { leader, ledBy }: ClusterView, set: SetName
   };
 }
 
-/** A reading is off by up to half of its round trip, which may include connecting and TLS. */
+/** A reading is off by up to half of its round trip. */
 function provenSkewMs({ clockAheadMs, rttMs = 0 }: NodeView): number | null {
   if (clockAheadMs === undefined) return null;
   return Math.abs(clockAheadMs) > Math.ceil(rttMs / 2) ? clockAheadMs : 0;

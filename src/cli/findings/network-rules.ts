@@ -90,7 +90,7 @@ export const networkRules: Rules = {
         ...linkFinding(a, b, view),
         what: `the link between ${names} keeps breaking`,
         evidence: [`${flapsText(flaps)}; this clears after ${formatDuration(STEADY_LINK_MS)} without a break`],
-        next: [`check the network between ${names}, and whether their machines pause`],
+        next: [`check whether the line between ${names} is lossy or full, and whether their machines pause`],
       };
     }
   },
@@ -168,7 +168,7 @@ export const networkRules: Rules = {
     const trusted = trustedClock(members);
     const agreeWith = (clock: ClockReading) => members.filter((other) => describeSkew(other, clock) === undefined);
     const trustedNames = agreeWith(trusted).map(({ name }) => name);
-    const others = reference === view.ledBy?.id && trusted === ZERO_CLOCK ? 'the leader’s' : 'the others';
+    const isLeaderTrusted = reference === view.ledBy?.id && trusted === ZERO_CLOCK;
     for (const { node, name, ...reading } of readings) {
       // The clock of this machine is not part of the cluster, so only `doctor` reports it.
       if (node === null && extra === undefined) continue;
@@ -178,12 +178,14 @@ export const networkRules: Rules = {
       const isLockout = misjudges && node === view.ledBy?.id && refusesClient(node, view);
       const stop = isLockout && data.quorum.tolerates > 0 ? [`or stop ${name}, so that another node leads`] : [];
       // In a tie, either side may be wrong. The clock of this machine cannot decide it: a node may run here too.
-      const suspects = agreeWith(reading).length >= trustedNames.length ? [name, ...trustedNames] : [name];
+      const isTie = agreeWith(reading).length >= trustedNames.length;
+      const suspects = isTie ? [name, ...trustedNames] : [name];
+      const others = isTie ? `that of ${trustedNames.join(' and ')}` : 'the others';
       yield {
         id: 'clock',
         code: 'W_CLOCK',
         severity: isLockout ? 'acts-now' : 'warning',
-        what: `the clock of ${name} is ${skew} ${others}`,
+        what: `the clock of ${name} is ${skew} ${isLeaderTrusted ? 'the leader’s' : others}`,
         evidence: misjudges ? ['it may refuse valid certificates'] : [],
         next: [`let NTP set the clock of ${suspects.join(' and of ')}`, ...stop],
         nodes: node === null ? [] : [node],

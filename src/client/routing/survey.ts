@@ -127,9 +127,15 @@ export async function probe(
   deadlineMs: number,
   signal?: AbortSignal,
 ): Promise<Probe> {
-  const startMs = performance.now();
+  let startMs = performance.now();
   try {
-    const status = await getStatus(context.connect(address), deadlineMs, signal);
+    const node = context.connect(address);
+    // The request waits for the connection and for TLS. That time is not part of its round trip.
+    node.settle(deadlineMs).then(
+      () => (startMs = performance.now()),
+      () => {},
+    );
+    const status = await getStatus(node, deadlineMs, signal);
     const isForeign = !signal?.aborted && !context.directory.learn(address, status);
     const rttMs = performance.now() - startMs;
     const { wallClockMs } = status;
