@@ -17,7 +17,7 @@ export interface WatchOptions {
   readonly types?: readonly EventType[];
   /** Called when the watch switches to another node. */
   readonly onMove?: (address: string, reason: RaftctlError) => void;
-  /** Called once when no node has answered for `timeoutMs`. The watch keeps waiting. */
+  /** Called once when no node has answered for `timeoutMs`, or only nodes without a leader. The watch keeps waiting. */
   readonly onOutage?: (reason: RaftctlError) => void;
 }
 
@@ -25,6 +25,8 @@ export interface WatchOptions {
 interface Loss {
   readonly address: string;
   readonly reason: RaftctlError;
+  /** The previous attempt ended alike, and the node has sent nothing since. */
+  readonly isRepeated?: boolean;
 }
 
 /** Lists events, oldest first. Prefers the leader. */
@@ -56,6 +58,7 @@ export async function* watchEvents(
     try {
       const events = context.connect(address).serverStream(History.watchEvents, { since, types }, Infinity, signal);
       for await (const { event, position = 0 } of events) {
+        lost = undefined;
         // Any event may be part of a membership change, after which the known nodes can be gone.
         if (context.settings.discover) void sharedProbe(context, Infinity, address);
         // Keep the position recent: a node refuses one that is older than a deleted event.
@@ -68,7 +71,7 @@ export async function* watchEvents(
       lost = { address, reason: new RaftctlError('E_STOPPED', `${address} ended the events`, { retryable: true }) };
     } catch (thrown) {
       if (!(thrown instanceof RaftctlError) || !thrown.retryable) throw thrown;
-      lost = { address, reason: thrown };
+      lost = { address, reason: thrown, isRepeated: lost?.address === address && lost.reason.code === thrown.code };
     }
     if (!signal.aborted) await backOff(context, attempt);
   }
@@ -80,6 +83,7 @@ async function nextNode(context: ClientContext, lost: Loss, { onMove, onOutage }
     const { address, probes } = await findNode(context, lost.address);
     if (address !== undefined) {
       if (address !== lost.address || round > 1) onMove?.(address, lost.reason);
+      else if (lost.reason.code === 'E_NO_LEADER' && !lost.isRepeated) onOutage?.(lost.reason);
       return address;
     }
     const reason = requireOutage(context, probes);

@@ -47,6 +47,11 @@ describe('a frame of top', () => {
     ]);
   });
 
+  test('names the member that an update has changed', () => {
+    const updated = seeEvent(state, event(3, 'priority none -> 1', { type: EventType.MEMBER, node: 2 }));
+    expect(topScreen(updated, now, size).join('\n')).toContain('member    node 2 priority none -> 1');
+  });
+
   test('drops columns on a narrow terminal, but never name, lag or flags', () => {
     const heads = (width: number) =>
       topScreen(state, now, { ...size, width })[2]

@@ -3,7 +3,7 @@ import { RaftctlError } from '../../src/base/errors.js';
 import { type Client, createClient } from '../../src/client/index.js';
 import { EventType, HistoryEvent, type WatchEventsRequest } from '../../src/gen/raftctl/v1/history.js';
 import { waitUntil } from '../wait-until.js';
-import { type FakeNode, startTrio } from './fake-node.js';
+import { type FakeNode, startTrio, withoutLeader } from './fake-node.js';
 
 let nodes: [FakeNode, FakeNode, FakeNode];
 let client: Client;
@@ -96,6 +96,20 @@ describe('watching events', () => {
 
   test('waits through an outage that is longer than the timeout', async () => {
     expect(await afterOutage(nodes[0].status.clusterId)).toMatchObject({ seq: 2 });
+  });
+
+  test('says once per outage that the only nodes in reach have no leader', async () => {
+    withoutLeader(nodes);
+    let attempts = 0;
+    for (const node of nodes) {
+      node.onStream('watchEvents', async function* ({ since = 0 }: WatchEventsRequest) {
+        if (++attempts % 3 === 0) yield event(since + 1);
+        yield new RaftctlError('E_NO_LEADER', 'no events from a leader', { retryable: true });
+      });
+    }
+    const outages: string[] = [];
+    await take(2, client.watchEvents({ since: 0, onOutage: ({ code }) => outages.push(code) }, stop().signal));
+    expect(outages).toEqual(['E_NO_LEADER', 'E_NO_LEADER']);
   });
 
   test('does not continue in another cluster at the same addresses', async () => {

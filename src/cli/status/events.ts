@@ -68,9 +68,17 @@ export function toHistory(events: readonly HistoryEvent[], nowMs: number) {
 }
 
 /** `2026-09-15 10:21:02Z  leader    node 1 was elected`. */
-export function eventLine({ ts, type, detail, who, reason }: EventData): string {
+export function eventLine(event: EventData): string {
+  const { ts, type, who, reason } = event;
   const by = [who && `by ${who}`, reason].filter(Boolean).join(': ');
-  return escapeControl(`${orUnknown(ts, formatTime).padEnd(20)}  ${type.padEnd(8)}  ${detail}${by && `  (${by})`}`);
+  return escapeControl(
+    `${orUnknown(ts, formatTime).padEnd(20)}  ${type.padEnd(8)}  ${detailOf(event)}${by && `  (${by})`}`,
+  );
+}
+
+/** The text of an event, for people. The stored text of a member's update does not name that member. */
+export function detailOf({ type, node, detail }: EventData): string {
+  return type === 'member' ? `node ${node} ${detail}` : detail;
 }
 
 const typeNames = Object.values(eventTypeNames).slice(1);

@@ -7,7 +7,7 @@ import { numberFlag } from '../command/flags.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitParts, renderTable, type TableOptions } from '../terminal/table.js';
 import { formatIds, formatTime, orUnknown } from '../terminal/units.js';
-import type { EventData, toHistory } from './events.js';
+import { detailOf, type EventData, type toHistory } from './events.js';
 import { sinceFlag, untilFlag, withinPeriod } from './period.js';
 
 /** Flags that select past events. */
@@ -73,8 +73,9 @@ const resultWords = new Map([
   ['E_REFUSED', 'refused'],
 ]);
 
-function summaryOf({ type, node, cause, detail, call }: EventData): string {
-  if (call === null) return type === 'member' ? `node ${node} ${detail}` : detail;
+function summaryOf(event: EventData): string {
+  const { cause, call } = event;
+  if (call === null) return detailOf(event);
   // The cluster id is long, and the same in every row.
   const target = call.target.replace(/ of cluster [0-9a-f]{32}$/, '');
   const result = resultWords.get(call.result) ?? `failed (${call.result})`;
