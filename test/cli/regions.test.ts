@@ -54,6 +54,15 @@ test('status names a broken link that keeps the leader elsewhere', () => {
   expect(found(view)).toContain('n1 leads outside the preferred zone b: its voters have broken links');
 });
 
+test('doctor advises the return from a chosen leader only after a broken link is repaired', () => {
+  const view = steady();
+  Object.assign(view.leader!, { preferredZone: 'b', pinned: true });
+  const advice = () => assess(view).findings.find(({ id }) => id === 'leader-zone')?.next;
+  expect(advice()).toEqual(['raftctl leader prefer b']);
+  view.nodes[1]!.status!.links = [link(3, { connected: false })];
+  expect(advice()).toEqual(['after the repair: raftctl leader prefer b']);
+});
+
 test('status says that the preferred zone is too far away, until its voter has a longer timeout', () => {
   const view = steady();
   view.leader!.preferredZone = 'b';

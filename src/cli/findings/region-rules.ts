@@ -6,7 +6,7 @@ import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { situationOf, toQuorumData } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import { type Facts, type Finding, type Rules, votes } from './finding.js';
-import { dialFailures, isReachedByAll } from './network-rules.js';
+import { dialFailures, isReachedByAll, returnHint } from './network-rules.js';
 
 /** Findings about distance: election timeouts, and the zone of the leader. */
 export const regionRules: Rules = {
@@ -37,7 +37,10 @@ function whyOutside(facts: Facts, zone: string): Pick<Finding, 'severity' | 'wha
   const voters = members.filter((node) => node.zone === zone && data.config.voters.includes(node.id));
   const now = [`raftctl leader prefer ${shellWord(zone)}`];
   if (voters.length === 0) return { severity: 'warning', what: 'it has no voter', next: addVoterSteps(facts, zone) };
-  if (view.leader?.pinned) return { severity: 'warning', what: 'an operator chose this leader', next: now };
+  if (view.leader?.pinned) {
+    const next = voters.some(({ id }) => isReachedByAll(id, view)) ? now : returnHint(view);
+    return { severity: 'warning', what: 'an operator chose this leader', next };
+  }
   const links = view.leader?.links.filter((link) => voters.some(({ id }) => id === link.id)) ?? [];
   const willing = links.filter((link) => link.connected && !link.declinesLeadership);
   if (willing.length === 0) return { severity: 'note', what: 'no voter there can lead now' };
