@@ -22,30 +22,31 @@ export interface MissingVoter extends Attempt {
 }
 
 /**
- * Why a majority is missing. Only `stopped` allows the advice to recover.
+ * Judges a missing majority. A recovery may be suggested only if it is not split, and there are no cautions.
  * @param shortfall the number of voters that the majority lacks
- * @returns `incarnations` if enough voters run, but only some have applied the plan of a recovery or restore;
- * `network` if a voter may be running out of reach; `certificates` if it may be running with another authority
  */
-export function causeOfShortage(missing: readonly MissingVoter[], shortfall: number) {
-  if (missing.filter(({ isOtherIncarnation }) => isOtherIncarnation).length >= shortfall) return 'incarnations';
-  if (missing.some(isUnanswered)) return 'network';
-  if (missing.some(({ mayDistrust }) => mayDistrust)) return 'certificates';
-  return missing.some(mayBeCutOff) ? 'network' : 'stopped';
+export function judgeShortage(missing: readonly MissingVoter[], shortfall: number) {
+  return {
+    /** Enough voters run, but only some have applied the plan of a recovery or restore. */
+    isSplit: missing.filter(({ isOtherIncarnation }) => isOtherIncarnation).length >= shortfall,
+    /** The advice that comes first, because the voters may be running. */
+    cautions: [
+      ...(missing.some(mayBeCutOff) ? [cutHint] : []),
+      ...(missing.some(({ mayDistrust }) => mayDistrust) ? [distrustHint] : []),
+    ],
+  };
 }
+
+/** Errors that a cut can cause. It can also hide a name, or make a proxy close a plain-text connection. */
+const cutCodes: ReadonlySet<string | undefined> = new Set(['E_CONN_TIMEOUT', 'E_DNS', 'E_TLS_REQUIRED']);
 
 /**
  * Whether a node may be running although the connection to it failed. A firewall can refuse a connection just as a
  * stopped node does, so a refusal is proof only on this machine.
  */
-export function mayBeCutOff(attempt: Attempt): boolean {
-  const isLocal = isLocalAddress(attempt.address.replace(/^https?:\/\//, ''));
-  return isUnanswered(attempt) || (attempt.error?.code === 'E_CONN_REFUSED' && !isLocal);
-}
-
-/** A cut can also hide the name of a node. */
-function isUnanswered({ error }: Attempt): boolean {
-  return error?.code === 'E_CONN_TIMEOUT' || error?.code === 'E_DNS';
+export function mayBeCutOff({ address, error }: Attempt): boolean {
+  const isLocal = isLocalAddress(address.replace(/^https?:\/\//, ''));
+  return cutCodes.has(error?.code) || (error?.code === 'E_CONN_REFUSED' && !isLocal);
 }
 
 type Identity = { readonly clusterId: string; readonly incarnation: number };
@@ -76,8 +77,8 @@ function startAdviceForSet({ names, count }: StoppedVoters): string {
 /** The first advice if a majority may be cut off. */
 export const cutHint = 'the network may be cut: check first whether the other side has a leader';
 
-/** The first advice if a majority closes its connections. */
-export const distrustHint = 'voters that close the connection may be running with another CA file: see their logs';
+/** The advice if a majority closes its connections. */
+const distrustHint = 'voters that close the connection may be running with another CA file: see their logs';
 
 /** The last advice if a majority may still have its data, at other addresses or out of reach. */
 export const destroyedHint = 'only if their machines are destroyed: see docs/lost-quorum.md';

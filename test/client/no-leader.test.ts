@@ -1,5 +1,6 @@
 import { Metadata, status } from '@grpc/grpc-js';
 import { expect, test } from 'vitest';
+import { RaftctlError } from '../../src/base/errors.js';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
 import { disconnectError, fromStatus, timeoutError } from '../../src/client/routing/status-error.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
@@ -55,7 +56,7 @@ test('a recovery is not suggested if a majority closes its TLS connections', () 
   expect(explainAbsence([asked, ...closing], true).hint).not.toContain('CA file');
   asked.status.certificateEndsMs = 1;
   expect(explainAbsence([asked, ...closing], true).hint).toMatch(
-    /another CA file: .* start n2 or n3; only if .* destroyed/,
+    /^the network may be cut: .* another CA file: .* start n2 or n3; only if .* destroyed/,
   );
 });
 
@@ -65,6 +66,25 @@ test.each(['EINVAL', 'EACCES'])('a route that fails with %s is a cut, and not a 
   const error = fromStatus(failure, { address: '10.0.0.2:7400', path: '/', secured: true });
   const cut = members.slice(1).map(({ address }) => ({ address, error }));
   expect(explainAbsence([answer(1, 'ours', 1), ...cut], true).hint).toMatch(/^the network may be cut/);
+});
+
+test('a voter whose proxy closes plain-text connections is not said to run', () => {
+  const error = new RaftctlError('E_TLS_REQUIRED', 'closes plain-text connections at once');
+  const closing = members.slice(1).map(({ address }) => ({ address, error }));
+  expect(explainAbsence([answer(1, 'ours', 1), ...closing], true)).toMatchObject({
+    code: 'E_NO_QUORUM',
+    hint: expect.stringMatching(/^the network may be cut/),
+  });
+});
+
+test('empty nodes are not pointed to a bootstrap at once while other endpoints are silent', () => {
+  const empty = { ...answer(1, 'ours', 1), status: NodeStatus.create({ id: 1, address: 'n1.example:7400' }) };
+  const silent = (address: string) => ({ address, error: timeoutError(address, 'no') });
+  expect(explainAbsence([empty, silent('n1.example:7400')], true).hint).toBe('raftctl cluster bootstrap --help');
+  expect(explainAbsence([empty, silent('10.0.0.2:7400')], true)).toMatchObject({
+    facts: ['no answer from 10.0.0.2:7400 in time'],
+    hint: expect.stringMatching(/^check first .*; only if there is no cluster yet: raftctl cluster bootstrap/),
+  });
 });
 
 test('a recovery is not suggested to a node that knows of a later incarnation', () => {

@@ -1,5 +1,5 @@
 import { isSilent } from '../../base/limits.js';
-import { causeOfShortage, runsInOtherIncarnation } from '../../base/lost-quorum.js';
+import { judgeShortage, runsInOtherIncarnation } from '../../base/lost-quorum.js';
 import type { ChangeRecord, ClusterView, ConfState, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
 import { mayDistrust } from '../../client/routing/status-error.js';
 import { spaceNames } from '../../client/wire-names.js';
@@ -103,7 +103,7 @@ export function shortageOf(view: ClusterView) {
     mayDistrust: mayDistrust(error, usesTls(view)),
     isOtherIncarnation: runsInOtherIncarnation(id, view, view.strangers),
   }));
-  return { sets: short, missing, cause: causeOfShortage(missingVoters, shortfall) } as const;
+  return { sets: short, missing, ...judgeShortage(missingVoters, shortfall) };
 }
 
 /**

@@ -1,4 +1,4 @@
-import { cutHint, destroyedHint, distrustHint, startAdvice } from '../../base/lost-quorum.js';
+import { destroyedHint, startAdvice } from '../../base/lost-quorum.js';
 import { notSecured, sameReleaseHint } from '../../base/peer-facts.js';
 import { counted, formatDuration, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
@@ -222,18 +222,14 @@ function missingVoters({ view, members, data: { config } }: Facts): Cause | unde
     return names.length === 0 ? [] : { names, count: needed - live };
   });
   const start = stopped.length === 0 ? [] : [startAdvice(stopped)];
-  const advice = {
-    incarnations: [...start, 'see the voters of another incarnation, below'],
-    network: [cutHint, ...start, destroyedHint],
-    certificates: [distrustHint, ...start, destroyedHint],
-    stopped: [...start, 'gone for good? raftctl recover --help'],
-  };
+  const { isSplit, cautions } = shortage;
+  const lastResort = cautions.length > 0 ? destroyedHint : 'gone for good? raftctl recover --help';
   const joint = config.joint ? ['the configuration is joint: every decision needs a majority of both sets'] : [];
   return {
     id: config.joint ? 'joint-without-majorities' : 'no-quorum',
     what: counts.join('; '),
     evidence: [...joint, ...members.filter(({ id }) => nodes.includes(id)).map(nodeLine)],
-    next: advice[shortage.cause],
+    next: isSplit ? [...start, 'see the voters of another incarnation, below'] : [...cautions, ...start, lastResort],
     explains: ['W_UNREACHABLE'],
     nodes,
   };

@@ -1,7 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { MISSED_PING_MS } from '../../base/limits.js';
-import { cutHint } from '../../base/lost-quorum.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { STOPPED, tolerance } from '../../membership/tolerance.js';
@@ -161,7 +160,8 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
 
   const unchecked = uncheckedVoters(view).join(', ');
   if (unchecked !== '') return no(`cannot tell: this client reaches neither the leader nor ${unchecked}`);
-  if (shortageOf(view)?.cause === 'network') return no(`no majority answers here; ${cutHint}`);
+  const [caution] = shortageOf(view)?.cautions ?? [];
+  if (caution !== undefined) return no(`no majority answers here; ${caution}`);
   if (!before.writes) return no('writes have stopped already');
   if (statusesOf(view).every(({ id }) => ids.includes(id))) return no('no other node is reachable');
   if (after.tolerates === null) return no(`without ${ids} there is no majority${whyUncounted(view, now)}`);

@@ -1,10 +1,8 @@
 import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import {
-  causeOfShortage,
-  cutHint,
   destroyedHint,
-  distrustHint,
+  judgeShortage,
   type MissingVoter,
   runsInOtherIncarnation,
   startAdvice,
@@ -74,11 +72,18 @@ function onlyFreshNodes(probes: readonly Probe[]): RaftctlError {
     const found = status.foundClusterAt.find((address) => !fresh.includes(address));
     if (found) return error.with({ facts: [foundClusterText(status.id, found)], hint: foundClusterHint(found) });
   }
-  const facts = answersOf(probes).flatMap(({ status: { id, joinError } }) =>
+  const failedJoins = answersOf(probes).flatMap(({ status: { id, joinError } }) =>
     joinError === undefined ? [] : `--join of node ${id} fails: ${joinError}`,
   );
-  const advice = facts.length === 0 ? '' : 'give --join a running member; only if there is no cluster yet: ';
-  return error.with({ facts, hint: `${advice}raftctl cluster bootstrap --help` });
+  const silent = probes.flatMap((probe) =>
+    isAnswer(probe) || fresh.includes(probe.address) ? [] : probe.error.message,
+  );
+  const cautions = [
+    ...(silent.length > 0 ? ['check first whether the other endpoints have a cluster: the network may be cut'] : []),
+    ...(failedJoins.length > 0 ? ['give --join a running member'] : []),
+  ];
+  const advice = cautions.length === 0 ? '' : `${cautions.join('; ')}; only if there is no cluster yet: `;
+  return error.with({ facts: [...silent, ...failedJoins], hint: `${advice}raftctl cluster bootstrap --help` });
 }
 
 function noMemberAnswers(probes: readonly Probe[]): RaftctlError {
@@ -124,13 +129,10 @@ function noLeader(
     // The majority of a fenced or moved node may be running elsewhere.
     if (statuses.some(({ supersededBy }) => supersededBy !== undefined)) return error(start);
     if (moved.length > 0) return error(`${start}; ${destroyedHint}`);
-    const hints = {
-      incarnations: 'enough voters run, but in different incarnations: raftctl doctor',
-      network: `${cutHint}; if not, ${start}; ${destroyedHint}`,
-      certificates: `${distrustHint}; if not, ${start}; ${destroyedHint}`,
-      stopped: `${start}; quorum lost? raftctl recover --help`,
-    };
-    return error(hints[causeOfShortage(missingVoters, count)]);
+    const { isSplit, cautions } = judgeShortage(missingVoters, count);
+    if (isSplit) return error('enough voters run, but in different incarnations: raftctl doctor');
+    if (cautions.length > 0) return error([...cautions, `if not, ${start}`, destroyedHint].join('; '));
+    return error(`${start}; quorum lost? raftctl recover --help`);
   }
   const voters = statuses.filter(({ id }) => sets.flat().includes(id));
   const arePaused = everyVoterAsked && voters.every(({ electionsPaused }) => electionsPaused);

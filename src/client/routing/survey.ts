@@ -281,8 +281,8 @@ export function locates(id: number, probes: readonly Probe[], directory: Directo
   return hasAnswered || directory.unknownEndpoints().every(isAsked);
 }
 
-/** Errors that prove that the node is running. */
-const refusals: ReadonlySet<string> = new Set(['E_PERMISSION', 'E_OVERLOADED', 'E_TLS', 'E_TLS_REQUIRED']);
+/** Errors that prove that the node is running. A closed connection does not: the proxy of a stopped node does that too. */
+const refusals: ReadonlySet<string> = new Set(['E_PERMISSION', 'E_OVERLOADED', 'E_TLS']);
 
 /**
  * Whether a node without a cluster still waits for its first data. A node that has lost its data directory is no
