@@ -52,7 +52,7 @@ export {
 } from './placement/successors.js';
 export { type PlannedChange, planChange } from './plan-change.js';
 export type { PlanningFacts, SaidFacts } from './planning-facts.js';
-export { differingOptions, sparesOf, waitsForPromotion, watchedVoters } from './promotion.js';
+export { differingOptions, forbidsTransfer, sparesOf, waitsForPromotion, watchedVoters } from './promotion.js';
 export {
   addressConflict,
   describeTransition,

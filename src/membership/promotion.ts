@@ -15,6 +15,11 @@ export function waitsForPromotion(record: ChangeRecord): boolean {
   return record.phase === ChangePhase.READY && !record.abortRequested && !isReleased(record);
 }
 
+/** A change forbids leadership transfers, unless it is only waiting for promotion. */
+export function forbidsTransfer(running: ChangeRecord | undefined): boolean {
+  return running !== undefined && !waitsForPromotion(running);
+}
+
 /** The voters whose failure triggers the promotion: those that leave, or all if none leaves. */
 export function watchedVoters(from?: Pick<TargetSets, 'voters'>, to?: Pick<TargetSets, 'voters'>): readonly number[] {
   const voters = ascending(from?.voters ?? []);

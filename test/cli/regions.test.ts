@@ -6,7 +6,7 @@ import { parseZonedAddress } from '../../src/cli/command/flag-values.js';
 import { assess, outageOf } from '../../src/cli/findings/assess.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
-import { Member } from '../../src/gen/raftctl/v1/member.js';
+import { ChangePhase, ChangeRecord, Member } from '../../src/gen/raftctl/v1/member.js';
 import { leaderless, link, oneDown, steady } from './views.js';
 
 const found = (view: ClusterView) => assess(view).findings.map(({ what }) => what);
@@ -90,8 +90,9 @@ test('a cut between two followers is reported although this client reaches only 
 });
 
 /** The finding about node 3, which only node 2 hears. The leader has not heard it for this long. */
-function heardByFollower(lastSeenMs: number) {
+function heardByFollower(lastSeenMs: number, change?: ChangeRecord) {
   const view = oneDown();
+  view.leader!.change = change;
   view.leader!.links[1] = link(3, { connected: false, lastSeenMs });
   view.nodes[1]!.status!.links = [link(1), link(3), link(4)];
   const nodes = view.nodes.map((node) => ({ ...node, isRunning: true }));
@@ -104,6 +105,21 @@ test('doctor does not advise starting or replacing a node that a follower hears'
     evidence: ['it answers n2'],
     next: ['repair the network between n1 and n3', 'until the link is repaired: raftctl leader transfer 2'],
   });
+});
+
+test('doctor suggests no transfer that a running change forbids', () => {
+  const change = ChangeRecord.create({ id: 'ab12', phase: ChangePhase.JOINT });
+  expect(heardByFollower(7000, change)?.next).toEqual(['repair the network between n1 and n3']);
+});
+
+test('a learner that has lost the leader is critical, also if this client does not reach the leader', () => {
+  const view = steady();
+  view.nodes[1]!.status!.links = [link(1)];
+  view.nodes[3]!.status!.links = [link(1, { connected: false })];
+  const hidden = { status: undefined, error: new RaftctlError('E_CONN_TIMEOUT', 'no answer') };
+  const nodes = view.nodes.map((node) => (node.id === 1 ? { ...node, ...hidden } : node));
+  const [first] = assess({ ...view, nodes, leader: undefined }).findings;
+  expect(first).toMatchObject({ severity: 'acts-now', what: 'n4 does not hear n1, but n2 does' });
 });
 
 test('a node that has just stopped is not said to run because a follower has not noticed it yet', () => {

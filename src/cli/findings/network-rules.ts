@@ -5,6 +5,7 @@ import { formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { isUndialable } from '../../membership/placement/distances.js';
+import { forbidsTransfer } from '../../membership/promotion.js';
 import { withSteadyLinks } from '../../membership/what-if.js';
 import { readClocks } from '../cluster/clocks.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
@@ -129,6 +130,7 @@ export const networkRules: Rules = {
     for (const peer of members) {
       const witness = peer.reachable || !peer.running ? undefined : witnessOf(peer, nodes, view);
       if (witness === undefined) continue;
+      const leads = peer.id === view.ledBy?.id;
       for (const node of nodes) {
         const problem = linkProblem(node, peer);
         if (problem === undefined || node.id === view.leader?.id) continue;
@@ -136,8 +138,13 @@ export const networkRules: Rules = {
         yield {
           id: 'broken-link',
           ...linkFinding(node.id, peer.id, view),
+          // The other side reports this as an unreachable member, also if it is a learner.
+          ...(leads && { severity: 'acts-now' }),
           what: `${name} does not hear ${peer.name}, but ${witness} does`,
-          evidence: [`${name} to ${peer.name}: ${problem}`],
+          evidence: [
+            `${name} to ${peer.name}: ${problem}`,
+            ...(leads ? [`${name} gets no entries from the leader`] : []),
+          ],
           next: ['raftctl check net'],
         };
       }
@@ -247,8 +254,8 @@ export function updateHint(id: number, address: string): string {
 }
 
 /**
- * The command that moves the leadership to a voter that all nodes can dial. Empty if there is no such voter, or if this
- * client cannot reach the leader.
+ * The command that moves the leadership to a voter that all nodes can dial. Empty if there is no such voter, if this
+ * client cannot reach the leader, or if a change forbids the transfer.
  */
 function handOverHint(members: readonly NodeData[], view: ClusterView): string[] {
   const willing = members.filter(
@@ -256,7 +263,7 @@ function handOverHint(members: readonly NodeData[], view: ClusterView): string[]
       id !== view.ledBy?.id && votes(id, view) && running && !drained && !electionsPaused,
   );
   const dialable = willing.filter(({ id }) => isReachedByAll(id, view));
-  if (dialable[0] === undefined || view.leader === undefined) return [];
+  if (dialable[0] === undefined || view.leader === undefined || forbidsTransfer(view.leader.change)) return [];
   // A named successor would stay outside the preferred zone after the repair.
   if (dialable.length === willing.length) return ['until then: raftctl leader step-down'];
   return [`until then: raftctl leader transfer ${dialable[0].id}`, ...returnHint(view)];

@@ -4,6 +4,7 @@ import { replaceCommand } from '../../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { isCertificateExpired, mayDistrust } from '../../client/routing/status-error.js';
+import { forbidsTransfer } from '../../membership/promotion.js';
 import { type NodeData, nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/cluster-data.js';
 import { usesTls } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
@@ -257,6 +258,7 @@ function betterLeaderHint(id: number, view: ClusterView): string[] {
   const hearsAll = (node: NodeStatus) =>
     running.every((peer) => peer.id === node.id || node.links.some((link) => link.id === peer.id && link.connected));
   if (view.etcd || view.leader === undefined || linkProblem(view.leader, { id }) === undefined) return [];
+  if (forbidsTransfer(view.leader.change)) return [];
   const others = statusesOf(view).filter((node) => node.id !== view.ledBy?.id && votes(node.id, view));
   const willing = others.filter(({ drained, electionsPaused }) => !drained && !electionsPaused);
   const better = willing.find((node) => hearsAll(node) && isReachedByAll(node.id, view));

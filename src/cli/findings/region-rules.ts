@@ -2,6 +2,7 @@ import { formatDuration } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { isTooFar } from '../../membership/placement/distances.js';
 import { roundTripLimits, tickAdvice } from '../../membership/placement/election-timeout.js';
+import { forbidsTransfer } from '../../membership/promotion.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { situationOf, toQuorumData } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
@@ -54,7 +55,7 @@ function whyOutside(facts: Facts, zone: string): Pick<Finding, 'severity' | 'wha
     const next = ['for a longer election timeout: raftctl check net', endPreference];
     return { severity: 'warning', what: 'its voters are too far from a majority for the election timeout', next };
   }
-  if (data.changeState && data.changeState.phase !== 'ready') {
+  if (forbidsTransfer(view.leader?.change)) {
     return { severity: 'note', what: 'it hands over after the running change', next: ['raftctl member change status'] };
   }
   return { severity: 'note', what: 'it hands over once a voter there has stayed healthy', next: now };

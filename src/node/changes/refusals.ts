@@ -1,7 +1,7 @@
 import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { ChangePhase, type ChangeRecord, ChangeResult } from '../../gen/raftctl/v1/member.js';
-import { waitsForPromotion } from '../../membership/index.js';
+import { forbidsTransfer, waitsForPromotion } from '../../membership/index.js';
 import type { CallOptions } from '../api.js';
 import type { WaitLimits } from '../loop/conditions.js';
 import { isRunning } from '../state/change-records.js';
@@ -44,11 +44,6 @@ export function requireNoChange(
     });
   }
   throw new RaftctlError('E_CHANGE_RUNNING', message, { hint: `raftctl member change watch ${id}${undo}` });
-}
-
-/** A change forbids leadership transfers, unless it is only waiting for promotion. */
-export function forbidsTransfer(running: ChangeRecord | undefined): boolean {
-  return running !== undefined && !waitsForPromotion(running);
 }
 
 /** Refuses a leadership transfer if a change forbids it. */
