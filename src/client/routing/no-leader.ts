@@ -79,7 +79,7 @@ function onlyFreshNodes(probes: readonly Probe[]): RaftctlError {
     isAnswer(probe) || fresh.includes(probe.address) ? [] : probe.error.message,
   );
   const cautions = [
-    ...(silent.length > 0 ? ['check first whether the other endpoints have a cluster: the network may be cut'] : []),
+    ...(silent.length > 0 ? ['check first whether a cluster runs at the endpoints that do not answer'] : []),
     ...(failedJoins.length > 0 ? ['give --join a running member'] : []),
   ];
   const advice = cautions.length === 0 ? '' : `${cautions.join('; ')}; only if there is no cluster yet: `;
