@@ -90,7 +90,13 @@ describe('a cluster with mutual TLS', () => {
       ['node undrain', 'ok'],
     ]);
     expect(await list('--since', String(records[0]?.seq), '--who', 'ci')).toEqual(records.slice(1));
-    expect(await list('--verb', 'cluster bootstrap')).toHaveLength(3);
+    // There was no leader during the bootstrap, so each node sends its record in a later attempt.
+    const bootstraps = await cluster.until(
+      'the records of the bootstrap',
+      () => list('--verb', 'cluster bootstrap'),
+      (found) => found.length >= 3,
+    );
+    expect(bootstraps).toHaveLength(3);
   });
 
   test('untrusted clients and nodes are refused, and the log gives the reason', async () => {
