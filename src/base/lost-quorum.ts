@@ -22,7 +22,7 @@ export interface MissingVoter extends Attempt {
 }
 
 /**
- * Judges a missing majority. A recovery may be suggested only if it is not split, and there are no cautions.
+ * Judges a missing majority. Suggest a recovery only if `isSplit` is false and `cautions` is empty.
  * @param shortfall the number of voters that the majority lacks
  */
 export function judgeShortage(missing: readonly MissingVoter[], shortfall: number) {
@@ -37,7 +37,7 @@ export function judgeShortage(missing: readonly MissingVoter[], shortfall: numbe
   };
 }
 
-/** Errors that a cut can cause. It can also hide a name, or make a proxy close a plain-text connection. */
+/** A cut causes a timeout, hides a name, or makes a proxy close a plain-text connection. */
 const cutCodes: ReadonlySet<string | undefined> = new Set(['E_CONN_TIMEOUT', 'E_DNS', 'E_TLS_REQUIRED']);
 
 /**
