@@ -27,16 +27,18 @@ export function formatAddress({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/**
- * The canonical form of an endpoint. Removes a leading `http://` or `https://`, and with it a trailing slash.
- * @throws RaftctlError E_USAGE
- */
+/** Removes a leading `http://` or `https://`, and with it a trailing slash. */
+export function withoutScheme(text: string): string {
+  return text.replace(/^https?:\/\/(.*?)\/?$/, '$1');
+}
+
+/** The canonical form of an endpoint, without a scheme. @throws RaftctlError E_USAGE */
 export function normalizeAddress(text: string): string {
   // The error must not show a password.
   const malformed = (reason: string) => usageError(`"${text.replace(/[^/]*@/s, '…@')}" is not an address: ${reason}`);
   if (text === unixPrefix) throw malformed('the path of the Unix socket is missing');
   if (text.startsWith(unixPrefix)) return text;
-  const address = parseAddress(text.replace(/^https?:\/\/(.*?)\/?$/, '$1'));
+  const address = parseAddress(withoutScheme(text));
   if (address === undefined) throw malformed('expected HOST:PORT, [IPV6]:PORT or unix:PATH');
   if (address.port === 0) throw malformed('the port must be 1 to 65535');
   return formatAddress(address);

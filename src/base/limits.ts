@@ -27,9 +27,16 @@ export const CONGESTED_SILENCE_MS_MAX = 10_000;
 /** A link that kept breaking counts as repaired after it has worked for this long. */
 export const STEADY_LINK_MS = 30_000;
 
+type Link = { readonly connected: boolean; readonly lastSeenMs?: number | undefined };
+
 /** Whether a link is open and has missed no ping. A link to a peer that is cut off stays open for up to 3 s. */
-export function isLinkAlive(link: { connected: boolean; lastSeenMs?: number | undefined }): boolean {
+export function isLinkAlive(link: Link): boolean {
   return link.connected && (link.lastSeenMs ?? 0) < MISSED_PING_MS;
+}
+
+/** Whether a node has a live link to node `id`. */
+export function hears({ links }: { readonly links: readonly (Link & { id: number })[] }, id: number): boolean {
+  return links.some((link) => link.id === id && isLinkAlive(link));
 }
 
 /** Whether a peer has stopped answering the leader. @param recentActive from the leader's progress of the peer */

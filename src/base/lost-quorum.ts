@@ -3,7 +3,7 @@
  * second cluster, so every command must take the same care before it suggests one.
  */
 
-import { isLocalAddress } from './address.js';
+import { isLocalAddress, withoutScheme } from './address.js';
 
 /** The result of a connection to a member. */
 interface Attempt {
@@ -45,8 +45,12 @@ const cutCodes: ReadonlySet<string | undefined> = new Set(['E_CONN_TIMEOUT', 'E_
  * stopped node does, so a refusal is proof only on this machine.
  */
 export function mayBeCutOff({ address, error }: Attempt): boolean {
-  const isLocal = isLocalAddress(address.replace(/^https?:\/\//, ''));
-  return cutCodes.has(error?.code) || (error?.code === 'E_CONN_REFUSED' && !isLocal);
+  return cutCodes.has(error?.code) || (error?.code === 'E_CONN_REFUSED' && !isLocalAddress(withoutScheme(address)));
+}
+
+/** The advice for one member that does not answer. */
+export function startOrReconnect(member: Attempt & { readonly name: string }): string {
+  return `start ${member.name}${mayBeCutOff(member) ? ', or repair the network to it' : ''}`;
 }
 
 type Identity = { readonly clusterId: string; readonly incarnation: number };

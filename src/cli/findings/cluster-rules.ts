@@ -291,6 +291,6 @@ function changeEvidence({ quorums, fromLeader, advice }: GetChangeResponse): str
     const count = `${fromLeader ? `${acked.length} of ` : ''}${needed} needed`;
     return `${set} {${formatIds(voters)}}: ${count}, ${missing.length === 0 ? 'all reachable' : `missing ${missing}`}`;
   });
-  // Without a leader, the finding about the quorum has better advice: it knows whether the voters have stopped.
+  // Without a leader, the finding about the quorum has better advice: it knows this client's errors too.
   return fromLeader ? [...sets, ...advice] : sets;
 }

@@ -1,4 +1,4 @@
-import { cutHint, mayBeCutOff } from '../../base/lost-quorum.js';
+import { cutHint, mayBeCutOff, startOrReconnect } from '../../base/lost-quorum.js';
 import { quorumShortage } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { evenVotersWarning } from '../../membership/tolerance.js';
@@ -127,7 +127,7 @@ export const etcdMemberRules: Rules = {
         yield { ...finding, id: 'unserved-here', severity: 'warning', what, next };
         continue;
       }
-      const next = [mayBeCutOff({ address, error }) ? `start ${name}, or repair the network to it` : `start ${name}`];
+      const next = [startOrReconnect({ name, address, error })];
       if (quorum.available) next.push(`gone for good? raftctl member remove ${id}`);
       if (quorum.available && set === 'voter') next.push(`or: raftctl member replace ${id} --with NAME=PEER-URL`);
       yield { ...finding, id: 'unreachable-node', severity: 'acts-now', what: `${name} is unreachable${reason}`, next };

@@ -1,4 +1,4 @@
-import { isLinkAlive } from '../../base/limits.js';
+import { hears } from '../../base/limits.js';
 import { describeFormat, describeLoss, refusalOf, replaceCommand, sameReleaseHint } from '../../base/peer-facts.js';
 import type { ClusterView } from '../../client/index.js';
 import { areSiblings } from '../../recovery/later-incarnation.js';
@@ -279,5 +279,5 @@ export function unseenOldNodes(view: ClusterView): string[] {
 function runsElsewhere(id: number, view: ClusterView): boolean {
   const node = view.nodes.find((one) => one.id === id);
   if (node?.status !== undefined || !node?.member?.instance) return false;
-  return statusesOf(view).some(({ links }) => links.some((link) => link.id === id && isLinkAlive(link)));
+  return statusesOf(view).some((status) => hears(status, id));
 }

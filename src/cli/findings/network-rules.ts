@@ -138,7 +138,7 @@ export const networkRules: Rules = {
         yield {
           id: 'broken-link',
           ...linkFinding(node.id, peer.id, view),
-          // The other side reports this as an unreachable member, also if it is a learner.
+          // A broken link to the leader is critical even for a learner.
           ...(leads && { severity: 'acts-now' }),
           what: `${name} does not hear ${peer.name}, but ${witness} does`,
           evidence: [

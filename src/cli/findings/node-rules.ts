@@ -1,5 +1,5 @@
-import { isLinkAlive, MISSED_PING_MS } from '../../base/limits.js';
-import { mayBeCutOff } from '../../base/lost-quorum.js';
+import { hears, MISSED_PING_MS } from '../../base/limits.js';
+import { startOrReconnect } from '../../base/lost-quorum.js';
 import { replaceCommand } from '../../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
@@ -211,8 +211,7 @@ function describeUnserved(node: NodeData, { view }: Facts): Description & Pick<F
 /** A member that only some followers hear. Undefined if none does, or if its certificate is the cause. */
 function describeCutOff(node: NodeData, { view }: Facts): Description | undefined {
   const { id, name, lastSeenMs, error } = node;
-  const hears = ({ links }: NodeStatus) => links.some((link) => link.id === id && isLinkAlive(link));
-  const witnesses = statusesOf(view).filter((other) => other.id !== view.leader?.id && hears(other));
+  const witnesses = statusesOf(view).filter((other) => other.id !== view.leader?.id && hears(other, id));
   // If the member has just stopped, some followers have not noticed it yet.
   const isRecent = (lastSeenMs ?? Infinity) < 2 * MISSED_PING_MS;
   if (view.leader === undefined || witnesses.length === 0 || isRecent || error?.code === 'E_TLS') return undefined;
@@ -249,7 +248,7 @@ function reviveAdvice(id: number, view: ClusterView): string {
   if (error?.code === 'E_TLS_REQUIRED') return `start ${name}; if it runs, check that all nodes or none use TLS`;
   if (mayDistrust(error, usesTls(view))) return `start ${name}; if it runs, ${compare}`;
   if (error?.code === 'E_CONN_TIMEOUT') return `start ${name}, resume it if it hangs, or repair the network to it`;
-  return mayBeCutOff({ address, error }) ? `start ${name}, or repair the network to it` : `start ${name}`;
+  return startOrReconnect({ name, address, error });
 }
 
 /** Suggests a transfer if the leader does not hear node `id`, and another voter hears all nodes. */

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
-import { isLinkAlive, TIMEOUT_MS_MAX } from '../../base/limits.js';
+import { hears, isLinkAlive, TIMEOUT_MS_MAX } from '../../base/limits.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
 import type { Connection } from './connection.js';
@@ -296,9 +296,7 @@ export function isJoining({ clusterId, instance }: NodeStatus, member: Member | 
 export function isRunning(id: number, address: string | undefined, probes: readonly Probe[]): boolean {
   const member = newestFirst(probes)[0]?.status.members.find((other) => other.id === id);
   const isMember = (status: NodeStatus) => status.id === id && (status.clusterId !== '' || isJoining(status, member));
-  const isSeen = answersOf(probes).some(
-    ({ status }) => isMember(status) || status.links.some((link) => link.id === id && isLinkAlive(link)),
-  );
+  const isSeen = answersOf(probes).some(({ status }) => isMember(status) || hears(status, id));
   return isSeen || refusals.has(errorAt(address, probes)?.code ?? '');
 }
 
