@@ -17,7 +17,7 @@ async function start(stateMachine = 'kv') {
   afterThisTest(() => running.close());
   const { address } = await running.start(1, { stateMachine });
   const client = open({ endpoints: [address], timeoutMs: 60_000 });
-  await client.bootstrap({ name: 'test', voters: [{ id: 1, address }] });
+  await client.bootstrap({ name: 'test', voters: [{ id: 1, address, zone: 'paris' }] });
   await client.leader();
   return { client, running };
 }
@@ -27,6 +27,11 @@ async function all<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
   for await (const item of items) found.push(item);
   return found;
 }
+
+test('a bootstrap sets the zones of its plan', async () => {
+  const { client } = await start();
+  expect((await client.listMembers()).members).toMatchObject([{ id: 1, zone: 'paris' }]);
+});
 
 test('keys are written, compared, listed and deleted, and every text reads back unchanged', async () => {
   const { kv } = (await start()).client;

@@ -3,6 +3,8 @@ import { usageError } from '../../base/errors.js';
 
 /** @throws RaftctlError E_USAGE, with the name of the argument */
 export type Check = (value: unknown, name: string) => void;
+/** A check for each field of a type. With `satisfies`, a new field cannot be forgotten. */
+export type FieldsOf<T> = Readonly<Record<keyof T, Check>>;
 export type Fields = Readonly<Record<string, Check>>;
 
 function rule(expected: string, holds: (value: unknown) => boolean): Check {

@@ -13,6 +13,7 @@ import type {
   ChangeProgress,
   ChangeRecord,
   MemberChange,
+  MemberUpdate,
 } from './member-types.js';
 import { toConfiguration, toProgress, toRecord } from './results.js';
 import type { Open, Runner } from './runner.js';
@@ -114,7 +115,7 @@ export const memberFields = {
   address: check.text,
   zone: check.text,
   priority: check.integer(-check.int32Max, check.int32Max),
-};
+} satisfies check.FieldsOf<MemberUpdate>;
 
 const checkChange = check.object({
   voters: check.listOf(check.id),
@@ -130,7 +131,7 @@ const checkChange = check.object({
   promoteWhen: check.oneOf('ready', 'manual'),
   explicitLeave: check.boolean,
   reason: check.text,
-} satisfies Record<keyof MemberChange, check.Check>);
+} satisfies check.FieldsOf<MemberChange>);
 
 export function toRequest(change: MemberChange, dryRun: boolean): ChangeMembersRequest {
   checkChange(change, 'change');

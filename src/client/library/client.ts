@@ -2,7 +2,7 @@ import { createSecureContext } from 'node:tls';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import { EventType } from '../../gen/raftctl/v1/history.js';
 import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
-import type { BootstrapPlan, BootstrapResult } from '../bootstrap.js';
+import type { BootstrapNode, BootstrapPlan, BootstrapResult } from '../bootstrap.js';
 import { ClientContext } from '../routing/context.js';
 import type { KnownLeader } from '../routing/directory.js';
 import { type ClientOptions, type TlsOptions, toSettings } from '../routing/options.js';
@@ -135,13 +135,12 @@ export class Client {
     return (await this.#runner.call(options, {}, (wire) => wire.leader())).leader;
   }
 
-  /** Creates a cluster from the fresh nodes of the plan. @throws RaftctlError E_ALREADY_BOOTSTRAPPED */
+  /**
+   * Creates a cluster from the fresh nodes of the plan.
+   * @throws RaftctlError E_ALREADY_BOOTSTRAPPED; E_REFUSED if their cluster may run at the client's other endpoints
+   */
   async bootstrap(plan: BootstrapPlan, options: CallOptions = {}): Promise<BootstrapResult> {
-    const nodes = check.listOf(
-      check.object({ id: check.id, address: check.text, name: check.text }, ['id', 'address']),
-    );
-    const fields = { name: check.text, voters: nodes, learners: nodes, clusterId: check.text };
-    check.object(fields, ['name', 'voters'])(plan, 'plan');
+    checkPlan(plan, 'plan');
     if (plan.voters.length === 0) throw usageError('plan.voters must name a node');
     return this.#runner.call(options, {}, (wire) => wire.bootstrap(plan));
   }
@@ -283,6 +282,23 @@ function toSelection({ since, types = [] }: EventOptions) {
   return { types: numbers, ...(since === undefined ? {} : { since }) };
 }
 
+const checkNodes = check.listOf(
+  check.object(
+    { id: check.id, address: check.text, name: check.text, zone: check.text } satisfies check.FieldsOf<BootstrapNode>,
+    ['id', 'address'],
+  ),
+);
+
+const checkPlan = check.object(
+  {
+    name: check.text,
+    voters: checkNodes,
+    learners: checkNodes,
+    clusterId: check.text,
+  } satisfies check.FieldsOf<BootstrapPlan>,
+  ['name', 'voters'],
+);
+
 const checkOptions = check.object(
   {
     endpoints: check.listOf(check.text),
@@ -302,7 +318,7 @@ const checkOptions = check.object(
     discover: check.boolean,
     clientId: check.text,
     onRetry: check.callback,
-  } satisfies Record<keyof ClientOptions, check.Check>,
+  } satisfies check.FieldsOf<ClientOptions>,
   ['endpoints'],
 );
 
