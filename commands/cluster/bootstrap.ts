@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { chooseCluster } from '../../src/cli/command/connection.js';
 import { findDuplicate } from '../../src/cli/command/flag-values.js';
 import { nameFlag, wholeClusterFlags, zonedAddressFlag } from '../../src/cli/command/flags.js';
 
@@ -43,8 +44,10 @@ export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBoots
     const [sameId, sameAddress] = [findDuplicate(nodes.map(({ id }) => id)), findDuplicate(endpoints)];
     if (sameId !== undefined) throw usageError(`node ${sameId} is named twice`);
     if (sameAddress !== undefined) throw usageError(`two nodes have the address ${sameAddress}`);
+    // The credentials are chosen for the new nodes. The usual endpoints only show whether their cluster already exists.
+    const usual = await chooseCluster(this.values).catch(() => undefined);
     this.values = { ...this.values, endpoints, isOneCluster: true };
-    const client = await this.connect();
+    const client = await this.connect({ endpoints: usual?.endpoints ?? endpoints });
     const data = await client.bootstrap({ name, voters, learners, ...(clusterId === undefined ? {} : { clusterId }) });
     this.cluster = { id: data.clusterId, name, incarnation: 1 };
     const line = `cluster ${data.clusterId} of ${data.nodes.map((node) => node.name).join(',')}`;

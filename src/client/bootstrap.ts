@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { normalizeMemberAddress } from '../base/address.js';
+import { normalizeAddress, normalizeMemberAddress } from '../base/address.js';
 import { type Changed, RaftctlError } from '../base/errors.js';
+import { mayBeCutOff } from '../base/lost-quorum.js';
 import {
   BOOTSTRAP_INDEX,
   describeFormat,
@@ -56,8 +57,8 @@ const sameMachineHint = 'start them with the same --state-machine';
 /**
  * Creates a cluster in two phases: no node writes until all have agreed. A second call completes an interrupted one.
  * @throws RaftctlError E_ALREADY_BOOTSTRAPPED if a node belongs to a different cluster; E_REFUSED if a voter may have
- * lost its data, if a node has found another cluster, or if the data formats or state machines differ; E_CONFLICT if
- * two nodes have the same name
+ * lost its data, if a node has found another cluster, if one may run at the client's other endpoints, or if the data
+ * formats or state machines differ; E_CONFLICT if two nodes have the same name
  */
 export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Promise<BootstrapResult> {
   const deadlineMs = context.deadline();
@@ -92,6 +93,7 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
   const begun = prepared.find(({ existing }) => existing !== undefined)?.existing;
   if (begun === undefined) {
     await refuseSecondCluster(context, probed, dialDeadline());
+    await refuseClusterAtEndpoints(context, probed, dialDeadline());
     refuseSharedName(probed);
   }
   // A late node must start from exactly the same bytes as the others did.
@@ -151,6 +153,37 @@ async function refuseSecondCluster(context: ClientContext, freshNodes: readonly 
     ],
     hint: foundClusterHint(found[0].address),
   });
+}
+
+/**
+ * Wiped nodes that are cut off have found no cluster. But if the client's endpoints name one of them, their cluster may
+ * be running at the other endpoints.
+ */
+async function refuseClusterAtEndpoints(context: ClientContext, freshNodes: readonly ProbedNode[], deadlineMs: number) {
+  const endpoints = [...new Set(context.settings.endpoints.map(normalizeAddress))];
+  const isPlanned = (endpoint: string) => freshNodes.some(({ address }) => address === endpoint);
+  if (!endpoints.some(isPlanned)) return;
+  const others = endpoints.filter((endpoint) => !isPlanned(endpoint));
+  const signs = await Promise.all(others.map((address) => signOfCluster(context, address, deadlineMs)));
+  const facts = signs.filter((sign) => sign !== undefined);
+  if (facts.length === 0) return;
+  throw new RaftctlError('E_REFUSED', 'a bootstrap may form a second cluster beside the other endpoints', {
+    facts,
+    hint:
+      'check first whether these nodes were members of a cluster that runs there; ' +
+      `only if not, repeat the command with --endpoints ${endpoints.filter(isPlanned).join()}`,
+  });
+}
+
+/** Undefined if the address has a fresh node, or certainly has none. */
+async function signOfCluster(context: ClientContext, address: string, deadlineMs: number): Promise<string | undefined> {
+  try {
+    const { id, clusterId } = await getStatus(context.connect(address), deadlineMs);
+    return clusterId === '' ? undefined : `${address} is node ${id} of cluster ${clusterId}`;
+  } catch (error) {
+    if (!(error instanceof RaftctlError)) throw error;
+    return error.code === 'E_CONN_REFUSED' && !mayBeCutOff({ address, error }) ? undefined : error.message;
+  }
 }
 
 /** After the first election, an empty voter is safe only if it has the data directory that the bootstrap recorded. */

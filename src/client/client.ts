@@ -78,7 +78,7 @@ export class Client {
     return new StoreClient(this.#context);
   }
 
-  /** Creates a cluster from the fresh nodes of the plan. The endpoints are not used. */
+  /** Creates a cluster from the fresh nodes of the plan. Refuses if one may run at the other endpoints. */
   bootstrap(plan: BootstrapPlan): Promise<BootstrapResult> {
     return bootstrap(this.#context, plan);
   }
