@@ -1,6 +1,7 @@
+import { once } from 'node:events';
 import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, describe, expect, onTestFinished, test } from 'vitest';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { binary, ending, startBinary, temporaryFolder } from './binary.js';
 import { runShell } from './shell.js';
@@ -176,4 +177,18 @@ describe('bad input 57: an invalid data directory', () => {
     odd.child.kill('SIGTERM');
     expect(await odd.ended).toEqual({ exitCode: 0, signal: null });
   });
+});
+
+test('names that get no answer from DNS do not keep a command from the other endpoints', async () => {
+  const nodes = await startTrio();
+  const endpoints = ['lost1:7400', 'lost2:7400', 'lost3:7400', nodes[0].address.replace('127.0.0.1', 'localhost')];
+  // glibc opens this file for names that /etc/hosts lacks. Opening a pipe without a writer never ends.
+  const hangingDns = 'mkfifo aliases; export HOSTALIASES=aliases';
+  const command = startBinary(['status', '--json', '-e', endpoints.join()], folder.path, '', hangingDns);
+  onTestFinished(() => {
+    command.kill('SIGKILL');
+    for (const node of nodes) node.stop();
+  });
+  const [output] = await once(command.stdout!, 'data');
+  expect(String(output)).toContain(nodes[0].address);
 });
