@@ -26,7 +26,7 @@ export default class LeaderPrefer extends ClusterCommand<typeof LeaderPrefer> {
     this.requireReason(reason);
     const { previous, leader, leaderZone } = await client.preferZone({ zone, reason });
     if (!none && leaderZone !== zone) {
-      const message = `the leader is not in zone ${zone} yet; for the reason: raftctl status`;
+      const message = `the leader is not in zone ${zone}; for the reason: raftctl status`;
       this.caution({ code: 'W_LEADER_ZONE', message });
     }
     const data = {

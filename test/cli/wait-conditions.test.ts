@@ -40,3 +40,11 @@ test('a node that trails steady writes by seconds has not caught up, although it
     detail: expect.stringContaining('does not keep up with the writes'),
   });
 });
+
+test.each([
+  { applied: 1999, detail: 'applied 1999 of 2000' },
+  { applied: 2001, detail: 'applied 2001' },
+])('the target is shown only until it is reached: $detail', async ({ applied, detail }) => {
+  const cluster = clusterAt({ term: 7, last: 2000, applied });
+  expect(await parseCondition('node=2:caught-up').check(cluster, {} as Adapter)).toMatchObject({ detail });
+});

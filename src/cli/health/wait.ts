@@ -191,8 +191,9 @@ function applied(index: number, onAll: boolean): Check {
 }
 
 function hasApplied(nodes: readonly NodeData[], index: number): State {
+  if (nodes.length === 0) return noLeader;
   const lowest = Math.min(...nodes.map((node) => node.applied ?? 0));
-  return nodes.length === 0 ? noLeader : { met: lowest >= index, detail: `applied ${lowest} of ${index}` };
+  return { met: lowest >= index, detail: lowest >= index ? `applied ${lowest}` : `applied ${lowest} of ${index}` };
 }
 
 function runsVersion(version: string): Check {
