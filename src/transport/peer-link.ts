@@ -57,6 +57,7 @@ export class PeerLink {
   /** Why the last stream or dial ended. */
   private error: string | undefined;
   private removedAsOf: number | undefined;
+  private laterIncarnation: number | undefined;
 
   /** @param address undefined if the peer is not a member; it is then never dialled */
   constructor(
@@ -127,6 +128,7 @@ export class PeerLink {
     const { state } = this;
     if (address === this.addresses.listed || state.kind === 'closed') return;
     this.addresses.list(address);
+    this.laterIncarnation = undefined;
     // An inbound stream reaches the peer at any address.
     if (state.kind === 'live' && (state.address === undefined || state.address === address)) {
       state.live.probe.restart();
@@ -179,6 +181,7 @@ export class PeerLink {
       connected: this.isLive,
       error: live ? '' : (this.error ?? (this.inUse ? 'dialled, no answer yet' : 'not dialled yet')),
       removedAsOf: this.removedAsOf,
+      laterIncarnation: this.laterIncarnation,
       dialError: live?.probe.error,
       dialUntested: (live?.probe.isUntested && this.isMember) || undefined,
       flaps: this.silences.flapsAt(nowMs),
@@ -256,6 +259,7 @@ export class PeerLink {
     const { code, details, incarnation, removedAsOf } = ended;
     const { identity, events } = this.context;
     if (incarnation !== undefined && incarnation > identity.incarnation) {
+      if (address === this.addresses.listed) this.laterIncarnation = incarnation;
       events.onSuperseded?.(this.id, incarnation, { address, isDialled: true });
     }
     if (this.state.kind !== 'dialling' || this.state.stream !== stream) return;
@@ -307,6 +311,7 @@ export class PeerLink {
     if (this.latest !== undefined) live.pulse.keepClockOf(this.latest.pulse);
     this.latest = live;
     this.removedAsOf = undefined;
+    this.laterIncarnation = undefined;
     this.addresses.answered(address, hello.address);
     this.backOff.reset();
     this.context.logger.info('peer connected', { peer: this.id, dialled: stream.dialled });

@@ -3,7 +3,7 @@ import { assess } from '../../src/cli/findings/assess.js';
 import { diagnose } from '../../src/cli/health/doctor.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { Role } from '../../src/gen/raftctl/v1/cluster.js';
-import { leaderless, saying, steady } from './views.js';
+import { leaderless, link, oneDown, saying, steady } from './views.js';
 
 const examined = (view: ClusterView) => diagnose(assess(view));
 
@@ -14,6 +14,17 @@ describe('a later incarnation', () => {
     expect(examined(saying(steady(), 1, { laterNodes: [copy] })).findings).toMatchObject([
       { id: 'copy-running', severity: 'warning', next: ['stop the node at 10.0.9.3:7400', expect.anything()] },
     ]);
+  });
+
+  test.each([
+    ['has just been stopped', [{ id: 3, address: '10.0.0.3:7400', incarnation: 7 }]],
+    ['was stopped long ago', []],
+  ])('is critical at a member that %s, and the advice is not to start it', (_, laterNodes) => {
+    const links = [link(2), link(3, { connected: false, lastSeenMs: 60_000, laterIncarnation: 7 }), link(4)];
+    const { causes } = assess(saying(oneDown(), 1, { laterNodes, links }));
+    const aboutThree = causes.filter(({ nodes, severity }) => nodes?.includes(3) && severity !== 'note');
+    expect(aboutThree).toMatchObject([{ id: 'member-of-copy', severity: 'acts-now' }]);
+    expect(aboutThree[0]?.next?.join()).toMatch(/do not start it again.*raftctl member replace 3/);
   });
 
   test('is not healthy while the old nodes have a leader too', () => {

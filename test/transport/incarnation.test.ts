@@ -32,6 +32,23 @@ describe('nodes of two incarnations of a cluster', () => {
     }
   });
 
+  it('remember the later one after its node has stopped, until the real member is back', async () => {
+    const [old, copy] = [nodes.make(1), nodes.make(2, { identity: { incarnation: 2 } })];
+    await cluster(old, copy);
+    await old.until(() => old.link(2).laterIncarnation === 2);
+    expect(copy.link(1).laterIncarnation).toBeUndefined();
+
+    await copy.stop();
+    await old.until(() => !old.link(2).error.startsWith('refused:'));
+    expect(old.link(2).laterIncarnation).toBe(2);
+
+    const real = nodes.make(2);
+    await real.start();
+    real.transport.setPeers([old.member]);
+    await old.until(() => old.link(2).connected);
+    expect(old.link(2).laterIncarnation).toBeUndefined();
+  });
+
   it('ignore a later incarnation from a non-member or another cluster', async () => {
     const told: number[] = [];
     const lost = nodes.make(1, { identity: { isKnown: (id) => id === 2 } });

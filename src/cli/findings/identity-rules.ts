@@ -33,9 +33,38 @@ export const identityRules: Rules = {
     };
   },
 
+  /** The usual advice for a missing member is to start it. That would lead clients to the copy. */
+  *memberOfCopy({ view, data }) {
+    const rivals = rivalsOf(view);
+    for (const { id, name, address, incarnation } of membersOfCopies(view)) {
+      if (rivals.some((rival) => rival.address === address)) continue;
+      const replace = data.change === null ? replaceCommand(id) : `finish or abort change ${data.change}`;
+      yield {
+        id: 'member-of-copy',
+        code: 'W_INCARNATION',
+        severity: 'acts-now',
+        what: `${name} was last seen as a node of a restored or recovered copy of this cluster`,
+        evidence: [
+          `it had incarnation ${incarnation}, and this cluster has ${view.incarnation}`,
+          'while the copy has a leader, clients may use it instead of this cluster',
+        ],
+        next: [
+          `to keep this cluster: stop ${name} at ${address}, and do not start it again`,
+          `then: ${replace}`,
+          'to keep the copy instead: stop all other nodes, and see docs/recovery.md',
+        ],
+        nodes: [id],
+        explains: shutOut,
+        checks: { members: 'fail' },
+      };
+    }
+  },
+
   /** A copy is urgent without a leader: after a while the nodes believe it and fence themselves off. */
   *copies({ view, data: { copies, leader } }) {
+    const reported = membersOfCopies(view);
     for (const { id, address, incarnation } of copies) {
+      if (reported.some((member) => member.address === address)) continue;
       const node = `a node that says it is ${nameOf(id, view)}${address && `, at ${address},`}`;
       // If it has already fenced nodes off, their finding names it.
       const hasFenced = statusesOf(view).some(({ supersededBy }) => supersededBy === incarnation);
@@ -93,7 +122,7 @@ export const identityRules: Rules = {
   },
 
   *strangers({ view, data }) {
-    const reported = [...data.copies, ...rivalsOf(view)];
+    const reported = [...data.copies, ...rivalsOf(view), ...membersOfCopies(view)];
     for (const { address, id, clusterId, incarnation } of view.strangers) {
       if (reported.some((node) => node.address === address)) continue;
       const member = data.nodes.find((node) => node.address === address || (node.id === id && !node.reachable));
@@ -252,6 +281,15 @@ function incarnationAdvice(address: string, other: number, own: number): string[
     `if the cluster was recovered or restored: stop the old nodes, and use -e ${address}`,
     `if incarnation ${other} is only a copy: stop the copy`,
   ];
+}
+
+/** Missing members that last answered as nodes of a later incarnation. Without a leader, the nodes fence themselves. */
+function membersOfCopies(view: ClusterView) {
+  const links = view.ledBy === undefined ? [] : statusesOf(view).flatMap((status) => status.links);
+  return membersIn(view).flatMap(({ id, name, address, status, isRunning }) => {
+    const incarnation = links.find((link) => link.id === id && link.laterIncarnation)?.laterIncarnation;
+    return incarnation === undefined || status !== undefined || isRunning ? [] : { id, name, address, incarnation };
+  });
 }
 
 /** Nodes that follow the leader of another incarnation, while this one has a leader too. */
