@@ -97,10 +97,17 @@ export function refusalOf(input: CheckInput, verdicts: readonly PlanCheck[]): Ra
   const [spare] = cluster.oldSpares(input);
   const how = spare === undefined ? ', add --promote-when ready' : `: raftctl wait node=${spare}:caught-up`;
   const wait = ids.join() === 'learner-ready' ? `; to wait for the node${how}` : '';
-  const hint = ids.some((id) => isFinal(id, input))
-    ? `fix the cause: this cannot be accepted${wait}`
-    : `fix the cause, or accept the risk: --accept-risk ${ids.join()}${wait}`;
+  const hint = adviceFor(ids, input) + wait;
   return new RaftctlError('E_REFUSED', `${counted(ids.length, 'check')} failed: ${ids.join(', ')}`, { facts, hint });
+}
+
+/** A certain outage can be accepted by its id, but the advice does not offer it. */
+function adviceFor(failed: readonly string[], input: CheckInput): string {
+  if (failed.some((id) => isFinal(id, input))) return 'fix the cause: this cannot be accepted';
+  if (failed.includes('incoming-quorum-live') && cluster.stopsWrites(input)) {
+    return 'this would stop writes, and could not be aborted: bring the missing voters back, or remove them first';
+  }
+  return `fix the cause, or accept the risk: --accept-risk ${failed.join()}`;
 }
 
 function warningRefusal(verdicts: readonly PlanCheck[]): RaftctlError | undefined {

@@ -95,6 +95,13 @@ function whyNotLive(facts: PlanningFacts, id: number): string {
   return facts.progress.get(id)?.answers ? 'answers, but does not keep up with the log' : 'is not live';
 }
 
+/** Whether too few voters of the target are live for any write, even after all have caught up. */
+export function stopsWrites({ facts, target, awaited }: CheckInput): boolean {
+  return (
+    target.voters.filter((id) => awaited.includes(id) || facts.live.has(id)).length < majority(target.voters.length)
+  );
+}
+
 /** Whether the voters of the target answer the leader, but do not reach each other. */
 export function splitsVoters(input: CheckInput): boolean {
   return isSplit(expected(input), input.target.voters);

@@ -333,7 +333,7 @@ describe('a plan is refused', () => {
     const facts = healthy(three, live(1));
     const refusal = plan(facts, { voters: [1, 3] }).refusal;
     expect(refusal?.message).toBe('2 checks failed: incoming-quorum-live, outgoing-quorum-live');
-    expect(refusal?.hint).toContain('--accept-risk incoming-quorum-live,outgoing-quorum-live');
+    expect(refusal?.hint).toMatch(/^this would stop writes(?!.*--accept-risk)/);
     expect(plan(facts, { voters: [1, 3], acceptRisks: ['incoming-quorum-live'] }).refusal?.message).toContain(
       '1 check',
     );
