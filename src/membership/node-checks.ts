@@ -30,9 +30,9 @@ export function idReuse(input: CheckInput): Verdict {
   const problems = returning.flatMap(({ member, removedIndex }) => {
     const id = member?.id ?? 0;
     const said = facts.said.get(id)?.instance;
-    const left = `${id} was a voter until index ${removedIndex}`;
-    if (member?.instance === undefined) return `${left}, and its data directory is unknown or from before a recovery`;
-    return said !== undefined && said !== member.instance ? `${left}, and comes back with another data directory` : [];
+    const left = `${id} was a voter, and left at index ${removedIndex}`;
+    if (member?.instance === undefined) return `${left}; its data directory is unknown or from before a recovery`;
+    return said !== undefined && said !== member.instance ? `${left}; it comes back with another data directory` : [];
   });
   if (problems.length > 0) return fail(`${problems.join('; ')}: a new node needs an unused id`);
   const ids = listIds(returning.map(({ member }) => member?.id ?? 0));

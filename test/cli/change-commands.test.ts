@@ -287,6 +287,18 @@ describe('member change revert', () => {
     });
   });
 
+  test('does not suggest adding a voter that a recovery has left out', async () => {
+    const removed = [
+      { member: { id: 2, name: 'n2', address: '10.0.0.2:7400', addedIndex: 1 }, removedIndex: 121, removedMs: 0 },
+    ];
+    nodes[0].on('getChange', () => answer({ ...doneRecord(), configIndex: 120 }));
+    nodes[0].on('listMembers', () => ({ ...listing([1, 3], []), removed }));
+    const run = await revert();
+    expect(run.exitCode).toBe(9);
+    expect(run.stderr).toContain('node 2 cannot return');
+    expect(run.stderr).not.toContain('--voters');
+  });
+
   test('refuses if the members have changed since', async () => {
     nodes[0].on('getChange', () => answer({ ...doneRecord(), configIndex: 120 }));
     nodes[0].on('listMembers', () => listing([1, 3], []));

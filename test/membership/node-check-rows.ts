@@ -121,14 +121,14 @@ export const nodeCheckRows: CheckRow[] = [
     three,
     { ...left(4, directory('4')), ...says(4, { instance: directory('f') }) },
     { learners: [4], peers: [4] },
-    'fail: 4 was a voter until index 90, and comes back with another data directory: a new node needs an unused id',
+    'fail: 4 was a voter, and left at index 90; it comes back with another data directory: a new node needs an unused id',
   ],
   [
     'id-reuse',
     three,
     left(4),
     { learners: [4], peers: [4] },
-    'fail: 4 was a voter until index 90, and its data directory is unknown or from before a recovery: a new node needs an unused id',
+    'fail: 4 was a voter, and left at index 90; its data directory is unknown or from before a recovery: a new node needs an unused id',
   ],
 
   ['node-identity', three, {}, { voters: [1, 3] }, 'ok: 0 new nodes, of no other cluster'],

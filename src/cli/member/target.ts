@@ -1,5 +1,6 @@
 import { Flags, type Interfaces } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { nodeList } from '../../base/words.js';
 import type { ChangeRecord, Client, ListMembersResponse, Member } from '../../client/index.js';
 import { phaseNames, resultNames } from '../../client/wire-names.js';
 import {
@@ -216,7 +217,8 @@ export async function plannedTarget(client: Client, flags: TargetFlagValues) {
 
 /**
  * Undoes a finished change: the target is its old members, at their old addresses.
- * @throws RaftctlError E_CHANGE_RUNNING; E_CONFLICT if the members have changed since; E_REFUSED for a mere update
+ * @throws RaftctlError E_CHANGE_RUNNING; E_CONFLICT if the members have changed since; E_REFUSED for a mere update,
+ * or if an old voter cannot return
  */
 export function reversal(record: ChangeRecord, current: ListMembersResponse): ChangeTarget {
   const { id, members } = record;
@@ -238,6 +240,7 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
   }
   const ids = [...before.voters, ...before.learners];
   const peers = members.filter(({ id }) => ids.includes(id) && !current.members.some((known) => known.id === id));
+  refuseLostVoters(id, ids, current);
   const isAsLeft = record.configIndex === current.configIndex || (isDone && sameSets(now, wanted));
   if (!isAsLeft && !sameSets(now, before)) {
     throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${id}`, {
@@ -251,6 +254,17 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
     peers,
     ifConfigIndex: current.configIndex,
   };
+}
+
+/** A removed voter can return only with its recorded data directory. A recovery or restore erases that record. */
+function refuseLostVoters(change: string, wanted: readonly number[], { members, removed }: ListMembersResponse): void {
+  const unrecorded = removed.flatMap(({ member }) => (member && member.instance === undefined ? member.id : []));
+  const lost = wanted.filter((id) => unrecorded.includes(id) && !members.some((member) => member.id === id));
+  if (lost.length === 0) return;
+  throw new RaftctlError('E_REFUSED', `change ${change} cannot be undone: ${nodeList(lost)} cannot return`, {
+    facts: ['a removed voter needs its data directory, which is unknown or from before a recovery'],
+    hint: 'add new nodes with unused ids: raftctl member add --help',
+  });
 }
 
 /** The first attempt of a revert that is repeated under its request id. The retry must not undo that attempt. */
