@@ -24,6 +24,8 @@ export const PING_INTERVAL_MS = 1000;
 export const MISSED_PING_MS = 1500;
 /** The longest wait for a silent peer whose line may be full of entries. */
 export const CONGESTED_SILENCE_MS_MAX = 10_000;
+/** A snapshot transfer has stalled after this long without a chunk. On a slow line, one chunk takes seconds. */
+export const SNAPSHOT_STILL_MS_MAX = 15_000;
 /** A link that kept breaking counts as repaired after it has worked for this long. */
 export const STEADY_LINK_MS = 30_000;
 

@@ -178,6 +178,14 @@ test('doctor does not advise a rolling restart while it would stop writes', () =
   expect(finding?.next?.[0]).toMatch(/^once all voters are live, restart the nodes/);
 });
 
+test('doctor does not base a new tick on a line that a snapshot may fill', () => {
+  const view = steady();
+  view.leader!.links[0]!.baseRttMs = 800;
+  view.leader!.progress[3]!.snapshotBytesSent = 262_144;
+  const finding = assess(view).findings.find(({ id }) => id === 'short-timeout');
+  expect(finding?.next?.[0]).toMatch(/^if this lasts beyond the running snapshot, restart the nodes/);
+});
+
 test('a leader with a wrong clock is named, and its followers are not', () => {
   const view = steady();
   const nodes = view.nodes.map((node) => ({ ...node, clockAheadMs: node.id === 1 ? 5000 : 0 }));

@@ -1,4 +1,4 @@
-import { hears, MISSED_PING_MS } from '../../base/limits.js';
+import { hears, MISSED_PING_MS, SNAPSHOT_STILL_MS_MAX } from '../../base/limits.js';
 import { startOrReconnect } from '../../base/lost-quorum.js';
 import { replaceCommand } from '../../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../../base/words.js';
@@ -14,8 +14,6 @@ import { flappingLinks, flapsText, isReachedByAll, linkProblem, returnHint } fro
 
 /** The free space that the disk of a node should have. */
 export const diskFreeBytesMin = 1024 ** 3;
-/** On a slow line, one chunk of a snapshot takes seconds. */
-const snapshotStillMsMax = 15_000;
 
 /** The effects of a node that gets no entries. */
 const lagging = ['W_LAG', 'W_NEEDS_SNAPSHOT'] as const;
@@ -287,7 +285,7 @@ function replicationProblem(
   const { state, lag, match, needsSnapshot, snapshotBytesSent, snapshotBytesTotal, snapshotStillMs } = progress;
   if (state === 'snapshot') {
     const sent = `${formatBytes(snapshotBytesSent ?? 0)} of ${formatBytes(snapshotBytesTotal ?? 0)}`;
-    return (snapshotStillMs ?? 0) > snapshotStillMsMax
+    return (snapshotStillMs ?? 0) > SNAPSHOT_STILL_MS_MAX
       ? { id: 'snapshot-standing-still', severity: 'acts-now', what: `has a snapshot transfer stalled at ${sent}` }
       : { id: 'snapshot-running', severity: 'warning', what: `is receiving a snapshot: ${sent}` };
   }

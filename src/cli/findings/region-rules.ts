@@ -102,20 +102,28 @@ export function judgeTimeout(view: ClusterView): { rttMs: number; limitMs: numbe
   const longestMs = Math.max(...links.map((link) => link.rttMs));
   const trip = `the round trip of ${formatDuration(rttMs)} between ${from.name} and ${nameOf(to, view)}`;
   const isCritical = rttMs > criticalMs;
-  const { tolerates, toleratesNominal } = toQuorumData(view);
-  const when = tolerates === 0 && toleratesNominal > 0 ? 'once all voters are live, ' : '';
   const finding: Finding = {
     id: 'short-timeout',
     code: 'W_SHORT_TIMEOUT',
     severity: isCritical ? 'acts-now' : 'warning',
     what: `the election timeout of ${formatDuration(electionTimeoutMs)} is short for ${trip}`,
     evidence: ['a few lost packets can cause an election'],
-    next: [when + tickAdvice(longestMs, { tickMs, electionTimeoutMs })],
+    next: [whenToRestart(view) + tickAdvice(longestMs, { tickMs, electionTimeoutMs })],
     // This check does not block `wait healthy`, which the rolling restart needs.
     checks: isCritical ? { network: 'warn' } : {},
     nodes: [from.id, to],
   };
   return { rttMs, limitMs, finding };
+}
+
+/** The start of the advice for a rolling restart, if now is the wrong time. A snapshot can fill a line for minutes. */
+function whenToRestart(view: ClusterView): string {
+  const { tolerates, toleratesNominal } = toQuorumData(view);
+  const sendsSnapshot = view.leader?.progress.some(({ snapshotBytesSent }) => snapshotBytesSent);
+  return [
+    sendsSnapshot ? 'if this lasts beyond the running snapshot, ' : '',
+    tolerates === 0 && toleratesNominal > 0 ? 'once all voters are live, ' : '',
+  ].join('');
 }
 
 /** A finding if the voters have different election timeouts, as in the middle of a rolling restart. */

@@ -1,4 +1,4 @@
-import { isSilent } from '../../base/limits.js';
+import { isSilent, SNAPSHOT_STILL_MS_MAX } from '../../base/limits.js';
 import { cutHint, destroyedHint } from '../../base/lost-quorum.js';
 import { majority } from '../../base/majority.js';
 import { refusalOf } from '../../base/peer-facts.js';
@@ -90,7 +90,13 @@ export function absentNodes(context: NodeContext, watch: CatchUpWatch | undefine
 }
 
 function unconnected(context: NodeContext, nodes: readonly CatchUp[] = []): number[] {
-  return nodes.map(({ id }) => id).filter((id) => !context.linkTo(id)?.connected);
+  return nodes.map(({ id }) => id).filter((id) => !context.linkTo(id)?.connected && !receivesSnapshot(context, id));
+}
+
+/** A snapshot has its own connection. On a slow line it can break the link, and still go on. */
+function receivesSnapshot({ snapshotTransfers, options }: NodeContext, id: number): boolean {
+  const transfer = snapshotTransfers.get(id);
+  return transfer !== undefined && transfer.sent > 0 && options.clock() - transfer.movedAtMs <= SNAPSHOT_STILL_MS_MAX;
 }
 
 /** The configuration in which a change will end. */

@@ -1,5 +1,7 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { deferred } from '../../../src/base/deferred.js';
+import { SNAPSHOT_STILL_MS_MAX } from '../../../src/base/limits.js';
 import { ProgressState } from '../../../src/gen/raftctl/v1/cluster.js';
 import { ChangePhase, ChangeResult } from '../../../src/gen/raftctl/v1/member.js';
 import { put } from '../calls.js';
@@ -245,6 +247,23 @@ describe('a new voter whose snapshot transfers break', () => {
     const leader = await leaderWithBadLink(chunksOf);
     await change(leader, addFour);
     expect(shape(leader)).toBe('14///');
+  });
+
+  it('is not called stuck while its snapshot advances, although its link is down', async () => {
+    const leader = await leaderWithSnapshot(1);
+    const broken = deferred<void>();
+    cluster.network.ends.get(1)!.sendSnapshot = (_message, _source, onSent) => {
+      onSent(1);
+      cluster.network.cut(1, 4);
+      return broken.promise;
+    };
+    const id = await begin(leader, { ...addFour, stallMs: 600_000 }, ChangePhase.CATCHING_UP);
+    await cluster.until(() => leader.node.getChange(id).catchUp[0]?.snapshotBytesSent || undefined);
+    cluster.clock.nowMs += 5000;
+    expect(leader.node.getChange(id)).toMatchObject({ stuck: false, advice: [] });
+    cluster.clock.nowMs += SNAPSHOT_STILL_MS_MAX;
+    expect(leader.node.getChange(id).stuck).toBe(true);
+    broken.resolve();
   });
 
   it('stalls if they all break at the same place', async () => {
