@@ -51,7 +51,7 @@ export const identityRules: Rules = {
         next: [
           `to keep this cluster: stop ${name} at ${address}, and do not start it again`,
           `then: ${replace}`,
-          'to keep the copy instead: stop all other nodes, and see docs/recovery.md',
+          'to keep the copy instead: stop the nodes of this cluster, and see docs/recovery.md',
         ],
         nodes: [id],
         explains: shutOut,
