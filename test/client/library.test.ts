@@ -99,6 +99,9 @@ test('a change is planned, waits for its promotion, and ends', async () => {
   expect(await client.updateMember(2, { zone: 'b' })).toMatchObject({ id: 2, name: 'second', zone: 'b' });
   expect(await client.preferZone('b')).toMatchObject({ previous: '' });
   await expect.poll(() => client.leader()).toMatchObject({ id: 2 });
+  expect(await client.status()).toMatchObject({ preferredZone: 'b' });
+  const { latency } = await client.planChange({ voters: [2] });
+  expect(latency.map(({ zone }) => zone)).toEqual([undefined, 'b', 'paris']);
   expect(await client.preferZone(null)).toMatchObject({ previous: 'b' });
   expect(new Set((await client.listEvents({ types: ['config'] })).map(({ type }) => type))).toEqual(
     new Set(['config']),

@@ -45,6 +45,8 @@ export interface ClusterStatus extends AppliedConfiguration {
   readonly name: string;
   /** The id of the leader, if there is one. */
   readonly leader: number | undefined;
+  /** The zone to which the leadership returns, as `preferZone` has set it. */
+  readonly preferredZone: string | undefined;
   /** Sorted by id. */
   readonly nodes: ClusterNode[];
 }

@@ -95,6 +95,14 @@ export interface PlanCheck {
   readonly message: string;
 }
 
+/** The time that a write spends in the network, before and after a change. A time is undefined if it is not known. */
+export interface WriteLatency {
+  /** The zone of the client. Undefined for a client beside the leader. */
+  readonly zone: string | undefined;
+  readonly beforeMs: number | undefined;
+  readonly afterMs: number | undefined;
+}
+
 /** The steps that a change would take. The cluster refuses the change if a check fails. */
 export interface ChangePlan {
   readonly from: Configuration;
@@ -102,6 +110,8 @@ export interface ChangePlan {
   /** One sentence for each step. */
   readonly steps: string[];
   readonly checks: PlanCheck[];
+  /** For a client beside the leader, and for one in each zone. */
+  readonly latency: WriteLatency[];
   /** The value for `planHash`. */
   readonly hash: string;
 }

@@ -33,11 +33,13 @@ export function toNodeStatus(status: cluster.NodeStatus): NodeStatus {
   };
 }
 
-export function toClusterStatus({ clusterId, name, ledBy, configIndex, confState, nodes }: ClusterView): ClusterStatus {
+export function toClusterStatus(view: ClusterView): ClusterStatus {
+  const { clusterId, name, leader, ledBy, configIndex, confState, nodes } = view;
   return {
     clusterId,
     name,
     leader: ledBy?.id,
+    preferredZone: (leader ?? nodes.find(({ status }) => status)?.status)?.preferredZone,
     configIndex,
     ...toConfiguration(confState),
     nodes: nodes.map(({ id, name, address, status, error }) => ({
@@ -76,12 +78,17 @@ export function toEvent({
   };
 }
 
-export function toPlan({ from, to, steps, checks, hash } = member.ChangePlan.create()): ChangePlan {
+export function toPlan({ from, to, steps, checks, latency, hash } = member.ChangePlan.create()): ChangePlan {
   return {
     from: toConfiguration(from),
     to: toConfiguration(to),
     steps: steps.map(({ text }) => text),
     checks: checks.map(({ id, status, message }) => ({ id, status: checkNames[status] ?? 'unknown', message })),
+    latency: (latency?.writes ?? []).map(({ zone, beforeMs, afterMs }) => ({
+      zone: zone || undefined,
+      beforeMs,
+      afterMs,
+    })),
     hash,
   };
 }
