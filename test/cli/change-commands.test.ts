@@ -4,10 +4,16 @@ import MemberChangeLeave from '../../commands/member/change/leave.js';
 import MemberChangeList from '../../commands/member/change/list.js';
 import MemberChangeRevert from '../../commands/member/change/revert.js';
 import MemberChange from '../../commands/member/change.js';
+import MemberReplace from '../../commands/member/replace.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { PeerLink } from '../../src/gen/raftctl/v1/cluster.js';
-import { type ChangeMembersRequest, ChangePhase, ChangeResult } from '../../src/gen/raftctl/v1/member.js';
+import {
+  type ChangeMembersRequest,
+  ChangePhase,
+  ChangeResult,
+  ListMembersResponse,
+} from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, notLeader, startTrio, withoutLeader } from '../client/fake-node.js';
 import { bareEnvironment } from './bare-environment.js';
 import {
@@ -341,3 +347,12 @@ test('member change list shows the newest first, and more with -o wide', async (
 });
 
 const emptyConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
+
+test('an outgoing voter cannot be replaced, and the error names the joint configuration', async () => {
+  const confState = ConfState.create({ voters: [1, 2, 4], votersOutgoing: [1, 2, 3] });
+  const members = [1, 2, 3, 4].map((id) => ({ id, name: '', address: `10.0.0.${id}:7400`, addedIndex: 1 }));
+  nodes[0].on('listMembers', () => ListMembersResponse.create({ confState, members }));
+  nodes[0].on('listChanges', () => ({ changes: [] }));
+  const run = await runCommand(MemberReplace, 'member:replace', ['3', '--with', '6=127.0.0.1:2', '--json', ...at]);
+  expect(documentOf(run).errors).toMatchObject([{ code: 'E_CHANGE_RUNNING', hint: expect.stringContaining('status') }]);
+});

@@ -118,7 +118,8 @@ export function addition(current: ListMembersResponse, member: Member, asVoter: 
 
 /**
  * Replaces a member with a new node or a learner. With `keepOld`, the old member stays as a learner.
- * @throws RaftctlError E_NOT_FOUND if the old node is not a member, E_CONFLICT if the new node is a voter
+ * @throws RaftctlError E_NOT_FOUND if the old node is not a member, E_CONFLICT if the new node is a voter,
+ * E_CHANGE_RUNNING if the old node is already leaving the voters
  */
 export function replacement(current: ListMembersResponse, old: number, member: Member, keepOld: boolean): ChangeTarget {
   requireMembers(current, [old]);
@@ -130,6 +131,11 @@ export function replacement(current: ListMembersResponse, old: number, member: M
   if (votersOf(current).includes(member.id)) {
     throw new RaftctlError('E_CONFLICT', `node ${member.id} is a voter already: it cannot take the place of ${old}`, {
       hint: `raftctl member remove ${old}`,
+    });
+  }
+  if (![...votersOf(current), ...learnersOf(current)].includes(old)) {
+    throw new RaftctlError('E_CHANGE_RUNNING', `node ${old} is an outgoing voter of a joint configuration`, {
+      hint: 'raftctl member change status',
     });
   }
   const swapped = (set: readonly number[]) => set.map((id) => (id === old ? member.id : id));
@@ -261,10 +267,14 @@ function refuseLostVoters(change: string, wanted: readonly number[], { members, 
   const unrecorded = removed.flatMap(({ member }) => (member && member.instance === undefined ? member.id : []));
   const lost = wanted.filter((id) => unrecorded.includes(id) && !members.some((member) => member.id === id));
   if (lost.length === 0) return;
-  throw new RaftctlError('E_REFUSED', `change ${change} cannot be undone: ${nodeList(lost)} cannot return`, {
-    facts: ['a removed voter needs its data directory, which is unknown or from before a recovery'],
-    hint: 'add new nodes with unused ids: raftctl member add --help',
-  });
+  throw new RaftctlError(
+    'E_REFUSED',
+    `${nodeList(lost)} cannot return, and belonged to the members before change ${change}`,
+    {
+      facts: ['a removed voter needs its data directory, which is unknown or from before a recovery'],
+      hint: 'add new nodes with unused ids: raftctl member add --help',
+    },
+  );
 }
 
 /** The first attempt of a revert that is repeated under its request id. The retry must not undo that attempt. */
