@@ -8,7 +8,7 @@ import { nameFlag, wholeClusterFlags, zonedAddressFlag } from '../../src/cli/com
 export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBootstrap> {
   static override summary = 'form a cluster from new nodes';
   static override description =
-    'Checks every node first, and writes nothing unless all can join. Waits for nodes that are still starting, within --timeout. Running it again is safe, and finishes an interrupted bootstrap.';
+    'Writes nothing if a node cannot join, or if their cluster may run at your other endpoints. Waits for nodes that are starting, within --timeout. Running it again is safe, and finishes an interrupted bootstrap.';
   static override examples = [
     'raftctl cluster bootstrap --peer 1=127.0.0.1:7401 --peer 2=127.0.0.1:7402 --peer 3=127.0.0.1:7403',
     'raftctl cluster bootstrap --peer 1=10.0.0.1:7400 --name prod --cacert certs/ca.pem --cert certs/ops.pem --key certs/ops-key.pem',

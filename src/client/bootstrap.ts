@@ -161,7 +161,8 @@ async function refuseSecondCluster(context: ClientContext, freshNodes: readonly 
  */
 async function refuseClusterAtEndpoints(context: ClientContext, freshNodes: readonly ProbedNode[], deadlineMs: number) {
   const endpoints = [...new Set(context.settings.endpoints.map(normalizeAddress))];
-  const isPlanned = (endpoint: string) => freshNodes.some(({ address }) => address === endpoint);
+  const isPlanned = (endpoint: string) =>
+    freshNodes.some(({ address, status }) => [address, status.address].includes(endpoint));
   if (!endpoints.some(isPlanned)) return;
   const others = endpoints.filter((endpoint) => !isPlanned(endpoint));
   const signs = await Promise.all(others.map((address) => signOfCluster(context, address, deadlineMs)));
@@ -171,7 +172,7 @@ async function refuseClusterAtEndpoints(context: ClientContext, freshNodes: read
     facts,
     hint:
       'check first whether these nodes were members of a cluster that runs there; ' +
-      `only if not, repeat the command with --endpoints ${endpoints.filter(isPlanned).join()}`,
+      `only if not, use just their own endpoints: --endpoints ${endpoints.filter(isPlanned).join()}`,
   });
 }
 

@@ -30,7 +30,7 @@ test('a bootstrap is refused while another endpoint is silent, and its hint over
   expect(error).toMatchObject({ code: 'E_REFUSED', facts: [expect.stringContaining(other.address)] });
   expect(empty.bootstrapped).toBeUndefined();
 
-  const flags = error?.hint?.split('repeat the command with ')[1]?.split(' ') ?? [];
+  const flags = error?.hint?.split('endpoints: ')[1]?.split(' ') ?? [];
   expect(await bootstrap(...flags)).toMatchObject({ ok: true, data: { changed: true } });
 });
 
