@@ -62,6 +62,16 @@ export function runsInOtherIncarnation(id: number, cluster: Identity, nodes: rea
   );
 }
 
+type Witness = { readonly links: readonly { id: number; laterIncarnation?: number | undefined }[] };
+
+/**
+ * The later incarnation that these nodes last met at a member's address. Never advise starting such a member: clients
+ * prefer the later incarnation, and would leave this one.
+ */
+export function laterIncarnationOf(id: number, nodes: readonly Witness[]): number | undefined {
+  return nodes.flatMap(({ links }) => links).find((link) => link.id === id && link.laterIncarnation)?.laterIncarnation;
+}
+
 /** The stopped voters of one set, and how many of them its majority lacks. */
 interface StoppedVoters {
   readonly names: readonly string[];

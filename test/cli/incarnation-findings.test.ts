@@ -27,6 +27,26 @@ describe('a later incarnation', () => {
     expect(aboutThree[0]?.next?.join()).toMatch(/do not start it again.*raftctl member replace 3/);
   });
 
+  test('at a stopped member is still reported without a leader, and only the other voter is to be started', () => {
+    const links = [link(2, { connected: false }), link(3, { connected: false, laterIncarnation: 7 })];
+    const { causes } = assess(saying(leaderless(), 1, { links }));
+    expect(causes.map(({ id }) => id)).toContain('member-of-copy');
+    expect(causes.flatMap(({ next = [] }) => next).filter((step) => step.startsWith('start n'))).toContain('start n2');
+  });
+
+  test('does not blame or hide the real member, which has returned to the address', () => {
+    const laterNodes = [{ id: 3, address: '10.0.0.3:7400', incarnation: 7 }];
+    expect(examined(saying(steady(), 1, { laterNodes })).findings).toEqual([]);
+    expect(examined(saying(oneDown(), 1, { laterNodes })).findings[0]?.id).toBe('unreachable-node');
+  });
+
+  test('that has fenced off the only running node causes no plain advice to start the old majority', () => {
+    const { causes } = assess(saying(leaderless(), 1, { supersededBy: 7, role: Role.NONE }));
+    const starts = causes.flatMap(({ next = [] }) => next).filter((step) => step.startsWith('start n'));
+    expect(starts).toContainEqual(expect.stringContaining('start n2 only if'));
+    expect(starts.filter((step) => !step.includes('only if'))).toEqual([]);
+  });
+
   test('is not healthy while the old nodes have a leader too', () => {
     const old = { id: 9, address: '10.0.0.9:7400', clusterId: steady().clusterId, incarnation: 1 };
     const withOld = (hasLeader: boolean) => assess({ ...steady(), incarnation: 7, strangers: [{ ...old, hasLeader }] });
@@ -73,7 +93,7 @@ describe('a later incarnation', () => {
       {
         id: 'fenced-node',
         nodes: [1, 2, 3, 4],
-        next: [expect.stringContaining('raftctl node unfence'), expect.anything()],
+        next: [expect.stringContaining('raftctl node unfence'), expect.anything(), expect.anything()],
       },
     ]);
   });

@@ -4,7 +4,7 @@ import { RaftctlError } from '../../src/base/errors.js';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
 import { disconnectError, fromStatus, timeoutError } from '../../src/client/routing/status-error.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
-import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
+import { NodeStatus, PeerLink, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
 
 const members = [1, 2, 3].map((id) => Member.create({ id, name: `n${id}`, address: `10.0.0.${id}:7400` }));
@@ -42,6 +42,12 @@ test('a second recovery is not suggested while a survivor has only missed the pl
   expect(hintWith('theirs')).toContain('raftctl recover');
   const silent = { address: '10.0.0.3:7400', error: timeoutError('10.0.0.3:7400', 'no') };
   expect(explainAbsence([answer(1, 'ours', 2), answer(2, 'ours', 1), silent], true).hint).toBe(hintWith('ours'));
+});
+
+test('a voter that was last seen in a recovered copy is not to be started', () => {
+  const asked = answer(1, 'ours', 1);
+  asked.status.links = [PeerLink.create({ id: 3, laterIncarnation: 7 })];
+  expect(explainAbsence([asked], true).hint).toMatch(/^start n2;/);
 });
 
 test('a joint configuration that lacks both majorities needs a voter of each set', () => {

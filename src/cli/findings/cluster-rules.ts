@@ -1,4 +1,4 @@
-import { destroyedHint, startAdvice } from '../../base/lost-quorum.js';
+import { destroyedHint, laterIncarnationOf, startAdvice } from '../../base/lost-quorum.js';
 import { notSecured, sameReleaseHint } from '../../base/peer-facts.js';
 import { counted, formatDuration, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
@@ -6,7 +6,7 @@ import { joinHint, movedNodes, movedText } from '../../client/routing/moved-node
 import { isCertificateExpired } from '../../client/routing/status-error.js';
 import { STOPPED, tolerance } from '../../membership/tolerance.js';
 import { judgeSituation, without } from '../../membership/what-if.js';
-import { nameOf } from '../cluster/cluster-data.js';
+import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn, shortageOf, situationOf } from '../cluster/configuration.js';
 import { formatIds } from '../terminal/units.js';
 import { type Facts, type Finding, nodeLine, type Rules, shutOut, votes } from './finding.js';
@@ -217,8 +217,9 @@ function missingVoters({ view, members, data: { config } }: Facts): Cause | unde
     const set = config.joint ? ` of {${voters.toSorted((a, b) => a - b)}}` : '';
     return quorumShortage(live, voters.length, set);
   });
+  const startable = shortage.missing.filter(({ id, error }) => error && !laterIncarnationOf(id, statusesOf(view)));
   const stopped = shortage.sets.flatMap(({ voters, needed, live }) => {
-    const names = shortage.missing.flatMap(({ id, name, error }) => (error && voters.includes(id) ? name : []));
+    const names = startable.flatMap(({ id, name }) => (voters.includes(id) ? name : []));
     return names.length === 0 ? [] : { names, count: needed - live };
   });
   const start = stopped.length === 0 ? [] : [startAdvice(stopped)];

@@ -1,10 +1,11 @@
 import { hears } from '../../base/limits.js';
+import { laterIncarnationOf } from '../../base/lost-quorum.js';
 import { describeFormat, describeLoss, refusalOf, replaceCommand, sameReleaseHint } from '../../base/peer-facts.js';
 import type { ClusterView } from '../../client/index.js';
 import { areSiblings } from '../../recovery/later-incarnation.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn } from '../cluster/configuration.js';
-import { type Rules, shutOut } from './finding.js';
+import { type Facts, type Rules, shutOut } from './finding.js';
 import { updateHint } from './network-rules.js';
 
 /** Findings about nodes that are not what the cluster expects: fenced, copied, foreign, wiped or removed. */
@@ -26,6 +27,7 @@ export const identityRules: Rules = {
       explains: shutOut,
       next: [
         `if that is only a copy: stop the copy and ${names}, then on each: raftctl node unfence --data-dir DIR`,
+        'if they are in the plan of a recovery or restore: stop them, and apply it',
         'if the cluster was recovered or restored without them: raftctl node reset --help',
       ],
       nodes: fenced.map(({ id }) => id),
@@ -34,9 +36,10 @@ export const identityRules: Rules = {
   },
 
   /** The usual advice for a missing member is to start it. That would lead clients to the copy. */
-  *memberOfCopy({ view, data }) {
+  *memberOfCopy(facts) {
+    const { view, data } = facts;
     const rivals = rivalsOf(view);
-    for (const { id, name, address, incarnation } of membersOfCopies(view)) {
+    for (const { id, name, address, incarnation } of membersOfCopies(facts)) {
       if (rivals.some((rival) => rival.address === address)) continue;
       const replace = data.change === null ? replaceCommand(id) : `finish or abort change ${data.change}`;
       yield {
@@ -50,7 +53,8 @@ export const identityRules: Rules = {
         ],
         next: [
           `to keep this cluster: stop ${name} at ${address}, and do not start it again`,
-          `then: ${replace}`,
+          `to back up its data and block a start, on ${name}: raftctl node reset --data-dir DIR --accept-risk still-member`,
+          `${data.quorum.available ? 'then' : 'once there is a leader'}: ${replace}`,
           'to keep the copy instead: stop the nodes of this cluster, and see docs/recovery.md',
         ],
         nodes: [id],
@@ -61,10 +65,14 @@ export const identityRules: Rules = {
   },
 
   /** A copy is urgent without a leader: after a while the nodes believe it and fence themselves off. */
-  *copies({ view, data: { copies, leader } }) {
-    const reported = membersOfCopies(view);
+  *copies(facts) {
+    const { view, data } = facts;
+    const { copies, leader } = data;
+    const reported = membersOfCopies(facts);
     for (const { id, address, incarnation } of copies) {
-      if (reported.some((member) => member.address === address)) continue;
+      const member = view.nodes.find((node) => node.id === id && node.address === address);
+      // If the real member is back at its address, the copy has stopped.
+      if (member?.status !== undefined || reported.some((node) => node.address === address)) continue;
       const node = `a node that says it is ${nameOf(id, view)}${address && `, at ${address},`}`;
       // If it has already fenced nodes off, their finding names it.
       const hasFenced = statusesOf(view).some(({ supersededBy }) => supersededBy === incarnation);
@@ -79,7 +87,7 @@ export const identityRules: Rules = {
           ? [stop, 'for an independent copy: raftctl snapshot restore plan FILE --out PLAN, without --same-cluster']
           : [`if it is a copy, ${stop}`, 'if these nodes missed a recovery or restore: raftctl node reset --help'],
         nodes: [id],
-        explains: view.nodes.some((member) => member.id === id && member.address === address) ? shutOut : [],
+        explains: member !== undefined && leader === null ? shutOut : [],
       };
     }
   },
@@ -121,8 +129,9 @@ export const identityRules: Rules = {
     };
   },
 
-  *strangers({ view, data }) {
-    const reported = [...data.copies, ...rivalsOf(view), ...membersOfCopies(view)];
+  *strangers(facts) {
+    const { view, data } = facts;
+    const reported = [...data.copies, ...rivalsOf(view), ...membersOfCopies(facts)];
     for (const { address, id, clusterId, incarnation } of view.strangers) {
       if (reported.some((node) => node.address === address)) continue;
       const member = data.nodes.find((node) => node.address === address || (node.id === id && !node.reachable));
@@ -283,12 +292,12 @@ function incarnationAdvice(address: string, other: number, own: number): string[
   ];
 }
 
-/** Missing members that last answered as nodes of a later incarnation. Without a leader, the nodes fence themselves. */
-function membersOfCopies(view: ClusterView) {
-  const links = view.ledBy === undefined ? [] : statusesOf(view).flatMap((status) => status.links);
-  return membersIn(view).flatMap(({ id, name, address, status, isRunning }) => {
-    const incarnation = links.find((link) => link.id === id && link.laterIncarnation)?.laterIncarnation;
-    return incarnation === undefined || status !== undefined || isRunning ? [] : { id, name, address, incarnation };
+/** Missing members that last answered as nodes of a later incarnation, unless the nodes are about to believe them. */
+function membersOfCopies({ view, data: { leader, copies } }: Facts) {
+  return membersIn(view).flatMap(({ id, name, address, isRunning }) => {
+    const incarnation = laterIncarnationOf(id, statusesOf(view));
+    const mayFence = leader === null && copies.some((copy) => copy.address === address);
+    return incarnation === undefined || isRunning || mayFence ? [] : { id, name, address, incarnation };
   });
 }
 

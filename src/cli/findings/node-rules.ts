@@ -243,6 +243,9 @@ function reviveAdvice(id: number, view: ClusterView): string {
   const compare = 'compare its certificate and CA file with those of the other nodes';
   if (isCertificateExpired(error)) return `${name} runs: renew its certificate, or check the clock of this machine`;
   if (error?.code === 'E_TLS') return `${name} runs: ${compare}`;
+  if (view.ledBy === undefined && statusesOf(view).some(({ supersededBy }) => supersededBy !== undefined)) {
+    return `start ${name} only if the later incarnation is a copy: otherwise the old nodes could form a second cluster`;
+  }
   if (error?.code === 'E_TLS_REQUIRED') return `start ${name}; if it runs, check that all nodes or none use TLS`;
   if (mayDistrust(error, usesTls(view))) return `start ${name}; if it runs, ${compare}`;
   if (error?.code === 'E_CONN_TIMEOUT') return `start ${name}, resume it if it hangs, or repair the network to it`;

@@ -3,6 +3,7 @@ import { RaftctlError } from '../../base/errors.js';
 import {
   destroyedHint,
   judgeShortage,
+  laterIncarnationOf,
   type MissingVoter,
   runsInOtherIncarnation,
   startAdvice,
@@ -150,7 +151,8 @@ function countVoters(set: readonly number[], known: NodeStatus, probes: readonly
   const missing = set.filter((id) => fenced.includes(id) || !isRunning(id, memberOf(id, known).address, probes));
   // Starting does not help a node that already runs, without its data or in another cluster.
   const stopped = missing.filter((id) => !answersAt(id, memberOf(id, known).address, probes));
-  const names = stopped.map((id) => memberOf(id, known).name);
+  const statuses = answersOf(probes).map(({ status }) => status);
+  const names = stopped.filter((id) => !laterIncarnationOf(id, statuses)).map((id) => memberOf(id, known).name);
   return { set, missing, names, count: majority(set.length) - (set.length - missing.length) };
 }
 
