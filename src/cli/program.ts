@@ -6,6 +6,9 @@ import { reasonOf, usageError } from '../base/errors.js';
 
 /** Runs the command that the arguments name, and exits. @param root folder of the package */
 export async function runProgram(root: string): Promise<never> {
+  // Node looks up host names on half of its 4 worker threads. Two names without an answer, as in a lost region, would
+  // delay all others. The variable works only before the first use of a worker thread.
+  process.env['UV_THREADPOOL_SIZE'] ||= '16';
   // A broken stderr must not change the exit code.
   process.stderr.on('error', () => undefined);
   endOnFailure(process.stdout, (sentence) => {
@@ -47,19 +50,10 @@ async function dispatch(root: string, argv: readonly string[]): Promise<unknown>
     const { execute } = await import('@oclif/core/execute');
     return execute({ args: [...argv], loadOptions: options });
   }
-  if (name.join(' ') !== 'node start') allowMoreLookups();
   const { default: command } = createRequire(join(root, 'package.json'))(fileOf(name));
   command.id = name.join(':');
   // With this root and without `commands`, oclif finds no manifest and looks for no other command.
   return command.run(argv.slice(name.length), { ...options, root: join(root, commands), pjson: { ...pjson, oclif } });
-}
-
-/**
- * Node looks up host names on half of its 4 worker threads. So two names that get no answer, as in a lost region, would
- * delay all others. The variable works only before the first use of a worker thread. Nodes have `HostLookup` instead.
- */
-function allowMoreLookups(): void {
-  process.env['UV_THREADPOOL_SIZE'] ||= '16';
 }
 
 /** Calls `exit` if stdout cannot be written, as on a full disk. A closed pipe, as with `head`, is not a failure. */

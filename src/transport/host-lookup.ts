@@ -17,9 +17,9 @@ const troubleMs = 30_000;
 /**
  * Resolves the names of peers, so that a failure of DNS does not divide the cluster.
  *
- * Node runs only two lookups at a time, and cannot cancel one. Redials of a lost region, whose names get no answer, would
- * fill that queue. So each name has at most one lookup in flight. If it is slow or the resolver fails, the last known
- * addresses are used. That is safe, because peers identify themselves.
+ * Node runs only a few lookups at a time, and cannot cancel one. Redials of a lost region, whose names get no answer,
+ * would fill that queue. So each name has at most one lookup in flight. If it is slow or the resolver fails, the last
+ * known addresses are used. That is safe, because peers identify themselves.
  */
 export class HostLookup {
   readonly #known = new Map<string, Addresses>();
