@@ -176,7 +176,7 @@ async function refuseClusterAtEndpoints(context: ClientContext, freshNodes: read
   });
 }
 
-/** Undefined if the address has a fresh node, or certainly has none. */
+/** Why a cluster may run at the address. Undefined for a fresh node, or an unused port of this machine. */
 async function signOfCluster(context: ClientContext, address: string, deadlineMs: number): Promise<string | undefined> {
   try {
     const { id, clusterId } = await getStatus(context.connect(address), deadlineMs);
