@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { normalizeAddress, normalizeMemberAddress } from '../base/address.js';
+import { normalizeMemberAddress } from '../base/address.js';
 import { type Changed, RaftctlError } from '../base/errors.js';
 import { mayBeCutOff } from '../base/lost-quorum.js';
 import {
@@ -156,11 +156,11 @@ async function refuseSecondCluster(context: ClientContext, freshNodes: readonly 
 }
 
 /**
- * Wiped nodes that are cut off have found no cluster. But if the client's endpoints name one of them, their cluster may
- * be running at the other endpoints.
+ * A wiped node in a cut-off region looks new. If the client's endpoints include it, its cluster may still run at the
+ * other endpoints.
  */
 async function refuseClusterAtEndpoints(context: ClientContext, freshNodes: readonly ProbedNode[], deadlineMs: number) {
-  const endpoints = [...new Set(context.settings.endpoints.map(normalizeAddress))];
+  const { endpoints } = context.directory;
   const isPlanned = (endpoint: string) =>
     freshNodes.some(({ address, status }) => [address, status.address].includes(endpoint));
   if (!endpoints.some(isPlanned)) return;

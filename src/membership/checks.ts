@@ -101,7 +101,7 @@ export function refusalOf(input: CheckInput, verdicts: readonly PlanCheck[]): Ra
   return new RaftctlError('E_REFUSED', `${counted(ids.length, 'check')} failed: ${ids.join(', ')}`, { facts, hint });
 }
 
-/** A certain outage can be accepted by its id, but the advice does not offer it. */
+/** The advice does not offer `--accept-risk` if writes would certainly stop. The flag still works. */
 function adviceFor(failed: readonly string[], input: CheckInput): string {
   if (failed.some((id) => isFinal(id, input))) return 'fix the cause: this cannot be accepted';
   if (failed.includes('incoming-quorum-live') && cluster.stopsWrites(input)) {

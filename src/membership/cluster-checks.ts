@@ -16,7 +16,7 @@ import {
 } from './placement/successors.js';
 import { lagOf, type PlanningFacts } from './planning-facts.js';
 import { except, memberIds } from './target.js';
-import { evenVotersWarning, quorumMargin, quorumSets, STOPPED, voterSets } from './tolerance.js';
+import { evenVotersWarning, quorumMargin, quorumSets, STOPPED, tolerance, voterSets } from './tolerance.js';
 import { braces, describeCuts, listIds, nodeName, nounWithIds } from './words.js';
 
 export function toleranceLoss({ facts, safety }: CheckInput): Verdict {
@@ -95,11 +95,9 @@ function whyNotLive(facts: PlanningFacts, id: number): string {
   return facts.progress.get(id)?.answers ? 'answers, but does not keep up with the log' : 'is not live';
 }
 
-/** Whether too few voters of the target are live for any write, even after all have caught up. */
+/** Whether the target has no live majority, even with the nodes that the change waits for. */
 export function stopsWrites({ facts, target, awaited }: CheckInput): boolean {
-  return (
-    target.voters.filter((id) => awaited.includes(id) || facts.live.has(id)).length < majority(target.voters.length)
-  );
+  return tolerance([target.voters], new Set([...facts.live, ...awaited])) === STOPPED;
 }
 
 /** Whether the voters of the target answer the leader, but do not reach each other. */

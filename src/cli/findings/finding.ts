@@ -1,3 +1,4 @@
+import { replaceCommand } from '../../base/peer-facts.js';
 import type { ClusterView, GetChangeResponse, HistoryEvent, NodeStatus } from '../../client/index.js';
 import type { ClusterStatusData, NodeData } from '../cluster/cluster-data.js';
 
@@ -70,6 +71,11 @@ export type Rules = Readonly<Record<string, (facts: Facts) => Iterable<Finding>>
 export function nodeLine({ name, address, reachable, role, term, error }: NodeData): string {
   const state = reachable ? `up, term ${term ?? '?'}, ${role}` : (error?.message ?? 'does not answer as a member');
   return `${name}  ${address}  ${state.startsWith(`${address} `) ? state.slice(address.length + 1) : state}`;
+}
+
+/** The next step to replace a member. Only one change can run at a time. */
+export function replaceAdvice(id: number, { change }: ClusterStatusData): string {
+  return change === null ? replaceCommand(id) : `first finish or abort change ${change}`;
 }
 
 /** Whether a node is a voter, in either half of a joint configuration. */

@@ -5,7 +5,7 @@ import type { ClusterView } from '../../client/index.js';
 import { areSiblings } from '../../recovery/later-incarnation.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn } from '../cluster/configuration.js';
-import { type Facts, type Rules, shutOut } from './finding.js';
+import { type Facts, type Rules, replaceAdvice, shutOut } from './finding.js';
 import { updateHint } from './network-rules.js';
 
 /** Findings about nodes that are not what the cluster expects: fenced, copied, foreign, wiped or removed. */
@@ -27,7 +27,7 @@ export const identityRules: Rules = {
       explains: shutOut,
       next: [
         `if that is only a copy: stop the copy and ${names}, then on each: raftctl node unfence --data-dir DIR`,
-        'if they are in the plan of a recovery or restore: stop them, and apply it',
+        'if a recovery or restore includes them: stop them, and apply its plan',
         'if the cluster was recovered or restored without them: raftctl node reset --help',
       ],
       nodes: fenced.map(({ id }) => id),
@@ -41,7 +41,6 @@ export const identityRules: Rules = {
     const rivals = rivalsOf(view);
     for (const { id, name, address, incarnation } of membersOfCopies(facts)) {
       if (rivals.some((rival) => rival.address === address)) continue;
-      const replace = data.change === null ? replaceCommand(id) : `finish or abort change ${data.change}`;
       yield {
         id: 'member-of-copy',
         code: 'W_INCARNATION',
@@ -54,7 +53,7 @@ export const identityRules: Rules = {
         next: [
           `to keep this cluster: stop ${name} at ${address}, and do not start it again`,
           `to back up its data and block a start, on ${name}: raftctl node reset --data-dir DIR --accept-risk still-member`,
-          `${data.quorum.available ? 'then' : 'once there is a leader'}: ${replace}`,
+          `${data.quorum.available ? 'to replace it' : 'once there is a leader'}: ${replaceAdvice(id, data)}`,
           'to keep the copy instead: stop the nodes of this cluster, and see docs/recovery.md',
         ],
         nodes: [id],
@@ -292,7 +291,7 @@ function incarnationAdvice(address: string, other: number, own: number): string[
   ];
 }
 
-/** Missing members that last answered as nodes of a later incarnation, unless the nodes are about to believe them. */
+/** Missing members that last answered with a later incarnation. Without a leader, the rule `copies` takes recent ones. */
 function membersOfCopies({ view, data: { leader, copies } }: Facts) {
   return membersIn(view).flatMap(({ id, name, address, isRunning }) => {
     const incarnation = laterIncarnationOf(id, statusesOf(view));

@@ -1,6 +1,5 @@
 import { hears, MISSED_PING_MS, SNAPSHOT_STILL_MS_MAX } from '../../base/limits.js';
 import { startOrReconnect } from '../../base/lost-quorum.js';
-import { replaceCommand } from '../../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { isCertificateExpired, mayDistrust } from '../../client/routing/status-error.js';
@@ -9,7 +8,7 @@ import { type NodeData, nameOf, type ProgressData, statusesOf, toStatusData } fr
 import { usesTls } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import { formatTime, orUnknown } from '../terminal/units.js';
-import { type Facts, type Finding, nodeLine, type Rules, votes } from './finding.js';
+import { type Facts, type Finding, nodeLine, type Rules, replaceAdvice, votes } from './finding.js';
 import { flappingLinks, flapsText, isReachedByAll, linkProblem, returnHint } from './network-rules.js';
 
 /** The free space that the disk of a node should have. */
@@ -227,8 +226,7 @@ function describeDown(node: NodeData, { view, data }: Facts): Description {
   const duration =
     lastSeenMs === null || lastSeenMs < (data.electionTimeoutMs ?? 0) ? '' : ` for ${formatDuration(lastSeenMs)}`;
   const next = [reviveAdvice(id, view), `raftctl wait node=${id}:caught-up`];
-  const replace = data.change === null ? replaceCommand(id) : `first finish or abort change ${data.change}`;
-  if (data.quorum.available && error?.code !== 'E_TLS') next.push(`gone for good? ${replace}`);
+  if (data.quorum.available && error?.code !== 'E_TLS') next.push(`gone for good? ${replaceAdvice(id, data)}`);
   const evidence = progress?.needsSnapshot ? ['it is behind the compacted log and will need a snapshot'] : [];
   return { what: `${name} is unreachable${duration}${reasonOf(node)}`, evidence, next };
 }

@@ -269,7 +269,7 @@ function refuseLostVoters(change: string, wanted: readonly number[], { members, 
   if (lost.length === 0) return;
   throw new RaftctlError(
     'E_REFUSED',
-    `${nodeList(lost)} cannot return, and belonged to the members before change ${change}`,
+    `cannot restore the members from before change ${change}: ${nodeList(lost)} cannot return`,
     {
       facts: ['a removed voter needs its data directory, which is unknown or from before a recovery'],
       hint: 'add new nodes with unused ids: raftctl member add --help',

@@ -33,7 +33,8 @@ export class Directory {
   nearest: NearestNode | undefined;
   /** When a node was last asked for the members, on the clock of `performance.now()`. */
   askedMs = 0;
-  readonly #endpoints: readonly string[];
+  /** The configured addresses, in canonical form. */
+  readonly endpoints: readonly string[];
   readonly #addressOf = new Map<number, string>();
   /** Nodes without a cluster, by id. They are kept apart, because a wiped machine may have the id of a member. */
   readonly #emptyNodes = new Map<number, { address: string; instance: string }>();
@@ -63,8 +64,8 @@ export class Directory {
   /** @throws RaftctlError E_USAGE for missing or malformed endpoints */
   constructor(private readonly settings: Settings) {
     this.#clusterId = settings.clusterId;
-    this.#endpoints = [...new Set(settings.endpoints.map(normalizeAddress))];
-    if (this.#endpoints.length === 0) {
+    this.endpoints = [...new Set(settings.endpoints.map(normalizeAddress))];
+    if (this.endpoints.length === 0) {
       throw new RaftctlError('E_USAGE', 'no endpoints are given', {
         hint: 'give -e HOST:PORT,…, or set RAFTCTL_ENDPOINTS',
       });
@@ -82,17 +83,17 @@ export class Directory {
   /** The endpoints, and the members' addresses if discovery is on. */
   addresses(): string[] {
     const members = this.settings.discover ? this.#addressOf.values() : [];
-    return [...new Set([...this.#endpoints, ...members])];
+    return [...new Set([...this.endpoints, ...members])];
   }
 
   hasEndpoint(address: string): boolean {
-    return this.#endpoints.includes(address);
+    return this.endpoints.includes(address);
   }
 
   /** Endpoints at which no node of the cluster is known, or at which another cluster has answered last. */
   unknownEndpoints(): string[] {
     const known = new Set(this.#addressOf.values());
-    return this.#endpoints.filter((endpoint) => !known.has(endpoint) || this.#clusterAt.get(endpoint)?.isOther);
+    return this.endpoints.filter((endpoint) => !known.has(endpoint) || this.#clusterAt.get(endpoint)?.isOther);
   }
 
   /** The endpoints of members that seem down. Another cluster may have taken such an address. */
@@ -112,7 +113,7 @@ export class Directory {
       address === this.#listed.members.get(id)?.address ? this.#addressOf.get(id) : address,
     );
     const candidates = new Set([...addresses, ...this.unknownEndpoints()]);
-    return this.#endpoints.filter((endpoint) => candidates.has(endpoint));
+    return this.endpoints.filter((endpoint) => candidates.has(endpoint));
   }
 
   /**
@@ -223,7 +224,7 @@ export class Directory {
 
   /** E_WRONG_CLUSTER if an endpoint leads to a second cluster. An empty node or another incarnation is not one. */
   twoClustersError(): RaftctlError | undefined {
-    return twoClusters(this.#endpoints.flatMap((endpoint) => this.#clusterAt.get(endpoint) ?? []));
+    return twoClusters(this.endpoints.flatMap((endpoint) => this.#clusterAt.get(endpoint) ?? []));
   }
 
   /** Forgets the cluster and the leader in the last answer of an endpoint. */
