@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
+import { lookup } from 'node:dns/promises';
 import { setTimeout as pause } from 'node:timers/promises';
-import { normalizeMemberAddress } from '../base/address.js';
+import { formatAddress, normalizeMemberAddress, parseAddress } from '../base/address.js';
 import { type Changed, RaftctlError } from '../base/errors.js';
 import { mayBeCutOff } from '../base/lost-quorum.js';
 import {
@@ -93,7 +94,7 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
   const begun = prepared.find(({ existing }) => existing !== undefined)?.existing;
   if (begun === undefined) {
     await refuseSecondCluster(context, probed, dialDeadline());
-    await refuseClusterAtEndpoints(context, probed, dialDeadline());
+    await refuseClusterAtEndpoints(context, probed, deadlineMs);
     refuseSharedName(probed);
   }
   // A late node must start from exactly the same bytes as the others did.
@@ -161,19 +162,41 @@ async function refuseSecondCluster(context: ClientContext, freshNodes: readonly 
  */
 async function refuseClusterAtEndpoints(context: ClientContext, freshNodes: readonly ProbedNode[], deadlineMs: number) {
   const { endpoints } = context.directory;
-  const isPlanned = (endpoint: string) =>
-    freshNodes.some(({ address, status }) => [address, status.address].includes(endpoint));
-  if (!endpoints.some(isPlanned)) return;
-  const others = endpoints.filter((endpoint) => !isPlanned(endpoint));
-  const signs = await Promise.all(others.map((address) => signOfCluster(context, address, deadlineMs)));
+  const planned = freshNodes.flatMap(({ address, status }) => [address, status.address]);
+  const own = await endpointsOf(planned, endpoints, context.dialDeadline(deadlineMs));
+  if (own.length === 0) return;
+  const others = endpoints.filter((endpoint) => !own.includes(endpoint));
+  const limitMs = context.dialDeadline(deadlineMs);
+  const signs = await Promise.all(others.map((address) => signOfCluster(context, address, limitMs)));
   const facts = signs.filter((sign) => sign !== undefined);
   if (facts.length === 0) return;
   throw new RaftctlError('E_REFUSED', 'a bootstrap may form a second cluster beside the other endpoints', {
     facts,
     hint:
       'check first whether these nodes were members of a cluster that runs there; ' +
-      `only if not, use just their own endpoints: --endpoints ${endpoints.filter(isPlanned).join()}`,
+      `only if not, use just their own endpoints: --endpoints ${own.join()}`,
   });
+}
+
+/**
+ * The endpoints that lead to one of these addresses, by their text or else by DNS. It connects to none of them, because
+ * the credentials of a bootstrap may not be meant for them.
+ */
+async function endpointsOf(addresses: readonly string[], endpoints: readonly string[], deadlineMs: number) {
+  const same = endpoints.filter((endpoint) => addresses.includes(endpoint));
+  if (same.length > 0) return same;
+  const resolveAll = (list: readonly string[]) => Promise.all(list.map((address) => resolve(address, deadlineMs)));
+  const [wanted, found] = await Promise.all([resolveAll([...new Set(addresses)]), resolveAll(endpoints)]);
+  return endpoints.filter((_, at) => found[at]?.some((address) => wanted.flat().includes(address)));
+}
+
+/** An address as `IP:PORT`, once for each IP address of its host. Empty if the lookup fails or is too slow. */
+async function resolve(address: string, deadlineMs: number): Promise<string[]> {
+  const { host, port } = parseAddress(address) ?? {};
+  if (host === undefined || port === undefined) return [];
+  const timeout = pause(Math.max(0, deadlineMs - performance.now()), [], { ref: false });
+  const found = await Promise.race([lookup(host, { all: true }).catch(() => []), timeout]);
+  return found.map(({ address: ip }) => formatAddress({ host: ip, port }));
 }
 
 /** Why a cluster may run at the address. Undefined for a fresh node, or an unused port of this machine. */

@@ -41,6 +41,16 @@ test('a bootstrap is refused if another endpoint is a member of a cluster', asyn
   expect(empty.bootstrapped).toBeUndefined();
 });
 
+test('an endpoint names a node also by the host name of its IP address', async () => {
+  const byName = empty.address.replace('127.0.0.1', 'localhost');
+  vi.stubEnv('RAFTCTL_ENDPOINTS', `${byName},${other.address}`);
+  other.status.clusterId = 'a'.repeat(32);
+  const [error] = (await bootstrap()).errors;
+  expect(error).toMatchObject({ code: 'E_REFUSED', hint: expect.stringMatching(`--endpoints ${byName}$`) });
+  expect(empty.bootstrapped).toBeUndefined();
+  expect((await bootstrap('--endpoints', byName)).ok).toBe(true);
+});
+
 test('a bootstrap goes on if the other endpoint is a fresh node', async () => {
   expect((await bootstrap()).ok).toBe(true);
 });
