@@ -63,10 +63,10 @@ test.each([
 ])('%s', (_, became, wanted) => expect(became).resolves.toBe(wanted));
 
 test.each([
-  ['was removed', view([1, 2]), 'add HOST:PORT'],
-  ['has missed a restore', view([1, 2, 3], { incarnation: 70_000 }), 'replace 3 --with HOST:PORT'],
-  ['may be a member', undefined, 'add HOST:PORT'],
-])('the next step names the cluster, and fits a node that %s', (_, seen, step) => {
+  ['was removed', view([1, 2]), ['add HOST:PORT']],
+  ['has missed a restore', view([1, 2, 3], { incarnation: 70_000 }), ['replace 3 --with HOST:PORT']],
+  ['may be a member', undefined, ['add HOST:PORT', 'replace 3 --with HOST:PORT']],
+])('the next step names the cluster, and fits a node that %s', (_, seen, steps) => {
   const text = resetText({ ...facts, dataDir: 'data', backup: null }, seen, (command) => `${command} -e h:1`);
-  expect(text.match(/(?<=raftctl member ).+/g)).toEqual([`${step} -e h:1`]);
+  expect(text.match(/(?<=raftctl member ).+/g)).toEqual(steps.map((step) => `${step} -e h:1`));
 });

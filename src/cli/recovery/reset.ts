@@ -81,12 +81,16 @@ export function resetText(node: ResetNode, view: ClusterView | undefined, sugges
   if (clusterId === '') return result;
   // A node that has missed a recovery or a restore may still be listed.
   const isListed = view !== undefined && isMember(nodeId, view.confState);
+  const replace = suggest(replaceCommand(nodeId));
   return [
     result,
     `id ${nodeId} cannot be used here again. next:`,
     `  raftctl node start --id NEW --data-dir ${shellWord(dataDir)} --listen HOST:PORT`,
-    `  ${suggest(isListed ? replaceCommand(nodeId) : 'raftctl member add HOST:PORT')}`,
+    `  ${isListed ? replace : suggest('raftctl member add HOST:PORT')}`,
     ...(isListed ? [] : ['it joins as a learner, unless you add --voter']),
+    ...(view === undefined
+      ? [`if the cluster still lists node ${nodeId}, use this instead of member add:`, `  ${replace}`]
+      : []),
   ].join('\n');
 }
 
