@@ -48,7 +48,7 @@ export function nodeIdentity(input: CheckInput): Verdict {
     if (clusterId === '') return [];
     if (clusterId !== facts.clusterId) return `${name} belongs to another cluster, ${clusterId}`;
     if (incarnation === facts.incarnation) return [];
-    return `${name} has incarnation ${incarnation}, but the cluster is at ${facts.incarnation}`;
+    return `${name} has incarnation ${incarnation}, but the cluster is at ${facts.incarnation}: reset it, and use a new id`;
   });
   if (problems.length > 0) return fail(problems.join('; '));
   return okIfReported(input, 'clusterId', 'of no other cluster');

@@ -44,6 +44,8 @@ export class NodeContext {
   joinError: string | undefined;
   /** Removed voters, most recent first. */
   removed: readonly Tombstone[] = [];
+  /** The later incarnation of each node that was last seen in a copy of the cluster. It outlasts the node's link. */
+  readonly seenInCopy = new Map<number, number>();
   preference: LeaderPreference = { zone: '', pins: [] };
   /** Undefined unless this node is the leader. */
   leaderSinceMs: number | undefined;

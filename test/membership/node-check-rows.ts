@@ -152,7 +152,7 @@ export const nodeCheckRows: CheckRow[] = [
     three,
     { ...says(4, { clusterId: 'c', incarnation: 1 }), clusterId: 'c', incarnation: 2 },
     { learners: [4], peers: [4] },
-    'fail: n4 has incarnation 1, but the cluster is at 2',
+    'fail: n4 has incarnation 1, but the cluster is at 2: reset it, and use a new id',
   ],
 
   [

@@ -1,5 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { CheckStatus } from '../../src/gen/raftctl/v1/member.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
+import { change, lead, sets } from './changes/changes.js';
 import { MemoryCluster } from './memory-cluster.js';
 
 let cluster: MemoryCluster;
@@ -87,5 +89,29 @@ describe('a node that hears of a later incarnation of its cluster', () => {
       { id: 3, address: '127.0.0.1:7003', incarnation: later },
       { id: 3, address: '127.0.0.1:7999', incarnation: later },
     ]);
+  });
+});
+
+describe('a removed voter', () => {
+  /** Removes node 4 while it is down, and asks to add it again. */
+  async function bringBack(laterIncarnation?: number) {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3, 4]);
+    const leader = await lead(cluster, 1);
+    await cluster.crash(4);
+    if (laterIncarnation !== undefined) cluster.network.laterIncarnations.set(4, laterIncarnation);
+    await change(leader, { voters: sets(1, 2, 3) });
+    const [event] = await change(leader, { voters: sets(1, 2, 3), learners: sets(4), dryRun: true });
+    return event?.plan?.checks.find(({ id }) => id === 'node-identity');
+  }
+
+  it('may not return if it was last seen in a copy of the cluster', async () => {
+    expect(await bringBack(later)).toMatchObject({
+      status: CheckStatus.FAIL,
+      message: expect.stringContaining(`${later}`),
+    });
+  });
+
+  it('may return if it was only down', async () => {
+    expect(await bringBack()).toMatchObject({ status: CheckStatus.OK });
   });
 });

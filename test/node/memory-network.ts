@@ -11,6 +11,8 @@ export class MemoryNetwork {
   rttMs: ((from: number, to: number) => number | undefined) | undefined;
   /** The round trip of the first ping to a node. */
   readonly firstRttMs = new Map<number, number>();
+  /** The later incarnation that the links to a node report. */
+  readonly laterIncarnations = new Map<number, number>();
   /** The silence that the links to a node report. */
   readonly lastSeenMs = new Map<number, number>();
   private readonly cuts = new Set<string>();
@@ -167,6 +169,7 @@ export class MemoryTransport implements Transport {
           connected: obstacle === undefined,
           commit: other?.committed?.index,
           lastSeenMs: this.network.lastSeenMs.get(id),
+          laterIncarnation: this.network.laterIncarnations.get(id),
           rttMs: this.network.firstRttMs.get(id),
           baseRttMs: this.network.rttMs?.(this.id, id),
           wallClockMs: other?.wallClockMs,

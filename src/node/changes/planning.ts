@@ -85,6 +85,7 @@ function saidFacts(context: NodeContext, announcements: Announcements): Map<numb
   const abilities = selfAbilities(context.options);
   const own = { version, clusterId, incarnation, instance, abilities, clockOffsetMs: 0, space: context.space.level };
   const said = new Map<number, SaidFacts>([[self, { ...own, diskFreeBytes: store.status().diskFreeBytes }]]);
+  for (const [id, later] of context.seenInCopy) said.set(id, { clusterId, incarnation: later });
   for (const { id, connected, ...link } of transport.links()) {
     // A disconnected node is assumed to keep its features.
     said.set(id, connected ? { ...link, clusterId, incarnation } : { abilities: link.abilities });

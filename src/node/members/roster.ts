@@ -23,7 +23,12 @@ export class Roster {
     context.removed = readTombstones(view);
     context.preference = readPreference(view);
     context.core.knobs.setPriority(context.memberById(context.options.id)?.priority ?? 0);
-    context.options.transport.setPeers(context.members);
+    const { transport } = context.options;
+    for (const { id, laterIncarnation } of transport.links()) {
+      if (laterIncarnation === undefined) context.seenInCopy.delete(id);
+      else context.seenInCopy.set(id, laterIncarnation);
+    }
+    transport.setPeers(context.members);
   }
 
   list(): ReturnType<NodeApi['listMembers']> {
