@@ -2,6 +2,7 @@
 
 import { describeSkew, trustedClock, ZERO_CLOCK } from '../base/clock-skew.js';
 import { ANNOUNCE_TIMEOUT_MS } from '../base/limits.js';
+import { majority } from '../base/majority.js';
 import { DATA_FORMAT, describeFormat, type Feature, formatMismatch, sameReleaseHint } from '../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../base/words.js';
 import type { ChangeMembersRequest } from '../gen/raftctl/v1/member.js';
@@ -9,7 +10,7 @@ import { addedIds, type CheckInput, fail, ok, type Verdict, warn } from './check
 import { fatalZone } from './placement/distances.js';
 import { expected } from './placement/successors.js';
 import type { PlanningFacts, SaidFacts } from './planning-facts.js';
-import { except, memberIds } from './target.js';
+import { except, memberIds, type TargetSets } from './target.js';
 import { braces, listIds, nodeName, nounWithIds } from './words.js';
 
 /** Total snapshot traffic that causes a warning. */
@@ -188,8 +189,9 @@ export function featureCompat(input: CheckInput): Verdict {
   return okIfReported(input, 'abilities', `with the ${counted(inUse.length, 'feature')} that the cluster uses`);
 }
 
-/** Whether the certificates of new or moved nodes match their addresses. */
-export function tlsIdentity({ facts, target }: CheckInput): Verdict {
+/** Whether the certificates of new or moved nodes match their addresses, and those of the other members are valid. */
+export function tlsIdentity(input: CheckInput): Verdict {
+  const { facts, target } = input;
   const { certificateMismatch } = facts;
   if (certificateMismatch === undefined) return ok('the nodes do not use TLS');
   const addresses = new Map(facts.members.map(({ id, address }) => [id, address]));
@@ -206,7 +208,20 @@ export function tlsIdentity({ facts, target }: CheckInput): Verdict {
   if (problems.length > 0) return fail(problems.join('; '));
   const silent = dialled.filter(({ id }) => !known.some((other) => other.id === id)).map(({ id }) => id);
   const fit = `${counted(known.length, 'certificate')} compared with the address`;
-  return ok(silent.length === 0 ? fit : `${fit}; ${listIds(silent)} did not report this yet`);
+  return badCertificates(input) ?? ok(silent.length === 0 ? fit : `${fit}; ${listIds(silent)} did not report this yet`);
+}
+
+/** A member with an expired certificate counts as live, but only until its links break. */
+function badCertificates({ facts, now, target }: CheckInput): Verdict | undefined {
+  const isBad = (id: number) => facts.said.get(id)?.hasBadCertificate === true;
+  const names = memberIds(target).flatMap((id) => (isBad(id) ? nodeName(facts, id) : []));
+  if (names.length === 0) return undefined;
+  const problem = `expired or misnamed certificate on ${names.join(', ')}`;
+  const needsBad = ({ voters }: TargetSets) => voters.filter((id) => !isBad(id)).length < majority(voters.length);
+  if (needsBad(target) && !needsBad(now)) {
+    return fail(`${problem}: ${braces(target.voters)} could lose its majority when a link breaks`);
+  }
+  return warn(`${problem}: new connections there may fail`);
 }
 
 /** The features that a change needs and that older versions lack. */

@@ -34,6 +34,8 @@ export interface SaidFacts {
   readonly declinesLeadership?: boolean | undefined;
   /** The node does not lead even if no other voter can. */
   readonly electionsPaused?: boolean | undefined;
+  /** Clients would refuse its certificate. It keeps its open links, but may not get new ones. */
+  readonly hasBadCertificate?: boolean | undefined;
 }
 
 /** The leader's view of the cluster at the time of planning. */

@@ -4,6 +4,7 @@ import type { PlanningFacts, SaidFacts } from '../../src/membership/index.js';
 import type { CheckRow } from './node-check-rows.js';
 
 const three = { voters: [1, 2, 3] };
+const five = { voters: [1, 2, 3, 4, 5] };
 const fourth = { learners: [4], peers: [4] };
 const spare = { ...fourth, keepSpare: true };
 const manual = { promotion: { when: PromoteWhen.MANUAL, voterDownMs: 0 } };
@@ -21,6 +22,7 @@ const knows = (...known: string[]): SaidFacts => ({
 const overTls: Partial<PlanningFacts> = {
   certificateMismatch: (address, names) => (names.includes(address) ? undefined : 'no such name'),
 };
+const twoExpired = { ...overTls, ...saying({ 2: { hasBadCertificate: true }, 3: { hasBadCertificate: true } }) };
 const shows = (...certificateNames: string[]): SaidFacts => ({ abilities: { features: all, certificateNames } });
 
 /** Cases for the checks of features and certificates. */
@@ -94,6 +96,29 @@ export const abilityCheckRows: CheckRow[] = [
     { ...overTls, ...saying({ 4: shows() }) },
     fourth,
     'fail: the certificate of n4 has no names, not for 10.0.0.4:7400',
+  ],
+  [
+    'tls-identity',
+    five,
+    twoExpired,
+    { voters: [1, 2, 3] },
+    'fail: expired or misnamed certificate on n2, n3: {1,2,3} could lose its majority when a link breaks',
+  ],
+  [
+    'tls-identity',
+    five,
+    twoExpired,
+    { voters: [1, 2, 4] },
+    'warn: expired or misnamed certificate on n2: new connections there may fail',
+  ],
+  ['tls-identity', five, twoExpired, { voters: [1, 4, 5] }, 'ok: 0 certificates compared with the address'],
+  // A majority that already needs such voters must be able to replace them one by one.
+  [
+    'tls-identity',
+    three,
+    twoExpired,
+    { voters: [1, 2] },
+    'warn: expired or misnamed certificate on n2: new connections there may fail',
   ],
   // An unchanged address is not checked again.
   [

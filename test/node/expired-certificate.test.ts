@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { change, lead, sets } from './changes/changes.js';
 import { MemoryCluster } from './memory-cluster.js';
 
 let cluster: MemoryCluster;
@@ -28,6 +29,18 @@ test('a leader whose certificate expires hands over, and leads again only after 
   const next = await leader();
   await cluster.until(() => next.status().links.every((link) => !link.declinesLeadership) || undefined);
   expect(await next.transferLeader(2, undefined)).toMatchObject({ to: 2 });
+});
+
+test('a change is refused if its majority would need the voter with the expired certificate', async () => {
+  cluster.certificates.set(1, { ...certificate });
+  await cluster.crash(1);
+  await cluster.start(1);
+  certificate.endsMs = 0;
+  await cluster.until(() => !cluster.at(2).node.isLeader() || undefined);
+  await expect(change(await lead(cluster, 1), { voters: sets(1, 2) })).rejects.toMatchObject({
+    code: 'E_REFUSED',
+    facts: [expect.stringContaining('tls-identity  expired or misnamed certificate on n2')],
+  });
 });
 
 test('a leader whose certificate does not name its address hands over', async () => {

@@ -9,6 +9,7 @@ import {
   ChangeResult,
   Member,
 } from '../../gen/raftctl/v1/member.js';
+import { DeclineCause } from '../../gen/raftctl/v1/transport.js';
 import {
   differingOptions,
   type PlannedChange,
@@ -87,8 +88,9 @@ function saidFacts(context: NodeContext, announcements: Announcements): Map<numb
   const said = new Map<number, SaidFacts>([[self, { ...own, diskFreeBytes: store.status().diskFreeBytes }]]);
   for (const [id, later] of context.seenInCopy) said.set(id, { clusterId, incarnation: later });
   for (const { id, connected, ...link } of transport.links()) {
+    const hasBadCertificate = link.declineCause === DeclineCause.CERTIFICATE;
     // A disconnected node is assumed to keep its features.
-    said.set(id, connected ? { ...link, clusterId, incarnation } : { abilities: link.abilities });
+    said.set(id, connected ? { ...link, clusterId, incarnation, hasBadCertificate } : { abilities: link.abilities });
   }
   for (const [id, announced] of announcements.said()) {
     const linked = said.get(id);
