@@ -222,6 +222,17 @@ describe('every change but those of the state machine leaves a record', () => {
     expect(records[0]).toMatchObject({ by, cause });
   });
 
+  test('as pending, if an abort is only noted for the next leader', async () => {
+    node.abortChange = async () => ({ notedOnly: true });
+    await unary(control.client(MemberServiceClient), MemberServiceService.abortChange, {
+      id: 'c1',
+      reason: '',
+      by: '',
+    });
+    await waitUntil(() => records.length === 1);
+    expect(records[0]?.audit?.result).toBe('E_PENDING');
+  });
+
   test('with the change that it began, also if the node stops', async () => {
     node.listChanges = () => [ChangeRecord.fromPartial({ id: 'c1', from: { voters: [1] }, to: { voters: [1, 2] } })];
     node.changeMembers = async function* () {

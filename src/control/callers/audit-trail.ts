@@ -35,7 +35,7 @@ export interface AuditedRequest {
   /** Default: a random id. */
   readonly requestId?: string;
   /** Corrects the record when the call finishes: the result of the call is not always that of the change. */
-  readonly outcome?: (result: Result) => { result?: Result; target?: string; changeId?: string };
+  outcome?: (result: Result) => { result?: Result; target?: string; changeId?: string };
 }
 
 /** Dependencies of an `AuditTrail`. */

@@ -73,11 +73,13 @@ export function memberService(node: NodeApi, trail: AuditTrail): Handlers<Member
     watchChange: watch(async ({ id }, call) => {
       for await (const event of node.watchChange(id, call)) await call.send({ event });
     }),
-    abortChange: unary('changes', (request, call) => {
+    abortChange: unary('changes', async (request, call) => {
       const { id, by, reason } = request;
-      trail.record(call, { verb: 'member change abort', target: describeChange(node, id), by, reason });
+      const audit = trail.record(call, { verb: 'member change abort', target: describeChange(node, id), by, reason });
       checkReason(request);
-      return node.abortChange(signed(request, call), call);
+      const response = await node.abortChange(signed(request, call), call);
+      if (response.notedOnly) audit.outcome = () => ({ result: 'E_PENDING' });
+      return response;
     }),
     promoteChange: unary('changes', (request, call) => {
       const { id, by, reason } = request;

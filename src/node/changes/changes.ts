@@ -105,7 +105,13 @@ export class MembershipChanges {
     const { context, records } = this;
     const latest = id === '' ? (this.steps.unmanagedJoint() ?? records.list(1)[0]) : undefined;
     if (id === '' && latest === undefined) throw new RaftctlError('E_NOT_FOUND', 'there was no membership change yet');
-    return changeStatusOf(context, latest ?? records.require(id), records.stillMs, this.executor.execution);
+    const { execution, notedAbort } = this.executor;
+    const record = latest ?? records.require(id);
+    const status = changeStatusOf(context, record, records.stillMs, execution);
+    if (notedAbort?.id !== record.id || record.abortRequested) return status;
+    const { change = record } = status;
+    const note = `node ${context.options.id} will abort it if it becomes the leader, as ${notedAbort.by || 'a caller'} asked`;
+    return { ...status, change: { ...change, text: `${change.text}; ${note}` } };
   }
 
   /** The unreachable nodes that the running change waits for. */

@@ -144,6 +144,7 @@ describe('a joint configuration without one of its majorities', () => {
       expect(notedOnly).toBe(true);
       expect(noted?.text).toContain('n4, n5 are unreachable');
       expect(noted?.abortRequested).toBe(false);
+      expect(cluster.at(node).node.getChange('').change?.text).toMatch(/will abort it .* as ann@ops asked$/);
     }
     // Only nodes that noted the abort can lead: the returning node has no longer log, and may not campaign.
     const back = await cluster.start(4);
