@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
+import { eventsAfter } from '../../src/node/state/history-records.js';
 import {
   applyInstance,
   applyMembership,
@@ -9,6 +10,7 @@ import {
   readMembers,
   readTombstones,
 } from '../../src/node/state/member-records.js';
+import { recoverRecords } from '../../src/node/state/offline-records.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 
 const member = (id: number, more: Partial<Member> = {}) =>
@@ -200,5 +202,16 @@ describe('every replica', () => {
         expect(readTombstones(whole.keyspace).every(({ member: left }) => left?.hasVoted)).toBe(true);
       }),
     );
+  });
+});
+
+describe('the audit record of a recovery', () => {
+  it('names the outgoing voters that a joint configuration loses', () => {
+    const table = new Table(1, 2, 3);
+    table.change(5, { voters: [3, 4, 5], votersOutgoing: [1, 2, 3] }, [member(4), member(5)]);
+    const before = { index: 5, term: 2, configIndex: 5, confState: table.confState };
+    const after = { index: 9, term: 3, configIndex: 9, confState: ConfState.create({ voters: [3, 4, 5] }) };
+    recoverRecords(table.keyspace, before, after, { atMs: 1, text: '', by: 'ops', reason: '', survivors: [] });
+    expect([...eventsAfter(table.keyspace, 0)].at(-1)?.audit?.target).toBe('voters 1,2,3,4,5 -> 3,4,5');
   });
 });

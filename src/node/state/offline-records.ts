@@ -58,7 +58,10 @@ function forceConfiguration(txn: StateTxn, before: AppliedMark, after: AppliedMa
   const note = { atMs, text, by: unverifiedName(by), reason, term };
   appendEvent(txn, index, { ...note, type: EventType.RECOVERY, cause, confState });
   const command = cause === 'recovered' ? 'recover apply' : 'snapshot restore apply';
-  const target = describeTransition(before.confState, confState);
+  // A recovery can also drop the outgoing voters of a joint configuration.
+  const { voters, votersOutgoing } = before.confState;
+  const all = [...new Set([...voters, ...votersOutgoing])];
+  const target = describeTransition({ ...before.confState, voters: all }, confState);
   const audit = AuditRecord.create({ from: 'offline', target, result: 'ok' });
   appendEvent(txn, index, { ...note, type: EventType.AUDIT, cause: command, audit });
 }
