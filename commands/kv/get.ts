@@ -28,6 +28,7 @@ export default class KvGet extends ClusterCommand<typeof KvGet> {
     const pair = rev
       ? await (await client.store()).getAt(key, rev, consistency)
       : (await client.kv.get(key, consistency)).pair;
+    this.warnOfOldData(client);
     if (pair === undefined) this.fail(noSuchKey(key, rev));
     const data = toKvValueData(key, pair);
     if (pair === undefined) return { data, text: '' };

@@ -24,11 +24,14 @@ export default class KvList extends ClusterCommand<typeof KvList> {
 
   async execute() {
     const { prefix, limit, 'after-hex': rawAfter, after = rawAfter ?? '', consistency } = this.flags;
-    const { kv } = await this.connect();
+    const client = await this.connect();
     if (this.format === 'quiet' || this.format === 'name') {
-      return { data: null, text: '', names: await keyNames(kv, { prefix, after, consistency }, limit) };
+      const names = await keyNames(client.kv, { prefix, after, consistency }, limit);
+      this.warnOfOldData(client);
+      return { data: null, text: '', names };
     }
-    const { pairs, more, revision } = await kv.list({ prefix, limit: limit ?? 0, after, consistency });
+    const { pairs, more, revision } = await client.kv.list({ prefix, limit: limit ?? 0, after, consistency });
+    this.warnOfOldData(client);
     const last = pairs.at(-1);
     if (more && last) this.caution({ code: 'W_MORE', message: `there are more keys: ${afterFlagFor(last)}` });
     const data = { pairs: pairs.map((pair) => toKvValueData(pair.key, pair)), more, revision };

@@ -14,7 +14,9 @@ export default class RegisterRead extends ClusterCommand<typeof RegisterRead> {
   static override kind = 'RegisterValue';
 
   async execute() {
-    const response = await (await this.connect()).register.read(this.flags.consistency);
+    const client = await this.connect();
+    const response = await client.register.read(this.flags.consistency);
+    this.warnOfOldData(client);
     const { value: bytes = new Uint8Array(), version = 0, modifiedIndex = 0 } = response.value ?? {};
     const { data: value, dataEncoding: valueEncoding } = encodeBytes(bytes);
     const content = this.flags.raw ? bytes : value && printable(valueEncoding === 'utf8' ? value : bytes);

@@ -24,7 +24,7 @@ import { type BatchItem, type BatchOutcome, proposeStream } from './propose-stre
 import { backOff, callAny, callLeader, callNode, checkBeforeRead, readLeader, unary } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import { ClientContext, type UnansweredChange } from './routing/context.js';
-import type { KnownLeader } from './routing/directory.js';
+import type { KnownLeader, NearestNode } from './routing/directory.js';
 import { type ClientOptions, type TlsOptions, toSettings } from './routing/options.js';
 import { getStatus, leaderIn, type Probe, survey } from './routing/survey.js';
 import type { StoreClient } from './store/store-client.js';
@@ -65,6 +65,11 @@ export class Client {
   /** The writes in flight. If the program ends now, their outcome is unknown. */
   get unanswered(): readonly UnansweredChange[] {
     return [...this.#context.unanswered];
+  }
+
+  /** The node that serves local reads. Undefined before the first one, or if the settings name a node. */
+  get nearest(): Readonly<NearestNode> | undefined {
+    return this.#context.directory.nearest;
   }
 
   /** Uses renewed credentials for all later connections. */

@@ -132,3 +132,12 @@ test('a stored text cannot control a terminal, and passes through a pipe unchang
   expect(printable(text, false)).toBe(text);
   expect(printable(Uint8Array.of(0x9b, 0x41), true)).toBe('\\x9bA\n');
 });
+
+test('a local read warns if its node has no leader', async () => {
+  nodes[0].on('get', () => ({ pair: { key: 'n', value: 'old', version: 1, modifiedIndex: 5 }, index: 5 }));
+  const get = () => runCommand(KvGet, 'kv:get', ['n', ...at, '--consistency', 'local', '--no-discover']);
+  expect(await get()).toMatchObject({ stdout: 'old\n', stderr: '' });
+  nodes[0].status.leader = 0;
+  const stderr = 'warning: node 1 has no leader, so its data may be old\n';
+  expect(await get()).toMatchObject({ exitCode: 0, stdout: 'old\n', stderr });
+});

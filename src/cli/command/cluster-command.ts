@@ -249,6 +249,13 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     return { members, view };
   }
 
+  /** Call it after a read. A local read falls back to a node without a leader, as in a region that is cut off. */
+  protected warnOfOldData({ nearest }: Client): void {
+    if (nearest === undefined || nearest.hadLeader) return;
+    const message = `node ${nearest.id} has no leader, so its data may be old`;
+    this.caution({ code: 'W_NO_LEADER', message, nodes: [nearest.id] });
+  }
+
   /** If the endpoints belong to several clusters, the first to answer is used. The others get a warning. */
   #nameOthers({ clusterId, strangers }: ClusterView): void {
     for (const { address, id, clusterId: other } of strangers) {

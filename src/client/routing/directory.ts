@@ -16,7 +16,10 @@ export interface KnownLeader {
 
 /** The node that serves local reads. Times are on the clock of `performance.now()`. */
 export interface NearestNode {
+  readonly id: number;
   readonly address: string;
+  /** Whether it knew a leader when it was chosen. */
+  readonly hadLeader: boolean;
   /** When it was last compared with the other nodes. */
   reviewedMs: number;
   answeredMs: number;

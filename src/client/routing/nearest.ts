@@ -120,6 +120,8 @@ function isFarBehind({ status }: Answer, answers: readonly Answer[]): boolean {
   return status.applyStalled === true || trackers.some(({ farBehind, match }) => farBehind && match !== undefined);
 }
 
-function chosen({ address }: Answer): NearestNode {
-  return { address, reviewedMs: performance.now(), answeredMs: performance.now() };
+function chosen(answer: Answer): NearestNode {
+  const { address, status } = answer;
+  const nowMs = performance.now();
+  return { id: status.id, address, hadLeader: hasLeader(answer), reviewedMs: nowMs, answeredMs: nowMs };
 }
