@@ -14,7 +14,15 @@
  * Read next: `plan-recovery.ts`, then `choose-base.ts` for why the longest log is not always the right one.
  */
 export { NOT_LATEST_BASE } from './choose-base.js';
-export type { CollectedNode, EntryFacts, EntryRange, FencedNode, NamedNode, TermRange } from './collected-node.js';
+export type {
+  CollectedNode,
+  EntryFacts,
+  EntryRange,
+  FencedNode,
+  NamedNode,
+  PlacedNode,
+  TermRange,
+} from './collected-node.js';
 export { areSiblings } from './later-incarnation.js';
 export { configurationsAlong } from './logs.js';
 export { contentDigest, planRecovery, type RecoveryRequest } from './plan-recovery.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type RestoredData, restoredText } from '../../src/cli/recovery/restore.js';
+import { keptZoneWarning, type RestoredData, restoredText } from '../../src/cli/recovery/restore.js';
 
 test('snapshot restore apply prints the command for each remaining node', () => {
   const data: RestoredData = {
@@ -12,4 +12,15 @@ test('snapshot restore apply prints the command for each remaining node', () => 
       `next: on node ${id}:\n  raftctl snapshot restore apply restore.json --snapshot 'last night.snap' --id ${id} --data-dir DIR\n`,
   );
   expect(text).toContain(commands.join(''));
+});
+
+test('a restore warns only of members that change their host and get no new zone', () => {
+  const before = [1, 2, 3].map((id) => ({ id, name: `n${id}`, address: `10.0.0.${id}:7400`, zone: 'paris' }));
+  const named = [
+    { id: 1, address: '10.0.9.1:7400' },
+    { id: 2, address: '10.0.9.2:7400', zone: 'ohio' },
+    { id: 3, address: '10.0.0.3:7500' },
+  ];
+  expect(keptZoneWarning(named, before)).toMatchObject({ nodes: [1], message: expect.stringContaining('1@paris') });
+  expect(keptZoneWarning(named.slice(1), before)).toBeUndefined();
 });

@@ -13,6 +13,7 @@ import { once, PlanCommand, planFileFlags } from '../../../src/cli/recovery/plan
 import {
   applySteps,
   certificatesCommand,
+  keptZoneWarning,
   restoreConfirmedBy,
   restorePlanText,
 } from '../../../src/cli/recovery/restore.js';
@@ -76,6 +77,8 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
     const { found, silent } = await probeAddresses([...facts.members, ...plan.members], this.flags);
     for (const warning of checkOldMembers(plan, found, this.flags['accept-risk'])) this.caution(warning);
     if (isSame && silent.length > 0) this.caution(silenceWarning(silent));
+    const keptZones = keptZoneWarning([...(voters ?? []), ...(learners ?? [])], facts.members);
+    if (keptZones !== undefined) this.caution(keptZones);
     const data = {
       ...plan,
       preferredZone: facts.preferredZone ?? null,

@@ -2,6 +2,7 @@ import { hostOf } from '../../base/address.js';
 import { nameOrDefault } from '../../base/words.js';
 import { fatalZone } from '../../membership/placement/distances.js';
 import {
+  type PlacedNode,
   type RestoredMember,
   type RestoredNode,
   type RestorePlan,
@@ -59,6 +60,24 @@ export function certificatesCommand(plan: RestorePlan, before: SnapshotFacts['me
   const clients = isReplaced ? [] : ['--client admin:ops'];
   const folder = `--dir certs-${clusterId.slice(0, 8)} --cluster-id ${clusterId}`;
   return ['raftctl certs create', folder, ...named, ...clients].join(' ');
+}
+
+/**
+ * Warns of members that move to another host and keep their old zone, which may be wrong there.
+ * @param named the members that the flags give
+ * @param before the members in the snapshot
+ */
+export function keptZoneWarning(named: readonly PlacedNode[], before: SnapshotFacts['members']) {
+  const moved = before.filter((old) =>
+    named.some(
+      ({ id, address, zone }) => id === old.id && zone === undefined && hostOf(address) !== hostOf(old.address),
+    ),
+  );
+  const kept = moved.filter(({ zone }) => zone);
+  if (kept.length === 0) return undefined;
+  const zones = kept.map(({ id, zone }) => `${id}@${zone}`).join(', ');
+  const message = `members on new hosts keep their old zones (${zones}); to change one, write ID=HOST:PORT@ZONE`;
+  return { code: 'W_KEPT_ZONE', message, nodes: kept.map(({ id }) => id) };
 }
 
 /** A restore plan as text, for the operator to confirm. */
