@@ -78,7 +78,7 @@ describe('a change without a terminal', () => {
     expect(heartbeatLine(progress, 5000)).toBe(
       '  catching-up      n4 lag 1204, 86/s, eta 14.0s; n5 292 MiB of 812 MiB',
     );
-    expect(heartbeatLine(progress, 41_000)).toMatch(/; no progress for 40\.0s$/);
+    expect(heartbeatLine(progress, 41_000)).toMatch(/; no progress seen for 40\.0s$/);
     expect(heartbeatLine(progress.advance(catchingUp(1100), 41_000), 41_000)).not.toContain('no progress');
   });
 

@@ -262,7 +262,7 @@ describe('a transfer of the leadership', () => {
     await expect(leader.node.transferLeader(0, undefined)).rejects.toMatchObject({
       code: 'E_TRANSFER_TIMEOUT',
       changed: 'unknown',
-      message: expect.stringContaining('no other voter has taken over: no leader is known'),
+      message: expect.stringContaining('no longer leads, and has not heard of a successor'),
     });
   });
 

@@ -136,7 +136,7 @@ export function heartbeatLine(progress: ChangeProgress, nowMs: number): string {
   parts.push(...progress.quorums.map(quorumText));
   if (progress.obstacle !== undefined) parts.push(progress.obstacle);
   const stillMs = nowMs - progress.movedMs;
-  if (stillMs >= quietMs) parts.push(`no progress for ${formatDuration(stillMs)}`);
+  if (stillMs >= quietMs) parts.push(`no progress seen for ${formatDuration(stillMs)}`);
   return phaseLine(progress.seen.at(-1)?.phase ?? 'planned', parts.join('; ') || 'running');
 }
 

@@ -124,9 +124,12 @@ export async function transferToAny(context: NodeContext, maxLag?: number, call?
   const result = await handOver(context, call, maxLag);
   const { from, to, term } = result;
   if (to !== 0 && to !== from) return result;
-  const outcome = to === 0 ? 'no leader is known' : `node ${from} was elected again`;
+  const outcome =
+    to === 0
+      ? `node ${from} no longer leads, and has not heard of a successor`
+      : `no other voter has taken over: node ${from} was elected again`;
   const details = { changed: to === 0 ? 'unknown' : 'yes', hint: 'raftctl status' } as const;
-  throw new RaftctlError('E_TRANSFER_TIMEOUT', `no other voter has taken over: ${outcome}, in term ${term}`, details);
+  throw new RaftctlError('E_TRANSFER_TIMEOUT', `${outcome}, in term ${term}`, details);
 }
 
 /**
