@@ -197,11 +197,16 @@ function describeUnserved(node: NodeData, { view }: Facts): Description & Pick<F
   const { id, name, role, progress, error } = node;
   const problem =
     error === null ? 'is at none of the addresses that were asked' : `does not serve this client${reasonOf(node)}`;
+  const cause = view.nodes.find((other) => other.id === id)?.error;
+  const hasExpired = isCertificateExpired(cause);
   return {
-    // Other clients probably refuse the same certificate, so none of them can write.
-    severity: role === 'leader' && error?.code === 'E_TLS' ? 'acts-now' : 'warning',
+    // Other clients probably refuse the leader's certificate too, so none of them can write.
+    severity: hasExpired || (role === 'leader' && error?.code === 'E_TLS') ? 'acts-now' : 'warning',
     what: `${name} ${progress ? 'answers the leader' : 'runs'}, but ${problem}`,
-    next: [view.nodes.find((other) => other.id === id)?.error?.hint ?? `raftctl node show ${id}`],
+    next: [
+      cause?.hint ?? `raftctl node show ${id}`,
+      ...(hasExpired ? [`restart no node until then: it could not connect to ${name} again`] : []),
+    ],
   };
 }
 

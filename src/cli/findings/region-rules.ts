@@ -6,6 +6,7 @@ import { forbidsTransfer } from '../../membership/promotion.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { situationOf, toQuorumData } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
+import { restartProblem } from './credential-rules.js';
 import { type Facts, type Finding, type Rules, votes } from './finding.js';
 import { dialFailures, isReachedByAll, returnHint } from './network-rules.js';
 
@@ -122,6 +123,7 @@ function whenToRestart(view: ClusterView): string {
   const sendsSnapshot = view.leader?.progress.some(({ snapshotBytesSent }) => snapshotBytesSent);
   return [
     sendsSnapshot ? 'if this lasts beyond the running snapshot, ' : '',
+    view.nodes.some(({ id }) => restartProblem(id, view)) ? 'once the certificates are in order, ' : '',
     tolerates === 0 && toleratesNominal > 0 ? 'once all voters are live, ' : '',
   ].join('');
 }
@@ -140,7 +142,7 @@ export function compareTimeouts(view: ClusterView): Finding | undefined {
       ({ name, tickMs = 1, electionTimeoutMs }) =>
         `${name} --tick ${tickMs}ms --election-ticks ${electionTimeoutMs / tickMs}`,
     ),
-    next: ['restart the nodes one at a time, with the same values'],
+    next: [`${whenToRestart(view)}restart the nodes one at a time, with the same values`],
   };
 }
 
