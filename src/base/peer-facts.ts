@@ -113,6 +113,9 @@ export function replaceCommand(id: number, address = 'HOST:PORT'): string {
   return `raftctl member replace ${id} --with ${address}`;
 }
 
+/** The hint for voters that an interrupted bootstrap has missed. */
+export const repeatBootstrapHint = 'repeat the bootstrap with the same arguments: it finishes what is missing';
+
 /** Describes a fresh node that has found its cluster at this address. */
 export function foundClusterText(id: number, address: string): string {
   return `node ${id} is a new or wiped node of the cluster at ${address}`;

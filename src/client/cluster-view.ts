@@ -17,6 +17,7 @@ import {
   isJoining,
   isRunning,
   leaderIn,
+  missedBootstrap,
   newestFirst,
   probe,
   survey,
@@ -55,6 +56,8 @@ export interface Stranger {
   readonly incarnation: number;
   /** Whether it knows a leader of its own cluster. Not reported for etcd. */
   readonly hasLeader?: boolean;
+  /** Whether it is a voter that an interrupted bootstrap has left without a cluster. */
+  readonly hasMissedBootstrap?: boolean;
 }
 
 /** A whole cluster as this client sees it, whether there is a leader or not. */
@@ -256,14 +259,21 @@ function sightOf(probes: readonly Probe[], { settings, directory }: ClientContex
     leader,
     nodes: [...ids].sort((a, b) => a - b).map((id) => nodeView(id, members.get(id), probes, answers)),
     absence: leader === undefined ? explainAbsence(probes, everyVoterAsked) : undefined,
-    strangers: strangers.map(toStranger),
+    strangers: strangers.map((answer) => toStranger(answer, source)),
     twoClustersError: directory.twoClustersError(),
   };
 }
 
-function toStranger({ address, status }: Answer): Stranger {
+function toStranger({ address, status }: Answer, known: NodeStatus): Stranger {
   const { id, clusterId, incarnation, leader } = status;
-  return { address, id, clusterId, incarnation, hasLeader: leader !== 0 };
+  return {
+    address,
+    id,
+    clusterId,
+    incarnation,
+    hasLeader: leader !== 0,
+    hasMissedBootstrap: missedBootstrap(status, known),
+  };
 }
 
 function nodeView(id: number, member: Member | undefined, probes: readonly Probe[], answers: Answer[]): NodeView {

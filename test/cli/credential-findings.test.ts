@@ -93,9 +93,23 @@ test('the advice for a majority with expired certificates is to renew them', () 
   ]);
 });
 
-test('an expired certificate is critical on the leader', () => {
-  const severityOn = (id: number) => assess(expired(id)).findings.find(({ id }) => id === 'unserved-here')?.severity;
-  expect([1, 2].map(severityOn)).toEqual(['acts-now', 'warning']);
+test('a refused certificate is critical on the leader, and an expired one on any member', () => {
+  const severityOf = (view: ClusterView) => assess(view).findings.find(({ id }) => id === 'unserved-here')?.severity;
+  const refused = (id: number) => failing([id], new RaftctlError('E_TLS', 'self-signed certificate'));
+  expect([refused(1), refused(2), expired(2)].map(severityOf)).toEqual(['acts-now', 'warning', 'acts-now']);
+});
+
+test('a rolling restart for a longer tick is not advised until an expired certificate is renewed', () => {
+  const view = expired(3);
+  view.leader!.links[0]!.baseRttMs = 240;
+  const finding = assess(view).findings.find(({ id }) => id === 'short-timeout');
+  expect(finding?.next?.[0]).toMatch(/^once the certificates are in order, restart the nodes/);
+});
+
+test('a cluster without a leader is not said to be one failure away from stopping', () => {
+  const view = failing([2], new RaftctlError('E_TLS', 'certificate has expired'), leaderless());
+  expect(assess(view).data.quorum).toMatchObject({ available: true, tolerates: 0 });
+  expect(assess(view).findings.map(({ id }) => id)).not.toContain('no-margin');
 });
 
 test('a node whose clock is before its certificate may not stop either', () => {

@@ -230,3 +230,11 @@ test('a running node that was not asked is not said to refuse this client', () =
   const nodes = view.nodes.map((node) => (node.id === 2 ? { ...node, status: undefined, error: undefined } : node));
   expect(found({ ...view, nodes })).toEqual(['n2 answers the leader, but is at none of the addresses that were asked']);
 });
+
+test('doctor advises repeating an interrupted bootstrap, and no recovery', () => {
+  const empty = { clusterId: '', incarnation: 1, hasMissedBootstrap: true };
+  const strangers = [2, 3].map((id) => ({ ...empty, id, address: `10.0.0.${id}:7400` }));
+  const causes = assess({ ...leaderless(), strangers }).causes.filter(({ nodes }) => nodes?.includes(2));
+  expect(causes.map(({ id }) => id)).toEqual(['no-quorum', 'unfinished-bootstrap']);
+  for (const { next } of causes) expect(next?.at(-1)).toMatch(/^repeat the bootstrap/);
+});

@@ -50,6 +50,22 @@ test('a voter that was last seen in a recovered copy is not to be started', () =
   expect(explainAbsence([asked], true).hint).toMatch(/^start n2;/);
 });
 
+test('voters that an interrupted bootstrap has missed need the bootstrap, but wiped ones do not', () => {
+  const first = answer(1, 'ours', 1);
+  first.status.members = members.map((member) => ({ ...member, addedIndex: 1, hasVoted: true, instance: 'recorded' }));
+  const withEmptyNodes = (instance: string) => {
+    const empty = [2, 3].map((id) => ({
+      ...answer(id, 'ours', 1),
+      status: NodeStatus.create({ id, incarnation: 1, instance }),
+    }));
+    return explainAbsence([first, ...empty], true);
+  };
+  expect(withEmptyNodes('recorded').hint).toMatch(/^repeat the bootstrap/);
+  expect(withEmptyNodes('recorded').facts[1]).toContain('it has missed the bootstrap');
+  expect(withEmptyNodes('another').hint).not.toContain('bootstrap');
+  expect(withEmptyNodes('another').facts[1]).toContain('its data is gone');
+});
+
 test('a joint configuration that lacks both majorities needs a voter of each set', () => {
   const asked = answer(1, 'ours', 1);
   asked.status.confState = ConfState.create({ voters: [1, 2, 3], votersOutgoing: [1, 4, 5] });

@@ -1,5 +1,5 @@
 import { destroyedHint, laterIncarnationOf, startAdvice } from '../../base/lost-quorum.js';
-import { notSecured, sameReleaseHint } from '../../base/peer-facts.js';
+import { notSecured, repeatBootstrapHint, sameReleaseHint } from '../../base/peer-facts.js';
 import { counted, formatDuration, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
 import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
@@ -77,8 +77,8 @@ export const clusterRules = {
     };
   },
 
-  *noMargin({ view, data: { quorum } }) {
-    if (!quorum.available || quorum.tolerates > 0 || quorum.toleratesNominal === 0) return;
+  *noMargin({ view, data: { leader, quorum } }) {
+    if (leader === null || !quorum.available || quorum.tolerates > 0 || quorum.toleratesNominal === 0) return;
     const nodes = quorum.minimalCuts.filter(({ length }) => length === 1).flat();
     // Full disks or stalled nodes have stopped writes already, and have findings of their own.
     if (nodes.length === 0) return;
@@ -225,12 +225,16 @@ function missingVoters({ view, members, data: { config } }: Facts): Cause | unde
   const start = stopped.length === 0 ? [] : [startAdvice(stopped)];
   const { isSplit, cautions } = shortage;
   const lastResort = cautions.length > 0 ? destroyedHint : 'gone for good? raftctl recover --help';
+  const advice = isSplit
+    ? [...start, 'see the voters of another incarnation, below']
+    : [...cautions, ...start, lastResort];
+  const isUnfinished = view.strangers.some(({ id, hasMissedBootstrap }) => hasMissedBootstrap && nodes.includes(id));
   const joint = config.joint ? ['the configuration is joint: every decision needs a majority of both sets'] : [];
   return {
     id: config.joint ? 'joint-without-majorities' : 'no-quorum',
     what: counts.join('; '),
     evidence: [...joint, ...members.filter(({ id }) => nodes.includes(id)).map(nodeLine)],
-    next: isSplit ? [...start, 'see the voters of another incarnation, below'] : [...cautions, ...start, lastResort],
+    next: isUnfinished ? [...start, repeatBootstrapHint] : advice,
     explains: ['W_UNREACHABLE'],
     nodes,
   };

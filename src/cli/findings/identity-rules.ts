@@ -1,6 +1,13 @@
 import { hears } from '../../base/limits.js';
 import { laterIncarnationOf } from '../../base/lost-quorum.js';
-import { describeFormat, describeLoss, refusalOf, replaceCommand, sameReleaseHint } from '../../base/peer-facts.js';
+import {
+  describeFormat,
+  describeLoss,
+  refusalOf,
+  repeatBootstrapHint,
+  replaceCommand,
+  sameReleaseHint,
+} from '../../base/peer-facts.js';
 import type { ClusterView } from '../../client/index.js';
 import { areSiblings } from '../../recovery/later-incarnation.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
@@ -131,7 +138,7 @@ export const identityRules: Rules = {
   *strangers(facts) {
     const { view, data } = facts;
     const reported = [...data.copies, ...rivalsOf(view), ...membersOfCopies(facts)];
-    for (const { address, id, clusterId, incarnation } of view.strangers) {
+    for (const { address, id, clusterId, incarnation, hasMissedBootstrap } of view.strangers) {
       if (reported.some((node) => node.address === address)) continue;
       const member = data.nodes.find((node) => node.address === address || (node.id === id && !node.reachable));
       const explains = member?.address === address ? shutOut : [];
@@ -143,6 +150,9 @@ export const identityRules: Rules = {
       if (member?.address === address && advertised !== undefined) {
         const what = `${member.name} runs at ${advertised}, and another node answers at its listed address, ${address}`;
         yield { ...finding, id: 'wrong-address', code: 'W_MOVED', what, next: [updateHint(member.id, advertised)] };
+      } else if (hasMissedBootstrap) {
+        const what = `${nameOf(id, view)} runs at ${address}, but has missed the bootstrap`;
+        yield { ...finding, id: 'unfinished-bootstrap', code: 'W_NOT_BOOTSTRAPPED', what, next: [repeatBootstrapHint] };
       } else if (clusterId === '' && member && runsElsewhere(member.id, view)) {
         const what = `an empty node answers at ${address}, but the other members reach the real ${member.name}`;
         const next = [`give an endpoint that leads to ${member.name}, and add --no-discover`];

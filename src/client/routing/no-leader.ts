@@ -9,13 +9,23 @@ import {
   startAdvice,
 } from '../../base/lost-quorum.js';
 import { majority } from '../../base/majority.js';
-import { describeLoss, foundClusterHint, foundClusterText } from '../../base/peer-facts.js';
+import { describeLoss, foundClusterHint, foundClusterText, repeatBootstrapHint } from '../../base/peer-facts.js';
 import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
 import { joinHint, movedNodes, movedText } from './moved-nodes.js';
 import { hasHungUp, mayDistrust, startHint } from './status-error.js';
-import { answersAt, answersOf, errorAt, isAnswer, isRunning, leaderIn, newestFirst, type Probe } from './survey.js';
+import {
+  answersAt,
+  answersOf,
+  errorAt,
+  isAnswer,
+  isRunning,
+  leaderIn,
+  missedBootstrap,
+  newestFirst,
+  type Probe,
+} from './survey.js';
 
 /** Explains why no leader answered a survey. */
 export function explainAbsence(probes: readonly Probe[], everyVoterAsked: boolean): RaftctlError {
@@ -127,6 +137,8 @@ function noLeader(
       hint ?? (short.some(({ names, count }) => names.length < count) ? 'raftctl doctor' : startAdvice(short));
     const missingVoters = missing.map((id) => toMissingVoter(id, known, probes));
     const error = (hint: string) => new RaftctlError('E_NO_QUORUM', message, { facts, retryable: true, hint });
+    const missed = statuses.filter((status) => missedBootstrap(status, known));
+    if (missed.length >= count) return error(repeatBootstrapHint);
     // The majority of a fenced or moved node may be running elsewhere.
     if (statuses.some(({ supersededBy }) => supersededBy !== undefined)) return error(start);
     if (moved.length > 0) return error(`${start}; ${destroyedHint}`);
@@ -180,7 +192,8 @@ function voterFacts({ voters, votersOutgoing }: ConfState, known: NodeStatus, pr
     const { name, address = '?' } = memberOf(id, known);
     const answer = answersOf(probes).find(({ status }) => status.id === id);
     if (answer?.status.clusterId === '' && !isRunning(id, address, probes)) {
-      return `${name}  ${answer.address}  up, but its data is gone`;
+      const problem = missedBootstrap(answer.status, known) ? 'it has missed the bootstrap' : 'its data is gone';
+      return `${name}  ${answer.address}  up, but ${problem}`;
     }
     if (answer !== undefined) return `${name}  ${answer.address}  up, ${stateText(answer.status)}`;
     const probe = probes.find((candidate) => candidate.address === address);

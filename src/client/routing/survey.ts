@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
 import { hears, isLinkAlive, TIMEOUT_MS_MAX } from '../../base/limits.js';
+import { BOOTSTRAP_INDEX } from '../../base/peer-facts.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
 import type { Connection } from './connection.js';
@@ -292,10 +293,19 @@ export function isJoining({ clusterId, instance }: NodeStatus, member: Member | 
   return clusterId === '' && (!member?.instance || member.instance === instance);
 }
 
+/** Whether a voter has no cluster because a bootstrap was interrupted. It has the data directory that was recorded. */
+export function missedBootstrap({ id, clusterId, instance }: NodeStatus, known: NodeStatus | undefined): boolean {
+  const member = known?.members.find((other) => other.id === id);
+  if (clusterId !== '' || member?.addedIndex !== BOOTSTRAP_INDEX || !member.hasVoted) return false;
+  return member.instance !== undefined && member.instance === instance;
+}
+
 /** Whether a node answers or refuses this client, or is heard by a node that answers. */
 export function isRunning(id: number, address: string | undefined, probes: readonly Probe[]): boolean {
-  const member = newestFirst(probes)[0]?.status.members.find((other) => other.id === id);
-  const isMember = (status: NodeStatus) => status.id === id && (status.clusterId !== '' || isJoining(status, member));
+  const known = newestFirst(probes)[0]?.status;
+  const member = known?.members.find((other) => other.id === id);
+  const joins = (status: NodeStatus) => isJoining(status, member) && !missedBootstrap(status, known);
+  const isMember = (status: NodeStatus) => status.id === id && (status.clusterId !== '' || joins(status));
   const isSeen = answersOf(probes).some(({ status }) => isMember(status) || hears(status, id));
   return isSeen || refusals.has(errorAt(address, probes)?.code ?? '');
 }
