@@ -145,6 +145,7 @@ export class NodeParts {
       runningChange: change?.id ?? '',
       change,
       cooldownMs: this.candidacy.cooldownMs,
+      zoneReturnMs: this.preferredZone.returnMs,
       ...this.fencing.refusedNodes(),
     };
   }

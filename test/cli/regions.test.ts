@@ -28,6 +28,7 @@ test.each([
 
 test.each([
   [{ preferredZone: 'b' }, 'b: it hands over once a voter there has stayed healthy'],
+  [{ preferredZone: 'b', zoneReturnMs: 43_000 }, 'b: it hands over in 43.0s, if a voter there stays healthy'],
   [{ preferredZone: 'b', pinned: true }, 'b: an operator chose this leader'],
   [{ preferredZone: 'c' }, 'c: it has no voter'],
 ])('status says why the leader is elsewhere: %j', (status, reason) => {

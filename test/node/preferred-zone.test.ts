@@ -83,6 +83,18 @@ describe('the preferred zone', () => {
     await leads(3);
   });
 
+  it('has its remaining wait in the status of the leader, until its voter fails', async () => {
+    await inZones('abc');
+    await prefer('c');
+    await stepDownToOne();
+    const firstMs = await cluster.until(() => node(1).status().zoneReturnMs);
+    await leaderAfter(2);
+    expect(node(1).status().zoneReturnMs).toBeLessThan(firstMs);
+    await cluster.crash(3);
+    await leaderAfter(1);
+    expect(node(1).status().zoneReturnMs).toBeUndefined();
+  });
+
   it('does not wait longer after each drain', async () => {
     await inZones('abc');
     await prefer('c');

@@ -43,6 +43,11 @@ function whyOutside(facts: Facts, zone: string): Pick<Finding, 'severity' | 'wha
     const next = voters.some(({ id }) => isReachedByAll(id, view)) ? now : returnHint(view);
     return { severity: 'warning', what: 'an operator chose this leader', next };
   }
+  const returnMs = view.leader?.zoneReturnMs;
+  if (returnMs) {
+    const what = `it hands over in ${formatDuration(returnMs)}, if a voter there stays healthy`;
+    return { severity: 'note', what, next: now };
+  }
   const links = view.leader?.links.filter((link) => voters.some(({ id }) => id === link.id)) ?? [];
   const willing = links.filter((link) => link.connected && !link.declinesLeadership);
   if (willing.length === 0) return { severity: 'note', what: 'no voter there can lead now' };

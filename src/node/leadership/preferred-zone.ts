@@ -100,14 +100,24 @@ export class PreferredZone {
     if (healthy.length === 0 && this.healthySince.size > 0) this.quietSinceTick = ticks;
     this.healthySince = new Map(healthy.map((id) => [id, this.healthySince.get(id) ?? ticks]));
 
-    const waitTicks = healthyElections * electionTicks * 2 ** Math.min(this.attempts, doublingsMax);
-    const proven = healthy.filter(
-      (id) => ticks - this.healthySince.get(id)! >= waitTicks && !isDialUntested(successionOf(this.context), id),
-    );
+    const proven = healthy.filter((id) => this.ticksLeft(id) === 0 && !isDialUntested(successionOf(this.context), id));
     if (proven.length === 0) return;
     this.attempts++;
     this.quietSinceTick = ticks;
     void this.handOver(proven);
+  }
+
+  /** The time until the hand-over, if a voter of the zone stays healthy. Undefined if none is healthy now. */
+  get returnMs(): number | undefined {
+    const left = [...this.healthySince.keys()].map((id) => this.ticksLeft(id));
+    return left.length === 0 ? undefined : Math.min(...left) * this.context.options.config.tickMs;
+  }
+
+  /** How much longer a healthy voter must stay so. */
+  private ticksLeft(id: number): number {
+    const { ticks, options } = this.context;
+    const waitTicks = healthyElections * options.config.electionTicks * 2 ** Math.min(this.attempts, doublingsMax);
+    return Math.max(0, this.healthySince.get(id)! + waitTicks - ticks);
   }
 
   /** Withdraws the pin of a failed transfer, whose target could still win that term. Node 0 stands for no node. */
