@@ -1,4 +1,6 @@
-import { beforeEach, expect, test, vi } from 'vitest';
+import dns from 'node:dns/promises';
+import { syncBuiltinESMExports } from 'node:module';
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import ClusterBootstrap from '../../commands/cluster/bootstrap.js';
 import { FakeNode } from '../client/fake-node.js';
 import { bareEnvironment } from './bare-environment.js';
@@ -49,6 +51,23 @@ test('an endpoint names a node also by the host name of its IP address', async (
   expect(error).toMatchObject({ code: 'E_REFUSED', hint: expect.stringMatching(`--endpoints ${byName}$`) });
   expect(empty.bootstrapped).toBeUndefined();
   expect((await bootstrap('--endpoints', byName)).ok).toBe(true);
+});
+
+test('a name without an answer from DNS may be the node, unless its port differs', async () => {
+  const lookup = vi.spyOn(dns, 'lookup').mockImplementation(async (host) => {
+    if (host !== '127.0.0.1') throw new Error('EAI_AGAIN');
+    return [{ address: host, family: 4 }] as never;
+  });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    lookup.mockRestore();
+    syncBuiltinESMExports();
+  });
+  vi.stubEnv('RAFTCTL_ENDPOINTS', empty.address.replace('127.0.0.1', 'n1.invalid'));
+  const [error] = (await bootstrap()).errors;
+  expect(error).toMatchObject({ code: 'E_REFUSED', hint: expect.stringMatching(`--endpoints ${empty.address}$`) });
+  vi.stubEnv('RAFTCTL_ENDPOINTS', other.address.replace('127.0.0.1', 'n2.invalid'));
+  expect((await bootstrap()).ok).toBe(true);
 });
 
 test('a bootstrap goes on if the other endpoint is a fresh node', async () => {
