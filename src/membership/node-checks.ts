@@ -212,16 +212,20 @@ export function tlsIdentity(input: CheckInput): Verdict {
 }
 
 /** A member with an expired certificate counts as live, but only until its links break. */
-function badCertificates({ facts, now, target }: CheckInput): Verdict | undefined {
+function badCertificates(input: CheckInput): Verdict | undefined {
+  const { facts, now, target } = input;
   const isBad = (id: number) => facts.said.get(id)?.hasBadCertificate === true;
   const names = memberIds(target).flatMap((id) => (isBad(id) ? nodeName(facts, id) : []));
   if (names.length === 0) return undefined;
   const problem = `expired or misnamed certificate on ${names.join(', ')}`;
-  const needsBad = ({ voters }: TargetSets) => voters.filter((id) => !isBad(id)).length < majority(voters.length);
-  if (needsBad(target) && !needsBad(now)) {
-    return fail(`${problem}: ${braces(target.voters)} could lose its majority when a link breaks`);
+  const isUsable = (id: number) => !isBad(id) && (facts.live.has(id) || addedIds(input).includes(id));
+  const needsBad = ({ voters }: TargetSets) => voters.filter(isUsable).length < majority(voters.length);
+  // A majority that already needs such voters may drop them, but must keep the usable ones.
+  const isWorse = !needsBad(now) || except(now.voters, target.voters).some(isUsable);
+  if (target.voters.some(isBad) && needsBad(target) && isWorse) {
+    return fail(`${problem}: ${braces(target.voters)} has no majority without such voters`);
   }
-  return warn(`${problem}: new connections there may fail`);
+  return warn(`${problem}: new nodes may not connect; renew first, or replace all such members in one change`);
 }
 
 /** The features that a change needs and that older versions lack. */
