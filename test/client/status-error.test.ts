@@ -53,3 +53,8 @@ test('a 502 of a proxy leaves the outcome unknown', () => {
   const bad = failure(status.UNAVAILABLE, 'Received HTTP status code 502');
   expect(fromStatus(bad, call)).toMatchObject({ code: 'E_CONN_REFUSED', changed: 'unknown', retryable: true });
 });
+
+test('a certificate that is not valid yet points to the clocks, and not to the authority', () => {
+  const details = 'No connection established. Last error: Error: certificate is not yet valid';
+  expect(fromStatus(failure(status.UNAVAILABLE, details), call).hint).toMatch(/^check the clock/);
+});

@@ -170,7 +170,10 @@ function connectError(details: string, address: string, secured: boolean): Raftc
 }
 
 function certificateHint(details: string): string {
-  if (details.includes(expired)) return 'renew the certificate of that node, or check the clock of this machine';
+  if (details.includes(expired))
+    return 'renew the certificate of that node or its authority, or check the clock of this machine';
+  if (details.includes('not yet valid'))
+    return 'check the clock of this machine, and of the one that made the certificate';
   if (!/altnames/i.test(details)) return 'name the authority with --cacert FILE';
   return 'if the node has just moved, wait for DNS; otherwise give a name of its certificate with --tls-server-name';
 }
