@@ -224,17 +224,15 @@ function missingVoters({ view, members, data: { config } }: Facts): Cause | unde
   });
   const start = stopped.length === 0 ? [] : [startAdvice(stopped)];
   const { isSplit, cautions } = shortage;
-  const lastResort = cautions.length > 0 ? destroyedHint : 'gone for good? raftctl recover --help';
-  const advice = isSplit
-    ? [...start, 'see the voters of another incarnation, below']
-    : [...cautions, ...start, lastResort];
   const isUnfinished = view.strangers.some(({ id, hasMissedBootstrap }) => hasMissedBootstrap && nodes.includes(id));
+  const ifLost = cautions.length > 0 ? destroyedHint : 'gone for good? raftctl recover --help';
+  const lastResort = isUnfinished ? repeatBootstrapHint : ifLost;
   const joint = config.joint ? ['the configuration is joint: every decision needs a majority of both sets'] : [];
   return {
     id: config.joint ? 'joint-without-majorities' : 'no-quorum',
     what: counts.join('; '),
     evidence: [...joint, ...members.filter(({ id }) => nodes.includes(id)).map(nodeLine)],
-    next: isUnfinished ? [...start, repeatBootstrapHint] : advice,
+    next: isSplit ? [...start, 'see the voters of another incarnation, below'] : [...cautions, ...start, lastResort],
     explains: ['W_UNREACHABLE'],
     nodes,
   };
