@@ -36,7 +36,7 @@ export const sameReleaseHint = 'run the same release on all nodes; see docs/upgr
 
 /**
  * Extensions of the log format, which nodes announce in `NodeAbilities`. Replicas must apply every entry identically.
- * Every node of format 5 has all of these. For a new kind of entry or a new replicated field, add a feature here.
+ * Every node of format 5 has the first six. For a new kind of entry or a new replicated field, add a feature here.
  * The leader may then write it only if the link to every member shows that feature.
  */
 export const features = [
@@ -52,6 +52,8 @@ export const features = [
   'revisions',
   /** A member may temporarily have the address of another member after a move. */
   'taken-addresses',
+  /** The entry that erases the data directory of a removed voter. */
+  'forgotten-instances',
 ] as const;
 
 export type Feature = (typeof features)[number];

@@ -28,18 +28,18 @@ const shows = (...certificateNames: string[]): SaidFacts => ({ abilities: { feat
 /** Cases for the checks of features and certificates. */
 export const abilityCheckRows: CheckRow[] = [
   ['feature-compat', three, {}, fourth, 'ok: 4 did not report this yet'],
-  ['feature-compat', three, {}, { voters: [1, 3] }, 'ok: 0 new nodes, with the 6 features that the cluster uses'],
+  ['feature-compat', three, {}, { voters: [1, 3] }, 'ok: 0 new nodes, with the 7 features that the cluster uses'],
   [
     'feature-compat',
     three,
     saying({ 4: knows(...all) }),
     fourth,
-    'ok: 1 new node, with the 6 features that the cluster uses',
+    'ok: 1 new node, with the 7 features that the cluster uses',
   ],
   [
     'feature-compat',
     three,
-    saying({ 4: knows('control-entries', 'promotion-policies', 'command-batches', 'revisions') }),
+    saying({ 4: knows(...all.filter((feature) => !['election-votes', 'taken-addresses'].includes(feature))) }),
     fourth,
     'fail: n4 (0.2.0) does not understand election-votes, which the cluster uses; n4 (0.2.0) does not understand taken-addresses, which the cluster uses: upgrade first',
   ],
@@ -102,14 +102,14 @@ export const abilityCheckRows: CheckRow[] = [
     five,
     twoExpired,
     { voters: [1, 2, 3] },
-    'fail: expired or misnamed certificate on n2, n3: {1,2,3} could lose its majority when a link breaks',
+    'fail: expired or misnamed certificate on n2, n3: {1,2,3} has no majority without such voters',
   ],
   [
     'tls-identity',
     five,
     twoExpired,
     { voters: [1, 2, 4] },
-    'warn: expired or misnamed certificate on n2: new connections there may fail',
+    'warn: expired or misnamed certificate on n2: new nodes may not connect; renew first, or replace all such members in one change',
   ],
   ['tls-identity', five, twoExpired, { voters: [1, 4, 5] }, 'ok: 0 certificates compared with the address'],
   // A majority that already needs such voters must be able to replace them one by one.
@@ -118,7 +118,22 @@ export const abilityCheckRows: CheckRow[] = [
     three,
     twoExpired,
     { voters: [1, 2] },
-    'warn: expired or misnamed certificate on n2: new connections there may fail',
+    'warn: expired or misnamed certificate on n2: new nodes may not connect; renew first, or replace all such members in one change',
+  ],
+  [
+    'tls-identity',
+    { voters: [1, 2, 3, 4] },
+    twoExpired,
+    { voters: [1, 2, 3] },
+    'fail: expired or misnamed certificate on n2, n3: {1,2,3} has no majority without such voters',
+  ],
+  // A voter that is down does not make up for them.
+  [
+    'tls-identity',
+    five,
+    { ...overTls, ...saying({ 2: { hasBadCertificate: true } }), live: new Set([1, 2, 3, 4]) },
+    { voters: [1, 2, 5] },
+    'fail: expired or misnamed certificate on n2: {1,2,5} has no majority without such voters',
   ],
   // An unchanged address is not checked again.
   [

@@ -1,5 +1,6 @@
 import { isLoopback, parseAddress } from '../../base/address.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
+import type { Feature } from '../../base/peer-facts.js';
 import { Member, type UpdateMemberRequest, type UpdateMemberResponse } from '../../gen/raftctl/v1/member.js';
 import type { CallOptions } from '../api.js';
 import type { Proposing } from '../calls/proposing.js';
@@ -9,7 +10,7 @@ import { updatedMember } from '../state/member-records.js';
 
 /**
  * Updates member records without changing the configuration: on an operator's request, when a node restarts at a new
- * address, and when a data directory becomes known. Nodes dial a new address as soon as they apply it.
+ * address, and when a data directory becomes known or invalid. Nodes dial a new address as soon as they apply it.
  */
 export class MemberUpdates {
   /** This node's outdated address in the member list, after a restart at a new one. */
@@ -62,7 +63,7 @@ export class MemberUpdates {
     const { context } = this;
     if (this.hasMoved && context.memberById(context.options.id)?.address !== this.staleAddress) this.saveAddress();
     if (!context.isLeader || context.ticks % context.options.config.heartbeatTicks !== 0) return;
-    for (const command of [unrecordedInstance(context), this.unrecordedMove()]) {
+    for (const command of [unrecordedInstance(context), copiedInstance(context), this.unrecordedMove()]) {
       if (command === undefined || this.inFlight.has(command.$case) || !context.quorum.isReachable) continue;
       this.inFlight.add(command.$case);
       this.proposing
@@ -114,6 +115,17 @@ export function unrecordedInstance(context: NodeContext): Control | undefined {
     if (instance && context.matchOf(id) > 0) return { $case: 'recordInstance', value: { id, instance } };
   }
   return undefined;
+}
+
+/** The command that keeps a removed voter out, if it was last seen in a copy. Later leaders may never have met it. */
+function copiedInstance(context: NodeContext): Control | undefined {
+  const { removed, seenInCopy, members, options } = context;
+  const id = removed.find(({ member }) => member?.instance && seenInCopy.has(member.id))?.member?.id;
+  if (id === undefined) return undefined;
+  const feature: Feature = 'forgotten-instances';
+  const peers = members.filter((member) => member.id !== options.id);
+  const isSupported = peers.every((peer) => context.linkTo(peer.id)?.abilities?.features.includes(feature));
+  return isSupported ? { $case: 'forgetInstance', value: { id } } : undefined;
 }
 
 function isLocal(address: string): boolean {

@@ -7,7 +7,7 @@ import { applyChangeStep, beginChange } from './change-records.js';
 import { recordEvent } from './history-records.js';
 import type { Control, ControlOutcome } from './keyspace.js';
 import { pinLeader, pinLeaderOfChange, setPreferredZone } from './leader-preference.js';
-import { applyInstance, applySetMember } from './member-records.js';
+import { applyInstance, applySetMember, forgetInstance } from './member-records.js';
 import { pastIndexError } from './state-hash.js';
 
 /** Wraps a control command in a proposal. */
@@ -47,6 +47,9 @@ function dispatch(txn: StateTxn, at: AppliedMark, { command }: ControlCommand): 
       return applySetMember(txn, at, command.value);
     case 'recordInstance':
       return applyInstance(txn, command.value);
+    case 'forgetInstance':
+      forgetInstance(txn, command.value.id);
+      return undefined;
     case 'hashState':
       return command.value.at === 0 || command.value.at > at.index
         ? undefined

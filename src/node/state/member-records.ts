@@ -176,6 +176,12 @@ export function takeTombstone(txn: StateTxn, id: number): Tombstone | undefined 
   return Tombstone.decode(bytes);
 }
 
+/** Erases the data directory from a tombstone. That voter can then no longer return. */
+export function forgetInstance(txn: StateTxn, id: number): void {
+  const { member, removedIndex = 0, removedMs = 0 } = takeTombstone(txn, id) ?? {};
+  if (member !== undefined) addTombstone(txn, { ...member, instance: undefined }, removedIndex, removedMs);
+}
+
 /** Removed voters, most recent first. */
 export function readTombstones(view: StateView): Tombstone[] {
   const records = scopedView(view, KeyspacePrefix.tombstones).range({ start: FIRST_TOMBSTONE });

@@ -8,9 +8,9 @@ import { applyChangeStep, isRunning, newestChange } from './change-records.js';
 import { appendEvent, decodeHistoryRecord } from './history-records.js';
 import { KeyspacePrefix, readU64 } from './keyspace.js';
 import {
-  addTombstone,
   applyMembership,
   decodeTombstoneRecord,
+  forgetInstance,
   putMember,
   readMembers,
   readTombstones,
@@ -46,9 +46,7 @@ function forceConfiguration(txn: StateTxn, before: AppliedMark, after: AppliedMa
   const members = forced.members.map(({ id, name, address, zone }) => Member.create({ id, name, address, zone }));
   applyMembership(txn, { index, before: before.confState, after: confState, context: { members, atMs } });
   // Removed voters can no longer return, because their data directories belong to the old incarnation.
-  for (const { member, removedIndex, removedMs } of readTombstones(txn)) {
-    if (member !== undefined) addTombstone(txn, { ...member, instance: undefined }, removedIndex, removedMs);
-  }
+  for (const { member } of readTombstones(txn)) if (member !== undefined) forgetInstance(txn, member.id);
   const change = newestChange(txn);
   if (change !== undefined && isRunning(change)) {
     const errorCode = cause === 'recovered' ? 'E_NO_QUORUM' : 'E_ABORTED';
