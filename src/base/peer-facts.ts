@@ -52,7 +52,7 @@ export const features = [
   'revisions',
   /** A member may temporarily have the address of another member after a move. */
   'taken-addresses',
-  /** The entry that erases the data directory of a removed voter. */
+  /** The entry that keeps a removed voter from returning. */
   'forgotten-instances',
 ] as const;
 

@@ -164,26 +164,32 @@ async function refuseClusterAtEndpoints(context: ClientContext, freshNodes: read
   const { endpoints } = context.directory;
   const planned = freshNodes.flatMap(({ address, status }) => [address, status.address]);
   const { own, unresolved } = await matchEndpoints(planned, endpoints, context.dialDeadline(deadlineMs));
-  const others = own.length === 0 ? [] : endpoints.filter((endpoint) => !own.includes(endpoint));
+  if (own.length === 0) {
+    const facts = unresolved.map((endpoint) => `DNS gives no address for ${endpoint}, which may be one of these nodes`);
+    const addresses = freshNodes.map(({ address }) => address);
+    if (facts.length > 0) throw secondClusterRisk(facts, addresses);
+    return;
+  }
+  const others = endpoints.filter((endpoint) => !own.includes(endpoint));
   const limitMs = context.dialDeadline(deadlineMs);
   const signs = await Promise.all(others.map((address) => signOfCluster(context, address, limitMs)));
-  const facts = [
-    ...unresolved.map((endpoint) => `DNS gives no address for ${endpoint}, which may be one of these nodes`),
-    ...signs.filter((sign) => sign !== undefined),
-  ];
-  if (facts.length === 0) return;
-  throw new RaftctlError('E_REFUSED', 'a bootstrap may form a second cluster beside the other endpoints', {
+  const facts = signs.filter((sign) => sign !== undefined);
+  if (facts.length > 0) throw secondClusterRisk(facts, own);
+}
+
+function secondClusterRisk(facts: readonly string[], ownEndpoints: readonly string[]): RaftctlError {
+  return new RaftctlError('E_REFUSED', 'a bootstrap may form a second cluster beside the other endpoints', {
     facts,
     hint:
       'check first whether these nodes were members of a cluster that runs there; ' +
-      `only if not, use just their own endpoints: --endpoints ${own.join() || freshNodes.map(({ address }) => address).join()}`,
+      `only if not, use just their own endpoints: --endpoints ${ownEndpoints.join()}`,
   });
 }
 
 /**
  * Finds the endpoints that lead to these addresses, by their text or else by DNS. It connects to none of them, because
  * the credentials of a bootstrap may not be meant for them.
- * @returns in `unresolved` the endpoints that might lead there, if none is known to
+ * @returns the matches in `own`, and in `unresolved` the endpoints whose lookup failed
  */
 async function matchEndpoints(addresses: readonly string[], endpoints: readonly string[], deadlineMs: number) {
   const same = endpoints.filter((endpoint) => addresses.includes(endpoint));
@@ -193,7 +199,7 @@ async function matchEndpoints(addresses: readonly string[], endpoints: readonly 
   const resolveAll = (list: readonly string[]) => Promise.all(list.map((address) => resolve(address, deadlineMs)));
   const [wanted, found] = await Promise.all([resolveAll([...new Set(addresses)]), resolveAll(candidates)]);
   const own = candidates.filter((_, at) => found[at]?.some((address) => wanted.flat().includes(address)));
-  return { own, unresolved: own.length > 0 ? [] : candidates.filter((_, at) => found[at]?.length === 0) };
+  return { own, unresolved: candidates.filter((_, at) => found[at]?.length === 0) };
 }
 
 /** An address as `IP:PORT`, once for each IP address of its host. Empty if the lookup fails or is too slow. */

@@ -2,7 +2,6 @@
 
 import { describeSkew, trustedClock, ZERO_CLOCK } from '../base/clock-skew.js';
 import { ANNOUNCE_TIMEOUT_MS } from '../base/limits.js';
-import { majority } from '../base/majority.js';
 import { DATA_FORMAT, describeFormat, type Feature, formatMismatch, sameReleaseHint } from '../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../base/words.js';
 import type { ChangeMembersRequest } from '../gen/raftctl/v1/member.js';
@@ -10,7 +9,8 @@ import { addedIds, type CheckInput, fail, ok, type Verdict, warn } from './check
 import { fatalZone } from './placement/distances.js';
 import { expected } from './placement/successors.js';
 import type { PlanningFacts, SaidFacts } from './planning-facts.js';
-import { except, memberIds, type TargetSets } from './target.js';
+import { except, memberIds } from './target.js';
+import { STOPPED, tolerance } from './tolerance.js';
 import { braces, listIds, nodeName, nounWithIds } from './words.js';
 
 /** Total snapshot traffic that causes a warning. */
@@ -218,11 +218,11 @@ function badCertificates(input: CheckInput): Verdict | undefined {
   const names = memberIds(target).flatMap((id) => (isBad(id) ? nodeName(facts, id) : []));
   if (names.length === 0) return undefined;
   const problem = `expired or misnamed certificate on ${names.join(', ')}`;
-  const isUsable = (id: number) => !isBad(id) && (facts.live.has(id) || addedIds(input).includes(id));
-  const needsBad = ({ voters }: TargetSets) => voters.filter(isUsable).length < majority(voters.length);
-  // A majority that already needs such voters may drop them, but must keep the usable ones.
-  const isWorse = !needsBad(now) || except(now.voters, target.voters).some(isUsable);
-  if (target.voters.some(isBad) && needsBad(target) && isWorse) {
+  const usable = new Set([...facts.live, ...addedIds(input)].filter((id) => !isBad(id)));
+  const lacksMajority = (voters: readonly number[]) => tolerance([voters], usable) === STOPPED;
+  // If the usable voters are no majority today either, a change is refused only if it removes one of them.
+  const isWorse = !lacksMajority(now.voters) || except(now.voters, target.voters).some((id) => usable.has(id));
+  if (target.voters.some(isBad) && lacksMajority(target.voters) && isWorse) {
     return fail(`${problem}: ${braces(target.voters)} has no majority without such voters`);
   }
   return warn(`${problem}: new nodes may not connect; renew first, or replace all such members in one change`);

@@ -249,7 +249,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     return { members, view };
   }
 
-  /** Call it after a read. A local read falls back to a node without a leader, as in a region that is cut off. */
+  /** Warns if the last local read came from a node without a leader, as in a region that is cut off. */
   protected warnOfOldData({ nearest }: Client): void {
     if (nearest === undefined || nearest.hadLeader) return;
     const message = `node ${nearest.id} has no leader, so its data may be old`;

@@ -205,7 +205,7 @@ function describeUnserved(node: NodeData, { view }: Facts): Description & Pick<F
     what: `${name} ${progress ? 'answers the leader' : 'runs'}, but ${problem}`,
     next: [
       cause?.hint ?? `raftctl node show ${id}`,
-      ...(hasExpired ? [`restart no node until then: it could not connect to ${name} again`] : []),
+      ...(hasExpired ? [`until then, restart no node: a restarted node cannot connect to ${name}`] : []),
     ],
   };
 }

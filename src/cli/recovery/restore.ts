@@ -68,12 +68,10 @@ export function certificatesCommand(plan: RestorePlan, before: SnapshotFacts['me
  * @param before the members in the snapshot
  */
 export function keptZoneWarning(named: readonly PlacedNode[], before: SnapshotFacts['members']) {
-  const moved = before.filter((old) =>
-    named.some(
-      ({ id, address, zone }) => id === old.id && zone === undefined && hostOf(address) !== hostOf(old.address),
-    ),
-  );
-  const kept = moved.filter(({ zone }) => zone);
+  const kept = before.filter((old) => {
+    const node = named.find(({ id }) => id === old.id);
+    return node && node.zone === undefined && old.zone && hostOf(node.address) !== hostOf(old.address);
+  });
   if (kept.length === 0) return undefined;
   const zones = kept.map(({ id, zone }) => `${id}@${zone}`).join(', ');
   const message = `members on new hosts keep their old zones (${zones}); to change one, write ID=HOST:PORT@ZONE`;

@@ -86,6 +86,7 @@ function saidFacts(context: NodeContext, announcements: Announcements): Map<numb
   const abilities = selfAbilities(context.options);
   const own = { version, clusterId, incarnation, instance, abilities, clockOffsetMs: 0, space: context.space.level };
   const said = new Map<number, SaidFacts>([[self, { ...own, diskFreeBytes: store.status().diskFreeBytes }]]);
+  // A removed node has no link. A learner leaves no tombstone either.
   for (const [id, later] of context.seenInCopy) said.set(id, { clusterId, incarnation: later });
   for (const { id, connected, ...link } of transport.links()) {
     const hasBadCertificate = link.declineCause === DeclineCause.CERTIFICATE;

@@ -176,7 +176,7 @@ export function takeTombstone(txn: StateTxn, id: number): Tombstone | undefined 
   return Tombstone.decode(bytes);
 }
 
-/** Erases the data directory from a tombstone. That voter can then no longer return. */
+/** Clears `instance` in a tombstone, so that the voter cannot return. */
 export function forgetInstance(txn: StateTxn, id: number): void {
   const { member, removedIndex = 0, removedMs = 0 } = takeTombstone(txn, id) ?? {};
   if (member !== undefined) addTombstone(txn, { ...member, instance: undefined }, removedIndex, removedMs);
