@@ -27,8 +27,17 @@ export interface AbortOutcome {
   readonly notedBy: readonly number[];
 }
 
+/** Gets the error each time a stream of events breaks or cannot be reopened. The next event ends the outage. */
+export type OnOutage = (error: RaftctlError) => void;
+
 type ChangeEvents = AsyncGenerator<member.ChangeMembersResponse>;
 type OpenEvents = (node: Connection, signal: AbortSignal) => ChangeEvents;
+
+/** The caller that follows a change. The signal ends its events, not the change. */
+interface Caller {
+  readonly signal: AbortSignal | undefined;
+  readonly onOutage: OnOutage | undefined;
+}
 
 const statusHint = 'raftctl member change status';
 const leaderlessCodes = new Set(['E_NO_LEADER', 'E_NO_QUORUM', 'E_NOT_LEADER', 'E_OUTCOME_UNKNOWN']);
@@ -57,13 +66,13 @@ export class ChangesClient {
   }
 
   /** Yields the state of a change and then its events, until it ends or the signal is aborted. */
-  watch(id = '', signal?: AbortSignal): AsyncGenerator<member.ChangeMembersResponse> {
+  watch(id = '', signal?: AbortSignal, onOutage?: OnOutage): AsyncGenerator<member.ChangeMembersResponse> {
     async function* open(node: Connection, stop: AbortSignal): ChangeEvents {
       for await (const { event } of node.serverStream(Members.watchChange, { id }, Infinity, stop)) {
         if (event !== undefined) yield event;
       }
     }
-    return followLeader(this.context, open, signal);
+    return followLeader(this.context, open, { signal, onOutage });
   }
 
   /**
@@ -138,13 +147,13 @@ export class ChangesClient {
 export async function* changeMembers(
   context: ClientContext,
   request: member.ChangeMembersRequest,
-  signal?: AbortSignal,
+  caller: Caller,
 ): ChangeEvents {
   try {
-    yield* sendChange(context, request, signal);
+    yield* sendChange(context, request, caller);
   } catch (thrown) {
-    if (!isMissingAddress(thrown) || !(await awaitAddresses(context, request, signal))) throw thrown;
-    yield* sendChange(context, request, signal);
+    if (!isMissingAddress(thrown) || !(await awaitAddresses(context, request, caller.signal))) throw thrown;
+    yield* sendChange(context, request, caller);
   }
 }
 
@@ -167,10 +176,10 @@ async function awaitAddresses(context: ClientContext, request: member.ChangeMemb
 }
 
 /** A new leader recognizes the resent request by its id. */
-function sendChange(context: ClientContext, request: member.ChangeMembersRequest, signal?: AbortSignal) {
+function sendChange(context: ClientContext, request: member.ChangeMembersRequest, caller: Caller) {
   if (request.dryRun) return planChange(context, request);
   const open: OpenEvents = (node, stop) => node.serverStream(Members.changeMembers, request, Infinity, stop);
-  return followLeader(context, open, signal, { idempotent: true, requestId: request.requestId });
+  return followLeader(context, open, caller, { idempotent: true, requestId: request.requestId });
 }
 
 /** A dry run has its own method, which viewers may call. */
@@ -187,7 +196,7 @@ async function* planChange(context: ClientContext, change: member.ChangeMembersR
 async function* followLeader(
   context: ClientContext,
   open: OpenEvents,
-  signal?: AbortSignal,
+  { signal, onOutage }: Caller,
   write?: Write,
 ): ChangeEvents {
   let phase: ChangePhase | undefined;
@@ -197,7 +206,9 @@ async function* followLeader(
       const { first, rest } = await callLeader(context, firstEvent(open, signal), write);
       leader = context.directory.leader;
       // `unchanged` is the last event if another caller's change has reached the same target meanwhile.
-      if (phase === undefined || first.plan === undefined || first.unchanged) yield first;
+      if (phase === undefined || first.unchanged) yield first;
+      // The first event of a watch has both the plan and the state. The change may have ended meanwhile.
+      else if (first.phase !== ChangePhase.PLANNED) yield { ...first, plan: undefined };
       phase = first.phase;
       for await (const event of leader === undefined ? rest : streamOfLeader(context, leader, rest)) {
         yield event;
@@ -214,6 +225,7 @@ async function* followLeader(
       }
       if (context.directory.leader === leader) context.directory.leader = undefined;
       context.settings.onRetry?.(thrown);
+      onOutage?.(thrown);
     }
   }
 }

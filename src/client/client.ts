@@ -9,7 +9,7 @@ import * as nodes from '../gen/raftctl/v1/node.js';
 import * as proposal from '../gen/raftctl/v1/proposal.js';
 import * as snapshot from '../gen/raftctl/v1/snapshot.js';
 import { type BootstrapPlan, type BootstrapResult, bootstrap } from './bootstrap.js';
-import { ChangesClient, changeMembers } from './changes-client.js';
+import { ChangesClient, changeMembers, type OnOutage } from './changes-client.js';
 import {
   type ClusterSight,
   type ClusterView,
@@ -168,8 +168,9 @@ export class Client {
   changeMembers(
     request: member.ChangeMembersRequest,
     signal?: AbortSignal,
+    onOutage?: OnOutage,
   ): AsyncGenerator<member.ChangeMembersResponse> {
-    return changeMembers(this.#context, request, signal);
+    return changeMembers(this.#context, request, { signal, onOutage });
   }
 
   /** Sets the name, address, zone or priority of a member. */

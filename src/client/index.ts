@@ -47,6 +47,7 @@ export type {
 export { CommandKind, type ProposeResponse } from '../gen/raftctl/v1/proposal.js';
 export type { RegisterExpectation } from '../gen/raftctl/v1/register.js';
 export type { SaveSnapshotResponse } from '../gen/raftctl/v1/snapshot.js';
+export type { OnOutage } from './changes-client.js';
 export { Client, createClient, type LeaderSight } from './client.js';
 export type { ClusterSight, ClusterView, ClusterWatchOptions, NodeView, Stranger } from './cluster-view.js';
 export type { BatchItem, BatchOutcome } from './propose-stream.js';

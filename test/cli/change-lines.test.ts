@@ -82,6 +82,17 @@ describe('a change without a terminal', () => {
     expect(heartbeatLine(progress.advance(catchingUp(1100), 41_000), 41_000)).not.toContain('no progress');
   });
 
+  test('replaces the outdated figures while no leader reports, as a terminal does', () => {
+    const progress = watched(catchingUp(1204));
+    progress.lose('no leader');
+    const notice = 'no contact with a leader, but the change may continue';
+    for (const text of [heartbeatLine(progress, 41_000), changeBlock(progress, 41_000, terminal).join('\n')]) {
+      expect(text).toContain(notice);
+      expect(text).not.toContain('lag 1204');
+    }
+    expect(heartbeatLine(progress.advance(catchingUp(1100), 42_000), 42_000)).toContain('lag 1100');
+  });
+
   test('counts the snapshot that the leader is writing as progress', () => {
     const writing = (mebibytes: number) => {
       const four = { id: 4, match: 0, lag: 2000, state: 'probe', snapshotBytesWritten: mebibytes * 1024 ** 2 };

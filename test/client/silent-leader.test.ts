@@ -108,3 +108,40 @@ test.each([ChangePhase.DONE, ChangePhase.ABORTED])(
     expect((await events.next()).done).toBe(true);
   },
 );
+
+describe('a watch of a change that loses its leader', () => {
+  const lost = new RaftctlError('E_OUTCOME_UNKNOWN', 'the leadership was lost', { retryable: true });
+
+  /** The first stream breaks while the change catches up. The second finds it in this phase. */
+  function resumeIn(phase: ChangePhase): void {
+    let opens = 0;
+    nodes[0].onStream('watchChange', async function* () {
+      const isFirst = ++opens === 1;
+      yield {
+        event: ChangeMembersResponse.fromPartial({ phase: isFirst ? ChangePhase.CATCHING_UP : phase, plan: {} }),
+      };
+      if (isFirst) yield lost;
+    });
+  }
+
+  test.each([ChangePhase.DONE, ChangePhase.ABORTED, ChangePhase.JOINT])(
+    'reports the phase %i that the change has reached meanwhile, and the plan only once',
+    async (phase) => {
+      resumeIn(phase);
+      const seen = [];
+      for await (const event of client.changes.watch('change')) seen.push([event.phase, event.plan !== undefined]);
+      expect(seen).toEqual([
+        [ChangePhase.CATCHING_UP, true],
+        [phase, false],
+      ]);
+    },
+  );
+
+  test('reports the outage between the events', async () => {
+    resumeIn(ChangePhase.DONE);
+    const seen: unknown[] = [];
+    const events = client.changes.watch('change', undefined, ({ code }) => seen.push(code));
+    for await (const { phase } of events) seen.push(phase);
+    expect(seen).toEqual([ChangePhase.CATCHING_UP, lost.code, ChangePhase.DONE]);
+  });
+});

@@ -25,7 +25,7 @@ export default class MemberChangeWatch extends ClusterCommand<typeof MemberChang
       return changeStatusOutput(before, this.tableOptions.width);
     }
     const reporting = { quiet: this.quiet, verbose: this.verbose, format: this.format };
-    await followChange((signal) => client.changes.watch(before.id, signal), {
+    await followChange((...caller) => client.changes.watch(before.id, ...caller), {
       id: before.id,
       report: reportFor(before.id, reporting, process.stderr, process.env),
       wait: true,

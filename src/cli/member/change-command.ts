@@ -69,7 +69,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     if (this.verbose) this.progress(`request ${request.requestId}`);
     this.#startHint = await checkNewNodes(client, request);
     const asked = request.dryRun ? request : { ...request, refuseWarnings: !(await this.#isConfirmed(request)) };
-    const { plan, last, detached } = await this.#follow((signal) => client.changeMembers(asked, signal), request);
+    const { plan, last, detached } = await this.#follow((...caller) => client.changeMembers(asked, ...caller), request);
     if (last === undefined) throw new RaftctlError('E_CONN_TIMEOUT', 'timed out waiting for the plan');
     if (plan === undefined) return this.#fromRecord(request.requestId, detached);
     const data = toChangeData(plan, last, request);
@@ -81,7 +81,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
   protected async resume({ id, request, from, to }: ChangeRecord): Promise<Output> {
     const client = await this.connect();
     const asked = { requestId: id, dryRun: false, explicitLeave: request?.explicitLeave ?? false };
-    const { plan, last, detached } = await this.#follow((signal) => client.changes.watch(id, signal), asked);
+    const { plan, last, detached } = await this.#follow((...caller) => client.changes.watch(id, ...caller), asked);
     if (plan === undefined || last === undefined) return this.#fromRecord(id, detached);
     return this.#ended(toChangeData({ ...plan, from, to }, last, request ?? {}), detached);
   }

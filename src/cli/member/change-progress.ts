@@ -16,6 +16,8 @@ export class ChangeProgress {
   readonly seen: { readonly phase: string; text: string; readonly startMs: number }[] = [];
   /** Why the change is blocked, if it is. */
   obstacle: string | undefined;
+  /** Why no leader reports the change. The other fields are then outdated. */
+  outage: string | undefined;
   catchUp: readonly CatchUpView[] = [];
   quorums: readonly QuorumAcks[] = [];
   /** Time of the last progress. */
@@ -33,7 +35,12 @@ export class ChangeProgress {
     return this.obstacle !== undefined || this.seen.some(({ phase }) => phase !== 'planned');
   }
 
+  lose(cause: string): void {
+    this.outage = `no contact with a leader, but the change may continue: ${cause}`;
+  }
+
   advance(event: ChangeMembersResponse, nowMs: number): this {
+    this.outage = undefined;
     const phase = phaseNames[event.phase];
     const text = eventText(event);
     const current = this.seen.at(-1);
@@ -96,7 +103,7 @@ const labels: Readonly<Record<string, string>> = {
 /** The past, current and coming phases as lines for a terminal, wrapped to its width. */
 export function changeBlock(progress: ChangeProgress, nowMs: number, terminal: { width: number; unicode: boolean }) {
   const { width, unicode } = terminal;
-  const { plan, seen, obstacle } = progress;
+  const { plan, seen, obstacle, outage } = progress;
   const id = escapeControl(progress.id);
   const sign = unicode ? signs.unicode : signs.ascii;
   const row = (mark: string, phase: string, text: string, time = '') => {
@@ -111,7 +118,8 @@ export function changeBlock(progress: ChangeProgress, nowMs: number, terminal: {
     if (hasEnded(phase)) lines.push(row(phase === 'failed' ? sign.waits : sign.past, phase, text));
     else lines.push(row(next ? past : sign.now, phase, text, formatDuration((next?.startMs ?? nowMs) - startMs)));
   }
-  if (!hasEnded(seen.at(-1)?.phase ?? '')) {
+  if (outage !== undefined) lines.push(row(sign.waits, 'unknown', outage));
+  else if (!hasEnded(seen.at(-1)?.phase ?? '')) {
     const bars = progress.catchUp.map((node) => catchUpText(node, progress, unicode));
     for (const line of [...bars, ...progress.quorums.map(quorumText)])
       lines.push(alignRight(textIndent + line, '', width));
@@ -132,6 +140,7 @@ export function phaseLine(phase: string, text: string): string {
 
 /** A periodic line for logs: lag, missing acknowledgements, and time without progress. */
 export function heartbeatLine(progress: ChangeProgress, nowMs: number): string {
+  if (progress.outage !== undefined) return phaseLine('unknown', progress.outage);
   const parts = progress.catchUp.map((node) => `${nameOf(node.id, progress)} ${catchUpNumbers(node)}`);
   parts.push(...progress.quorums.map(quorumText));
   if (progress.obstacle !== undefined) parts.push(progress.obstacle);

@@ -1,4 +1,4 @@
-import type { ChangeMembersRequest, ChangeMembersResponse, ChangePlan } from '../../client/index.js';
+import type { ChangeMembersRequest, ChangeMembersResponse, ChangePlan, OnOutage } from '../../client/index.js';
 import { phaseNames } from '../../client/wire-names.js';
 import { INTERRUPTED_EXIT } from '../terminal/interrupted.js';
 import { isUtf8 } from '../terminal/style.js';
@@ -29,7 +29,7 @@ interface FollowOptions {
  * @returns the plan, the last event, and in `detached` whether the change is still in progress
  */
 export async function followChange(
-  open: (signal: AbortSignal) => AsyncIterable<ChangeMembersResponse>,
+  open: (signal: AbortSignal, onOutage: OnOutage) => AsyncIterable<ChangeMembersResponse>,
   options: FollowOptions,
 ) {
   const { report, wait, waitTimeoutMs, restsIn } = options;
@@ -49,7 +49,7 @@ export async function followChange(
   let timer = setTimeout(() => stop.abort(), Math.max(waitTimeoutMs, beginTimeoutMs));
   let plan: ChangePlan | undefined;
   try {
-    for await (const event of open(stop.signal)) {
+    for await (const event of open(stop.signal, ({ message }) => report.lose(message))) {
       last = event;
       if (!hasBegun && phaseNames[event.phase] !== 'planned') {
         hasBegun = true;
@@ -100,6 +100,8 @@ function eventDocuments({ changeId, phase, text, catchUp }: ChangeMembersRespons
 /** Shows the progress of a change. */
 interface ChangeReport {
   see(event: ChangeMembersResponse): void;
+  /** Shows that no leader reports the change, until the next event. */
+  lose(cause: string): void;
   /** Stops updating. The phases stay on the screen if the change has started. */
   end(): void;
 }
@@ -121,7 +123,7 @@ export function reportFor(
   stream: ReportStream,
   env: NodeJS.ProcessEnv,
 ): ChangeReport {
-  if (quiet) return { see() {}, end() {} };
+  if (quiet) return { see() {}, lose() {}, end() {} };
   const drawn = stream.isTTY === true && env['TERM'] !== 'dumb' && !env['CI'] && !verbose && format !== 'ndjson';
   const progress = new ChangeProgress(id, performance.now());
   return drawn ? blockReport(progress, stream, isUtf8(env)) : lineReport(progress, stream);
@@ -141,7 +143,7 @@ function lineReport(progress: ChangeProgress, stream: ReportStream): ChangeRepor
     timer.refresh();
     stream.write(`${line}\n`);
   };
-  return { see, end: () => clearInterval(timer) };
+  return { see, lose: (cause) => progress.lose(cause), end: () => clearInterval(timer) };
 }
 
 function blockReport(progress: ChangeProgress, stream: ReportStream, unicode: boolean): ChangeReport {
@@ -163,6 +165,7 @@ function blockReport(progress: ChangeProgress, stream: ReportStream, unicode: bo
       progress.advance(event, performance.now());
       draw();
     },
+    lose: (cause) => progress.lose(cause),
     end() {
       clearInterval(timer);
       if (height > 0) replace(progress.hasStarted ? block() : []);

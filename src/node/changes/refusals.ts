@@ -52,11 +52,16 @@ export function requireNoActiveChange(running: ChangeRecord | undefined, absent:
 }
 
 /** The error for an abort that comes too late. */
-export function tooLate({ id, result, phase }: ChangeRecord): RaftctlError {
+export function tooLate({ id, result, phase, text }: ChangeRecord): RaftctlError {
   const state = result === ChangeResult.RUNNING ? ChangePhase[phase] : ChangeResult[result];
-  const message = `change ${id} can no longer be aborted: it is ${state.toLowerCase()}`;
-  const details = result === ChangeResult.ABORTED ? {} : { hint: `raftctl member change revert ${id}` };
-  return new RaftctlError('E_CONFLICT', message, details);
+  const verb = result === ChangeResult.FAILED ? 'has' : 'is';
+  const message = `change ${id} can no longer be aborted: it ${verb} ${state.toLowerCase()}`;
+  if (result === ChangeResult.ABORTED) return new RaftctlError('E_CONFLICT', message);
+  // A failed change may have left nothing to undo, or a recovery may have replaced its members.
+  if (result === ChangeResult.FAILED) {
+    return new RaftctlError('E_CONFLICT', message, { facts: [text], hint: `raftctl member change status ${id}` });
+  }
+  return new RaftctlError('E_CONFLICT', message, { hint: `raftctl member change revert ${id}` });
 }
 
 /** The error for promoting a change that is not waiting for it. */

@@ -59,5 +59,10 @@ describe('a change that waits for a new voter, while one of five voters is dead,
     const text = expect.stringMatching(/^node 2, 5 has made no progress .* the voters stay as they are$/);
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.FAILED, text });
     expect(shape(leader)).toBe('12345//6/');
+    await expect(leader.node.abortChange({ id, reason: '', by: '' })).rejects.toMatchObject({
+      message: `change ${id} can no longer be aborted: it has failed`,
+      facts: [text],
+      hint: `raftctl member change status ${id}`,
+    });
   });
 });
