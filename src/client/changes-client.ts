@@ -175,10 +175,24 @@ async function awaitAddresses(context: ClientContext, request: member.ChangeMemb
   return false;
 }
 
-/** A new leader recognizes the resent request by its id. */
+/**
+ * A new leader recognizes the resent request by its id. It does not know a request that joined another caller's change.
+ * So the retry names that change, or it would begin the change again after an abort.
+ */
 function sendChange(context: ClientContext, request: member.ChangeMembersRequest, caller: Caller) {
   if (request.dryRun) return planChange(context, request);
-  const open: OpenEvents = (node, stop) => node.serverStream(Members.changeMembers, request, Infinity, stop);
+  let joinedChangeId: string | undefined;
+  async function* open(node: Connection, stop: AbortSignal): ChangeEvents {
+    for await (const event of node.serverStream(
+      Members.changeMembers,
+      { ...request, joinedChangeId },
+      Infinity,
+      stop,
+    )) {
+      if (event.changeId !== request.requestId) joinedChangeId = event.changeId;
+      yield event;
+    }
+  }
   return followLeader(context, open, caller, { idempotent: true, requestId: request.requestId });
 }
 

@@ -51,6 +51,12 @@ describe('a change on a terminal', () => {
     ]);
   });
 
+  test('does not tick off a phase that an abort has interrupted', () => {
+    const progress = watched(catchingUp(1204), event(ChangePhase.ABORTING, ''), event(ChangePhase.ABORTED, ''));
+    const rows = changeBlock(progress, 3000, terminal).slice(1);
+    expect(rows.map((row) => row.slice(2, 13).trim())).toEqual(['! catch up', '✔ roll back', '✔ aborted']);
+  });
+
   test('shows no coming phases at the end', () => {
     const lines = changeBlock(watched(...storyOf()), 6000, terminal);
     expect(lines.at(-1)).toBe('  ✔ done           done');

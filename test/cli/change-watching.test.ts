@@ -75,7 +75,8 @@ describe('member change status', () => {
     nodes[2].on('getChange', () => ({ ...stuckChange(), fromLeader: false }));
     const run = await status();
     expect(run.exitCode).toBe(5);
-    expect(run.stdout).toContain('no leader answers: acknowledgements are unknown');
+    expect(run.stdout).toContain('no leader answers: acknowledgements are unknown, and this may be outdated');
+    expect(run.stdout).toContain('seems stuck, nothing moved');
   });
 
   test('is shown again with --watch until the change has ended', async () => {

@@ -2,6 +2,7 @@ import { getEventListeners } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { type Client, type ClientOptions, createClient } from '../../src/client/library/index.js';
+import { CertificateAuthority } from '../../src/credentials/index.js';
 import { afterThisTest } from '../clean-up.js';
 import { RunningDaemons } from '../daemon/running-daemons.js';
 
@@ -152,6 +153,13 @@ test('a signal ends calls and streams, and close ends the rest', async () => {
   await expect(write).rejects.toMatchObject({ code: 'E_STOPPED', changed: 'unknown' });
   expect(await rest).toEqual([]);
   await expect(client.leader()).rejects.toMatchObject({ code: 'E_STOPPED', changed: 'no' });
+});
+
+test('an expired certificate is named at once, because the nodes would only close the connection', () => {
+  const times = { notBefore: new Date('2020-01-01'), notAfter: new Date('2020-01-02') };
+  const tls = CertificateAuthority.create({ name: 'ca', ...times }).issue({ name: 'ops', ...times });
+  const message = expect.stringContaining('options.tls.cert has expired on Jan  2');
+  expect(() => open({ endpoints: ['127.0.0.1:1'], tls })).toThrow(expect.objectContaining({ code: 'E_TLS', message }));
 });
 
 describe('from plain JavaScript', () => {

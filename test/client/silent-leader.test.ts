@@ -2,7 +2,12 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Client, createClient } from '../../src/client/index.js';
 import { PeerLink } from '../../src/gen/raftctl/v1/cluster.js';
-import { ChangeMembersResponse, ChangePhase, ListMembersResponse } from '../../src/gen/raftctl/v1/member.js';
+import {
+  ChangeMembersRequest,
+  ChangeMembersResponse,
+  ChangePhase,
+  ListMembersResponse,
+} from '../../src/gen/raftctl/v1/member.js';
 import { errorOf, type FakeNode, startTrio, withoutLeader } from './fake-node.js';
 
 const unknownToken = new RaftctlError('E_PERMISSION', 'the token is not one that this node knows');
@@ -109,7 +114,7 @@ test.each([ChangePhase.DONE, ChangePhase.ABORTED])(
   },
 );
 
-describe('a watch of a change that loses its leader', () => {
+describe('a caller that follows a change and loses the leader', () => {
   const lost = new RaftctlError('E_OUTCOME_UNKNOWN', 'the leadership was lost', { retryable: true });
 
   /** The first stream breaks while the change catches up. The second finds it in this phase. */
@@ -136,6 +141,19 @@ describe('a watch of a change that loses its leader', () => {
       ]);
     },
   );
+
+  test.each([
+    ['mine', undefined],
+    ['theirs', 'theirs'],
+  ])('names the change %s in its retry only if another caller began it', async (changeId, named) => {
+    const joined: (string | undefined)[] = [];
+    nodes[0].onStream('changeMembers', async function* ({ joinedChangeId }: ChangeMembersRequest) {
+      yield ChangeMembersResponse.create({ changeId, phase: ChangePhase.CATCHING_UP });
+      if (joined.push(joinedChangeId) === 1) yield lost;
+    });
+    for await (const _ of client.changeMembers(ChangeMembersRequest.create({ requestId: 'mine' })));
+    expect(joined).toEqual([undefined, named]);
+  });
 
   test('reports the outage between the events', async () => {
     resumeIn(ChangePhase.DONE);

@@ -120,6 +120,7 @@ export const wallClockFiles: Readonly<Record<string, string>> = {
   'commands/history.ts': 'how long the current leader has led',
   'src/cli/member/change-status.ts': 'age of a recorded change',
   'src/cli/command/credential-files.ts': 'validity of a certificate',
+  'src/client/library/client.ts': 'validity of a certificate',
   'src/client/routing/connection.ts': 'gRPC takes deadlines by the wall clock',
   'src/client/routing/download.ts': 'gRPC takes deadlines by the wall clock',
   'src/client/cluster-view.ts': 'notices that a clock has jumped during a watch',

@@ -176,7 +176,7 @@ export const areas: readonly Area[] = [
   },
   {
     path: 'src/client',
-    areas: { 'src/base': any, 'src/gen': any },
+    areas: { 'src/base': any, 'src/gen': any, 'src/credentials': any },
     packages: ['@grpc/grpc-js', '@bufbuild/protobuf', 'node:*'],
     forbiddenGlobals: ['console'],
   },

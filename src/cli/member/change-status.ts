@@ -53,7 +53,9 @@ function stuckError(record: ChangeRecord, data: ChangeStatusData): RaftctlError 
   const nodes = (hasQuorum ? behind : missing).map((id) => nodeName(record, id)).join(', ');
   const cause = nodes === '' ? '' : `: it waits for ${nodes}`;
   const facts = [...data.advice, ...abortObstacleFacts(data)];
-  return new RaftctlError('E_CHANGE_STUCK', `change ${data.id} is stuck${cause}`, { facts });
+  // Behind a cut, the change may have ended long ago.
+  const verdict = data.fromLeader ? 'is stuck' : 'seems stuck from here';
+  return new RaftctlError('E_CHANGE_STUCK', `change ${data.id} ${verdict}${cause}`, { facts });
 }
 
 function abortObstacleFacts({ abortRequested, abortObstacle }: ChangeStatusData): string[] {
@@ -85,7 +87,7 @@ export function changeStatusOutput(data: ChangeStatusData, width: number | undef
   if (abortRequested && running) lines.push(`  abort requested${because(data.abortReason)}`);
   lines.push(...data.quorums.map((set) => `  ${quorumText(set)}`));
   lines.push(...data.catchUp.map((node) => `  ${escapeControl(node.name)}  ${node.state}  ${catchUpNumbers(node)}`));
-  if (running && !fromLeader) lines.push('  no leader answers: acknowledgements are unknown');
+  if (running && !fromLeader) lines.push('  no leader answers: acknowledgements are unknown, and this may be outdated');
   lines.push(...advice.map((sentence) => `  do: ${escapeControl(sentence)}`));
   if (running && !canAbort && !abortRequested && abortObstacle !== null)
     lines.push(`  cannot be aborted now: ${escapeControl(abortObstacle)}`);
@@ -114,10 +116,13 @@ function shortSets({ voters, learners }: ChangeRecordData['from']): string {
   return `${voters.join(',')}${learners.length === 0 ? '' : ` +${learners.join(',')}`}`;
 }
 
-function stateText({ result, phase, stuck, stillMs, startedAt, endedAt, configIndexAfter }: ChangeStatusData): string {
+function stateText(data: ChangeStatusData): string {
+  const { result, phase, stuck, stillMs, startedAt, endedAt, configIndexAfter, fromLeader } = data;
   if (result === 'running') {
     const since = `${phase} for ${age(startedAt)}`;
-    return stuck ? `${since}: stuck, nothing moved for ${formatDuration(stillMs)}` : since;
+    return stuck
+      ? `${since}: ${fromLeader ? 'stuck' : 'seems stuck'}, nothing moved for ${formatDuration(stillMs)}`
+      : since;
   }
   const at = configIndexAfter === null ? '' : ` @${configIndexAfter}`;
   const took = endedAt === null ? '' : ` after ${formatDuration(Date.parse(endedAt) - Date.parse(startedAt))}`;

@@ -1,5 +1,6 @@
 import { createSecureContext } from 'node:tls';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
+import { checkCertifiedKey } from '../../credentials/index.js';
 import { EventType } from '../../gen/raftctl/v1/history.js';
 import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
 import type { BootstrapNode, BootstrapPlan, BootstrapResult } from '../bootstrap.js';
@@ -43,7 +44,7 @@ import type {
 import { toClusterStatus, toConfiguration, toEvent, toMember, toNodeStatus, toPlan } from './results.js';
 import { Runner } from './runner.js';
 
-/** Creates a client, which connects on its first call. @throws RaftctlError E_USAGE for bad options */
+/** Creates a client, which connects on its first call. @throws RaftctlError E_USAGE for bad options, E_TLS for an expired certificate */
 export function createClient(options: ClientOptions): Client {
   checkOptions(options, 'options');
   if (options.endpoints.length === 0) throw usageError("options.endpoints needs an address, such as '127.0.0.1:7401'");
@@ -334,4 +335,7 @@ function checkTls(tls: TlsOptions): void {
   } catch (thrown) {
     throw usageError(`options.tls cannot be used: ${messageOf(thrown)}`);
   }
+  // A node closes the connection of an expired certificate without a reason.
+  if (cert && key)
+    checkCertifiedKey({ name: 'options.tls.cert', bytes: cert }, { name: 'options.tls.key', bytes: key }, Date.now());
 }

@@ -1,5 +1,5 @@
 import { majority } from '../../base/majority.js';
-import { formatDuration } from '../../base/words.js';
+import { formatDuration, nodeList } from '../../base/words.js';
 import type { CatchUp, ChangeRecord } from '../../gen/raftctl/v1/member.js';
 import { sparesOf, wayOf } from '../../membership/index.js';
 import type { NodeContext } from '../context.js';
@@ -89,14 +89,15 @@ export class CatchUpWatch {
     const causeOf = (node: CatchUp) =>
       keepsFailing(node.id) ? noSnapshot : stallCause(node, this.context.linkTo(node.id));
     const causes = stalled.map((node) => `node ${node.id}: ${causeOf(node)}`);
+    const [has, is, it] = ids.length === 1 ? ['has', 'is', 'it'] : ['have', 'are', 'they'];
     const why =
       stalled.length > 0
-        ? `has made no progress for ${formatDuration(stallMs)} (${causes.join('; ')})`
-        : `is not ready after ${failing[0]?.rounds} rounds of catching up, the last one of ${failing[0]?.roundMs} ms: it cannot keep up with the writes`;
+        ? `${has} made no progress for ${formatDuration(stallMs)} (${causes.join('; ')})`
+        : `${is} not ready after ${failing[0]?.rounds} rounds of catching up, the last one of ${failing[0]?.roundMs} ms: ${it} cannot keep up with the writes`;
     const consequence = ids.every((id) => applied.confState.learners.includes(id))
       ? `${ids.length === 1 ? 'it stays a learner and does' : 'they stay learners and do'} not vote`
       : 'the voters stay as they are';
-    return `node ${ids.join(', ')} ${why}; ${consequence}`;
+    return `${nodeList(ids)} ${why}; ${consequence}`;
   }
 
   /** The nodes of a group that the change cannot do without, if it gives up on the whole group. */

@@ -3,6 +3,7 @@ import {
   type ChangeMembersRequest,
   ChangePlan,
   type ChangeRecord,
+  ChangeResult,
   type GetChangeResponse,
 } from '../../gen/raftctl/v1/member.js';
 import type { CallOptions } from '../api.js';
@@ -23,6 +24,7 @@ import {
   requireJoinable,
   requirePlan,
   requireSameChange,
+  requireSameTarget,
   sameChange,
 } from './planning.js';
 import { isPaused, requireNoChange, waitLimits } from './refusals.js';
@@ -61,15 +63,17 @@ export class MembershipChanges {
    * @throws RaftctlError E_NOT_LEADER, E_USAGE, E_CONFLICT, E_CHANGE_RUNNING, E_REFUSED, E_NO_SPACE before anything
    * is changed; E_CHANGE_FAILED if a new voter did not catch up; E_OUTCOME_UNKNOWN if the leadership was lost
    */
-  async *change(request: ChangeMembersRequest, call: CallOptions = {}): ChangeStream {
+  async *change({ joinedChangeId, ...request }: ChangeMembersRequest, call: CallOptions = {}): ChangeStream {
     const { context, records, events } = this;
     const id = request.requestId || Math.floor(context.options.random() * 2 ** 52).toString(16);
     // Any node can answer the retry of a change that has ended.
     if (request.dryRun || !records.hasEnded(id)) await context.untilLeaderReady(waitLimits(call));
     const known = records.find(id);
     requireSameChange(known, request);
-    if (known !== undefined && !request.dryRun) return yield* events.answerRetry(known, call);
-    const other = this.equivalentChange(request);
+    const joined = joinedChangeId ? records.require(joinedChangeId) : undefined;
+    requireSameTarget(joined, request);
+    if (known !== undefined && joined === undefined && !request.dryRun) return yield* events.answerRetry(known, call);
+    const other = joined ?? this.equivalentChange(request);
     if (other !== undefined) {
       if (request.dryRun) yield events.planned(planOf(other));
       else yield* this.join(other, id, request, call);
@@ -141,11 +145,12 @@ export class MembershipChanges {
     return found;
   }
 
-  /** Follows another caller's change. Then records the request, so that a late retry cannot undo a later change. */
+  /** Follows another caller's change. If it succeeds, records the request, so that a retry cannot undo a later change. */
   private async *join(other: ChangeRecord, id: string, request: ChangeMembersRequest, call: CallOptions): ChangeStream {
     yield* this.events.resume(other, call);
-    if (!this.records.hasEnded(other.id) || call.signal?.aborted) return;
-    const { to, configIndex, updatedMs, members } = this.records.require(other.id);
+    const ended = this.records.find(other.id);
+    if (ended?.result !== ChangeResult.DONE || this.records.find(id) !== undefined || call.signal?.aborted) return;
+    const { to, configIndex, updatedMs, members } = ended;
     const plan = ChangePlan.fromPartial({ from: to, to, configIndex, members });
     const record = newChange(id, request, { plan, unchanged: true }, updatedMs);
     await this.proposing.proposeControl({ $case: 'beginChange', value: { record } }, call).catch((thrown) => {

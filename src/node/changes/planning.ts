@@ -120,6 +120,12 @@ export function requireSameChange(known: ChangeRecord | undefined, request: Chan
   throw new RaftctlError('E_CONFLICT', `request ${known.id} was a different change: use a new request id`);
 }
 
+/** @throws RaftctlError E_CONFLICT if the request cannot have joined this change */
+export function requireSameTarget(joined: ChangeRecord | undefined, request: ChangeMembersRequest): void {
+  if (joined === undefined || hasSameTarget(joined, request)) return;
+  throw new RaftctlError('E_CONFLICT', `change ${joined.id} has a different target: leave out joined_change_id`);
+}
+
 /** For a request that joins a change. @throws RaftctlError E_CHANGE_RUNNING if the change would ignore an option */
 export function requireJoinable(record: ChangeRecord, request: ChangeMembersRequest): void {
   const flags = differingOptions(record, request).join(' and ');

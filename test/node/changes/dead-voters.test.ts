@@ -56,7 +56,7 @@ describe('a change that waits for a new voter, while one of five voters is dead,
   it('fails if a second voter stays dead, and names both', async () => {
     await cluster.crash(2);
     await cluster.start(6);
-    const text = expect.stringMatching(/^node 2, 5 has made no progress .* the voters stay as they are$/);
+    const text = expect.stringMatching(/^nodes 2, 5 have made no progress .* the voters stay as they are$/);
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.FAILED, text });
     expect(shape(leader)).toBe('12345//6/');
     await expect(leader.node.abortChange({ id, reason: '', by: '' })).rejects.toMatchObject({

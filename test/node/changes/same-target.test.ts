@@ -48,6 +48,43 @@ describe('several callers with the same target', () => {
     expect(shape(leader)).toBe('123///');
   });
 
+  it('learn of an abort if they retry after it, and do not begin the change again', async () => {
+    const leader = await leaderBeside();
+    const id = await begin(leader, four, ChangePhase.CATCHING_UP);
+    await leader.node.abortChange({ id, reason: '', by: '' });
+    await ended(cluster, id);
+    await cluster.start(4);
+    const events = await change(leader, { ...four, requestId: 'second', joinedChangeId: id });
+    expect(events.at(-1)).toMatchObject({ changeId: id, phase: ChangePhase.ABORTED });
+    expect([shape(leader), leader.node.listChanges(0).length]).toEqual(['123///', 1]);
+  });
+
+  it('are not told that an aborted change has left nothing to change', async () => {
+    const leader = await leaderBeside();
+    const id = await begin(leader, four, ChangePhase.CATCHING_UP);
+    const second = { ...four, requestId: 'second' };
+    const following = change(leader, second);
+    await leader.node.abortChange({ id, reason: '', by: '' });
+    expect((await following).at(-1)).toMatchObject({ changeId: id, phase: ChangePhase.ABORTED });
+    await cluster.start(4);
+    expect((await change(leader, second)).at(-1)).toMatchObject({ changeId: 'second', unchanged: false });
+    expect(shape(leader)).toBe('1234///');
+  });
+
+  it('get the result and the configuration of their change, even if a later one has undone it', async () => {
+    const leader = await leaderBeside(4);
+    const { changeId, configIndex } = (await change(leader, four)).at(-1)!;
+    await change(leader, { voters: sets(1, 2, 3) });
+    const retry = { ...four, requestId: 'second', joinedChangeId: changeId };
+    expect((await change(leader, retry)).at(-1)).toMatchObject({
+      phase: ChangePhase.DONE,
+      configIndex,
+      confState: { voters: [1, 2, 3, 4] },
+    });
+    expect(shape(leader)).toBe('123///');
+    await expect(change(leader, { ...retry, voters: sets(1, 2) })).rejects.toMatchObject({ code: 'E_CONFLICT' });
+  });
+
   it('fail together', async () => {
     const leader = await leaderBeside();
     const one = change(leader, { ...four, stallMs: 50 });
