@@ -177,20 +177,23 @@ async function awaitAddresses(context: ClientContext, request: member.ChangeMemb
 
 /**
  * A new leader recognizes the resent request by its id. It does not know a request that joined another caller's change.
- * So the retry names that change, or it would begin the change again after an abort.
+ * So a retry says what may have happened before. Otherwise it would begin the change again after an abort.
  */
 function sendChange(context: ClientContext, request: member.ChangeMembersRequest, caller: Caller) {
   if (request.dryRun) return planChange(context, request);
   let joinedChangeId: string | undefined;
+  /** Counts the attempts that no node has refused. */
+  let sent = 0;
   async function* open(node: Connection, stop: AbortSignal): ChangeEvents {
-    for await (const event of node.serverStream(
-      Members.changeMembers,
-      { ...request, joinedChangeId },
-      Infinity,
-      stop,
-    )) {
-      if (event.changeId !== request.requestId) joinedChangeId = event.changeId;
-      yield event;
+    const attempt = { ...request, joinedChangeId, answerLost: sent++ > 0 || undefined };
+    try {
+      for await (const event of node.serverStream(Members.changeMembers, attempt, Infinity, stop)) {
+        if (event.changeId !== request.requestId) joinedChangeId = event.changeId;
+        yield event;
+      }
+    } catch (thrown) {
+      if (thrown instanceof RaftctlError && thrown.changed === 'no') sent--;
+      throw thrown;
     }
   }
   return followLeader(context, open, caller, { idempotent: true, requestId: request.requestId });

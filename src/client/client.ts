@@ -176,7 +176,7 @@ export class Client {
   /** Sets the name, address, zone or priority of a member. */
   updateMember(request: member.UpdateMemberRequest): Promise<member.UpdateMemberResponse> {
     const attempt = unary(member.MemberServiceService.updateMember, request);
-    return callLeader(this.#context, attempt, { idempotent: true, hint: 'raftctl member list' });
+    return callLeader(this.#context, attempt, { idempotent: false, hint: 'raftctl member list' });
   }
 
   /** Transfers the leadership, by default to the best voter. */
@@ -201,20 +201,20 @@ export class Client {
   /** Makes a node give up the leadership and stop campaigning. Resolves when it has no calls in flight. */
   drain(id: number): Promise<nodes.DrainResponse> {
     const attempt = unary(nodes.NodeServiceService.drain, { nodeId: id });
+    // A retry may override a later undrain. That is the safe side, because the caller is about to stop the node.
     return callNode(this.#context, id, attempt, { idempotent: true, hint: `raftctl node drain ${id}` });
   }
 
   /** Returns a drained node to service. */
   undrain(id: number): Promise<nodes.UndrainResponse> {
     const attempt = unary(nodes.NodeServiceService.undrain, { nodeId: id });
-    return callNode(this.#context, id, attempt, { idempotent: true, hint: `raftctl node undrain ${id}` });
+    return callNode(this.#context, id, attempt, { idempotent: false, hint: 'raftctl status' });
   }
 
   /** Pauses or resumes campaigning on a node. A leader transfers the leadership before it pauses. */
   setElections(id: number, paused: boolean): Promise<nodes.SetElectionsResponse> {
     const attempt = unary(nodes.NodeServiceService.setElections, { nodeId: id, paused });
-    const hint = `raftctl node election ${paused ? 'pause' : 'resume'} ${id}`;
-    return callNode(this.#context, id, attempt, { idempotent: true, hint });
+    return callNode(this.#context, id, attempt, { idempotent: false, hint: 'raftctl status' });
   }
 
   /** The settings of one node, and the end of the log of its process. Needs the role operator, but no quorum. */

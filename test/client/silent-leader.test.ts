@@ -7,6 +7,7 @@ import {
   ChangeMembersResponse,
   ChangePhase,
   ListMembersResponse,
+  UpdateMemberRequest,
 } from '../../src/gen/raftctl/v1/member.js';
 import { errorOf, type FakeNode, startTrio, withoutLeader } from './fake-node.js';
 
@@ -155,6 +156,21 @@ describe('a caller that follows a change and loses the leader', () => {
     expect(joined).toEqual([undefined, named]);
   });
 
+  test.each([
+    ['unknown', true],
+    ['no', undefined],
+  ] as const)('tells its retry whether the request may have arrived: changed is %s', async (changed, expected) => {
+    const flags: (boolean | undefined)[] = [];
+    nodes[0].onStream('changeMembers', async function* ({ answerLost }: ChangeMembersRequest) {
+      const done = ChangeMembersResponse.create({ phase: ChangePhase.DONE });
+      yield flags.push(answerLost) === 1
+        ? new RaftctlError('E_NO_LEADER', 'not now', { changed, retryable: true })
+        : done;
+    });
+    await client.changeMembers(ChangeMembersRequest.create()).next();
+    expect(flags).toEqual([undefined, expected]);
+  });
+
   test('reports the outage between the events', async () => {
     resumeIn(ChangePhase.DONE);
     const seen: unknown[] = [];
@@ -162,4 +178,14 @@ describe('a caller that follows a change and loses the leader', () => {
     for await (const { phase } of events) seen.push(phase);
     expect(seen).toEqual([ChangePhase.CATCHING_UP, lost.code, ChangePhase.DONE]);
   });
+});
+
+test.each<[string, (client: Client) => Promise<unknown>]>([
+  ['updateMember', (client) => client.updateMember(UpdateMemberRequest.create({ id: 1, zone: 'paris' }))],
+  ['undrain', (client) => client.undrain(1)],
+  ['setElections', (client) => client.setElections(1, false)],
+])('%s is not sent again after a lost answer, because it could overwrite a later decision', async (method, call) => {
+  nodes[0].on(method, () => new RaftctlError('E_STOPPED', 'stopping', { changed: 'unknown', retryable: true }));
+  expect((await errorOf(call(client))).code).toBe('E_OUTCOME_UNKNOWN');
+  expect(nodes[0].requests(method)).toHaveLength(1);
 });

@@ -29,7 +29,7 @@ export type Attempt<Result> = (node: Connection, deadlineMs: number, signal?: Ab
 
 /** Describes a call that changes the cluster. A call without it is a read. */
 export interface Write {
-  /** Whether a retry is safe even if an earlier attempt was applied. */
+  /** Whether a retry is safe even if an earlier attempt was applied, and another caller has undone it since. */
   readonly idempotent: boolean;
   /** The hint for E_OUTCOME_UNKNOWN. Default: retry with `requestId`. */
   readonly hint?: string;

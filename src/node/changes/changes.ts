@@ -22,6 +22,7 @@ import {
   planOf,
   planRequest,
   requireJoinable,
+  requireNeverJoined,
   requirePlan,
   requireSameChange,
   requireSameTarget,
@@ -63,7 +64,10 @@ export class MembershipChanges {
    * @throws RaftctlError E_NOT_LEADER, E_USAGE, E_CONFLICT, E_CHANGE_RUNNING, E_REFUSED, E_NO_SPACE before anything
    * is changed; E_CHANGE_FAILED if a new voter did not catch up; E_OUTCOME_UNKNOWN if the leadership was lost
    */
-  async *change({ joinedChangeId, ...request }: ChangeMembersRequest, call: CallOptions = {}): ChangeStream {
+  async *change(
+    { joinedChangeId, answerLost, ...request }: ChangeMembersRequest,
+    call: CallOptions = {},
+  ): ChangeStream {
     const { context, records, events } = this;
     const id = request.requestId || Math.floor(context.options.random() * 2 ** 52).toString(16);
     // Any node can answer the retry of a change that has ended.
@@ -88,6 +92,7 @@ export class MembershipChanges {
     if (!planned.unchanged) context.space.requireForControl(context.quorum.blockingFullDisks);
     if (request.dryRun) return yield first;
     requireNoChange(records.running, this.absent());
+    if (answerLost && !planned.unchanged) requireNeverJoined(records.list(0), request);
     if (planned.refusal !== undefined) {
       yield first;
       throw planned.refusal;

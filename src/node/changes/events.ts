@@ -9,7 +9,7 @@ import {
 } from '../../gen/raftctl/v1/member.js';
 import type { CallOptions } from '../api.js';
 import type { NodeContext } from '../context.js';
-import { isRunning, isUnchanged } from '../state/change-records.js';
+import { configurationAfter, isRunning, isUnchanged } from '../state/change-records.js';
 import type { AppliedChanges } from './applied-changes.js';
 import { planOf } from './planning.js';
 import { isPaused, leadershipLost, waitLimits } from './refusals.js';
@@ -38,7 +38,10 @@ export class ChangeEvents {
   async *watch(id: string, call: CallOptions = {}): ChangeStream {
     await this.context.untilLeaderReady(waitLimits(call));
     const record = this.records.require(id);
-    yield* this.follow(this.subscribe(record.id, { ...this.stateOf(record), plan: planOf(record) }), call);
+    yield* this.follow(
+      this.subscribe(record.id, this.event(record, { plan: planOf(record), ...configurationAfter(record) })),
+      call,
+    );
   }
 
   /** Answers the retry of a recorded request. */
@@ -49,7 +52,11 @@ export class ChangeEvents {
 
   /** Streams the plan and state of a change that has begun, then its events until it ends or pauses. */
   async *resume(record: ChangeRecord, call: CallOptions): ChangeStream {
-    yield* this.follow(this.subscribe(record.id, this.planned(planOf(record)), this.stateOf(record)), call, isPaused);
+    yield* this.follow(
+      this.subscribe(record.id, this.planned(planOf(record)), this.event(record, configurationAfter(record))),
+      call,
+      isPaused,
+    );
   }
 
   /** Queues `events`, and from now on each event of the change. */
@@ -100,12 +107,6 @@ export class ChangeEvents {
 
   planned(plan: ChangePlan, unchanged = false): ChangeMembersResponse {
     return this.event({ id: plan.changeId, phase: ChangePhase.PLANNED, text: 'planned' }, { plan, unchanged });
-  }
-
-  /** A finished change reports its own configuration, because later changes may have replaced it. */
-  private stateOf(record: ChangeRecord): ChangeMembersResponse {
-    const { result, configIndex, to } = record;
-    return this.event(record, result === ChangeResult.DONE && configIndex > 0 ? { configIndex, confState: to } : {});
   }
 
   private event({ id, phase, text }: Stage, details?: Partial<ChangeMembersResponse>): ChangeMembersResponse {

@@ -16,7 +16,7 @@ import type { CallOptions, Configuration } from '../api.js';
 import type { Proposing } from '../calls/proposing.js';
 import type { NodeContext } from '../context.js';
 import { dropReason } from '../loop/core.js';
-import { isRunning } from '../state/change-records.js';
+import { configurationAfter, isRunning } from '../state/change-records.js';
 import type { AppliedChanges } from './applied-changes.js';
 import type { ChangeExecutor } from './executor.js';
 import { leadershipLost, notWaiting, requireNoChange, staysJoint, tooLate, waitLimits } from './refusals.js';
@@ -89,7 +89,8 @@ export class OperatorSteps {
     await context.untilLeaderReady(waitLimits(call));
     const record = id === '' ? this.records.running : this.records.require(id);
     const hasLeft = record?.phase === ChangePhase.VERIFYING || record?.phase === ChangePhase.DONE;
-    if (id !== '' && hasLeft && record.request?.explicitLeave) return this.configuration();
+    if (id !== '' && hasLeft && record.request?.explicitLeave)
+      return configurationAfter(record) ?? this.configuration();
     if (id === '' && this.unmanagedJoint()) return this.leaveUnmanaged(ConfChangeTransition.AUTO, call);
     if (record === undefined || !isRunning(record) || !context.isJoint) {
       const message = 'the configuration is not joint: there is nothing to leave';

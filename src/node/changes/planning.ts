@@ -126,6 +126,21 @@ export function requireSameTarget(joined: ChangeRecord | undefined, request: Cha
   throw new RaftctlError('E_CONFLICT', `change ${joined.id} has a different target: leave out joined_change_id`);
 }
 
+/**
+ * For a retry whose first answer was lost. If the request had joined a change, a new one could undo an abort or a revert.
+ * @throws RaftctlError E_CONFLICT if one of these changes had the same target
+ */
+export function requireNeverJoined(ended: readonly ChangeRecord[], request: ChangeMembersRequest): void {
+  const isRecent = ({ fromIndex, configIndex }: ChangeRecord) =>
+    Math.max(fromIndex, configIndex) >= request.ifConfigIndex;
+  const alike = ended.find((record) => isRecent(record) && hasSameTarget(record, request));
+  if (alike === undefined) return;
+  throw new RaftctlError('E_CONFLICT', `this request may have followed change ${alike.id}, which had the same target`, {
+    facts: ['that change has ended, and no new one was begun'],
+    hint: 'if you still want the change, request it again; to see what happened: raftctl member change list',
+  });
+}
+
 /** For a request that joins a change. @throws RaftctlError E_CHANGE_RUNNING if the change would ignore an option */
 export function requireJoinable(record: ChangeRecord, request: ChangeMembersRequest): void {
   const flags = differingOptions(record, request).join(' and ');

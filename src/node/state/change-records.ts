@@ -145,6 +145,11 @@ export function isRunning({ result }: Pick<ChangeRecord, 'result'>): boolean {
   return result === ChangeResult.RUNNING;
 }
 
+/** The configuration that a successful change has made. Later changes may have replaced it. */
+export function configurationAfter({ result, configIndex, to }: ChangeRecord) {
+  return result === ChangeResult.DONE && configIndex > 0 && to ? { configIndex, confState: to } : undefined;
+}
+
 /** Whether the request had nothing to change, and is recorded only to recognize retries. */
 export function isUnchanged({ result, configIndex, steps }: ChangeRecord): boolean {
   return result === ChangeResult.DONE && configIndex === 0 && steps.length === 0;

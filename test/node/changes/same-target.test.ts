@@ -59,6 +59,21 @@ describe('several callers with the same target', () => {
     expect([shape(leader), leader.node.listChanges(0).length]).toEqual(['123///', 1]);
   });
 
+  it('begin no new change after an abort if their first answer was lost', async () => {
+    const leader = await leaderBeside();
+    const id = await begin(leader, { ...four, answerLost: true }, ChangePhase.CATCHING_UP);
+    await leader.node.abortChange({ id, reason: '', by: '' });
+    await ended(cluster, id);
+    await cluster.start(4);
+    const retry = { ...four, answerLost: true };
+    await expect(change(leader, retry)).rejects.toThrow(`may have followed change ${id}`);
+    expect(shape(leader)).toBe('123///');
+    // A request for a later configuration was made after that change.
+    await change(leader, { voters: sets(1, 2), learners: sets(3) });
+    await change(leader, { ...retry, ifConfigIndex: leader.node.status().configIndex });
+    expect(shape(leader)).toBe('1234///');
+  });
+
   it('are not told that an aborted change has left nothing to change', async () => {
     const leader = await leaderBeside();
     const id = await begin(leader, four, ChangePhase.CATCHING_UP);

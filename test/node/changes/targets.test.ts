@@ -97,8 +97,10 @@ describe('a membership change', () => {
     const left = await leader.node.leaveJoint(record?.id ?? '');
     expect(left.confState).toMatchObject({ voters: [1, 3, 4], votersOutgoing: [] });
     expect(await ended(cluster, record?.id ?? '')).toMatchObject({ result: ChangeResult.DONE });
-    expect(await leader.node.leaveJoint(record?.id ?? '')).toEqual(left);
     await expect(leader.node.leaveJoint('')).rejects.toMatchObject({ code: 'E_NOT_JOINT' });
+    // A retry gets its own result, even while a later change is joint.
+    await change(leader, { voters: sets(1, 3), explicitLeave: true });
+    expect(await leader.node.leaveJoint(record?.id ?? '')).toEqual(left);
   });
 
   it('blocks manual transfers, but lets a stopping leader hand over', async () => {
