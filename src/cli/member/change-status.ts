@@ -53,7 +53,7 @@ function stuckError(record: ChangeRecord, data: ChangeStatusData): RaftctlError 
   const nodes = (hasQuorum ? behind : missing).map((id) => nodeName(record, id)).join(', ');
   const cause = nodes === '' ? '' : `: it waits for ${nodes}`;
   const facts = [...data.advice, ...abortObstacleFacts(data)];
-  // Behind a cut, the change may have ended long ago.
+  // If this region is cut off, the change may have ended long ago.
   const verdict = data.fromLeader ? 'is stuck' : 'seems stuck from here';
   return new RaftctlError('E_CHANGE_STUCK', `change ${data.id} ${verdict}${cause}`, { facts });
 }
