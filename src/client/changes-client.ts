@@ -176,8 +176,8 @@ async function awaitAddresses(context: ClientContext, request: member.ChangeMemb
 }
 
 /**
- * A new leader recognizes the resent request by its id. It does not know a request that joined another caller's change.
- * So a retry says what may have happened before. Otherwise it would begin the change again after an abort.
+ * A new leader recognizes a resent request by its id, unless the request joined another caller's change.
+ * For that case a retry sets `joinedChangeId` and `answerLost`, so that it cannot restart an aborted change.
  */
 function sendChange(context: ClientContext, request: member.ChangeMembersRequest, caller: Caller) {
   if (request.dryRun) return planChange(context, request);

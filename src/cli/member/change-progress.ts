@@ -87,9 +87,6 @@ const signs = {
   ascii: { past: '+', now: '>', ahead: '.', waits: '!', full: '#', empty: '-' },
 } as const;
 
-/** The phase before one of these did not finish. A watcher that was cut off may have missed `aborting`. */
-const interruptions: readonly (string | undefined)[] = ['failed', 'aborting', 'aborted'];
-
 /** Labels of phases. The default is the name of the phase, with spaces. */
 const labels: Readonly<Record<string, string>> = {
   planned: 'preflight',
@@ -117,7 +114,7 @@ export function changeBlock(progress: ChangeProgress, nowMs: number, terminal: {
   const lines = [alignRight(`change ${id}${sets}`, formatDuration(nowMs - progress.startMs), width)];
   for (const [index, { phase, text, startMs }] of seen.entries()) {
     const next = seen[index + 1];
-    const past = phase !== 'aborting' && interruptions.includes(next?.phase) ? sign.waits : sign.past;
+    const past = wasInterrupted(phase, next?.phase) ? sign.waits : sign.past;
     if (hasEnded(phase)) lines.push(row(phase === 'failed' ? sign.waits : sign.past, phase, text));
     else lines.push(row(next ? past : sign.now, phase, text, formatDuration((next?.startMs ?? nowMs) - startMs)));
   }
@@ -134,6 +131,11 @@ export function changeBlock(progress: ChangeProgress, nowMs: number, terminal: {
   // The terminal wraps a long command. If it were cut, it could name another cluster.
   const cut = (line: string) => (line.includes('raftctl ') ? line : line.slice(0, width));
   return lines.flatMap((line) => line.split('\n')).map((line) => cut(line.trimEnd()));
+}
+
+/** Whether a failure or an abort ended the phase. A watcher that was cut off may have missed `aborting`. */
+function wasInterrupted(phase: string, next: string | undefined): boolean {
+  return next === 'failed' || next === 'aborting' || (next === 'aborted' && phase !== 'aborting');
 }
 
 /** The line for a new phase. */

@@ -44,7 +44,10 @@ import type {
 import { toClusterStatus, toConfiguration, toEvent, toMember, toNodeStatus, toPlan } from './results.js';
 import { Runner } from './runner.js';
 
-/** Creates a client, which connects on its first call. @throws RaftctlError E_USAGE for bad options, E_TLS for an expired certificate */
+/**
+ * Creates a client, which connects on its first call.
+ * @throws RaftctlError E_USAGE for bad options; E_TLS if the certificate is expired, not valid yet, or too weak
+ */
 export function createClient(options: ClientOptions): Client {
   checkOptions(options, 'options');
   if (options.endpoints.length === 0) throw usageError("options.endpoints needs an address, such as '127.0.0.1:7401'");
@@ -335,7 +338,7 @@ function checkTls(tls: TlsOptions): void {
   } catch (thrown) {
     throw usageError(`options.tls cannot be used: ${messageOf(thrown)}`);
   }
-  // A node closes the connection of an expired certificate without a reason.
+  // If the certificate has expired, a node only closes the connection, and gives no reason.
   if (cert && key)
     checkCertifiedKey({ name: 'options.tls.cert', bytes: cert }, { name: 'options.tls.key', bytes: key }, Date.now());
 }

@@ -150,7 +150,7 @@ export class MembershipChanges {
     return found;
   }
 
-  /** Follows another caller's change. If it succeeds, records the request, so that a retry cannot undo a later change. */
+  /** Follows another caller's change. After a success, records the request, so a retry cannot undo a later change. */
   private async *join(other: ChangeRecord, id: string, request: ChangeMembersRequest, call: CallOptions): ChangeStream {
     yield* this.events.resume(other, call);
     const ended = this.records.find(other.id);

@@ -38,10 +38,8 @@ export class ChangeEvents {
   async *watch(id: string, call: CallOptions = {}): ChangeStream {
     await this.context.untilLeaderReady(waitLimits(call));
     const record = this.records.require(id);
-    yield* this.follow(
-      this.subscribe(record.id, this.event(record, { plan: planOf(record), ...configurationAfter(record) })),
-      call,
-    );
+    const state = this.event(record, { plan: planOf(record), ...configurationAfter(record) });
+    yield* this.follow(this.subscribe(record.id, state), call);
   }
 
   /** Answers the retry of a recorded request. */
@@ -52,11 +50,8 @@ export class ChangeEvents {
 
   /** Streams the plan and state of a change that has begun, then its events until it ends or pauses. */
   async *resume(record: ChangeRecord, call: CallOptions): ChangeStream {
-    yield* this.follow(
-      this.subscribe(record.id, this.planned(planOf(record)), this.event(record, configurationAfter(record))),
-      call,
-      isPaused,
-    );
+    const state = this.event(record, configurationAfter(record));
+    yield* this.follow(this.subscribe(record.id, this.planned(planOf(record)), state), call, isPaused);
   }
 
   /** Queues `events`, and from now on each event of the change. */

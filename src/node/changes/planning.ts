@@ -127,7 +127,7 @@ export function requireSameTarget(joined: ChangeRecord | undefined, request: Cha
 }
 
 /**
- * For a retry whose first answer was lost. If the request had joined a change, a new one could undo an abort or a revert.
+ * For a retry after a lost answer. The request may have joined a change that was then aborted or reverted.
  * @throws RaftctlError E_CONFLICT if one of these changes had the same target
  */
 export function requireNeverJoined(ended: readonly ChangeRecord[], request: ChangeMembersRequest): void {
