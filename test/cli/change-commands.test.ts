@@ -140,6 +140,18 @@ describe('member change', () => {
     expect(run.stderr).toContain(`hint: raftctl member change watch ${changeId}`);
   });
 
+  test('does not claim that the change is running after it has lost contact', async () => {
+    nodes[0].onStream('changeMembers', async function* () {
+      yield* telling(...storyOf().slice(0, 2));
+      withoutLeader(nodes);
+      nodes[0].onStream('changeMembers', () => telling(lost));
+      yield lost;
+    });
+    const run = await change('--wait-timeout', '2s', '--request-id', changeId);
+    expect(run).toMatchObject({ exitCode: 8, stderr: expect.stringContaining(`${changeId} may still be running`) });
+    expect(run.stderr).toContain('no contact with a leader');
+  });
+
   test('returns in the joint phase with --explicit-leave', async () => {
     nodes[0].onStream('changeMembers', async function* () {
       yield* telling(...storyOf().slice(0, 5));

@@ -104,6 +104,9 @@ test('a change is planned, waits for its promotion, and ends', async () => {
   const { latency } = await client.planChange({ voters: [2] });
   expect(latency.map(({ zone }) => zone)).toEqual([undefined, 'b', 'paris']);
   expect(await client.preferZone(null)).toMatchObject({ previous: 'b' });
+  const unwanted = await client.changeMembers({ voters, learners: [], promoteWhen: 'manual' });
+  await client.changes.abort(unwanted.id);
+  await expect(client.changes.wait(unwanted.id)).rejects.toMatchObject({ code: 'E_ABORTED', changed: 'yes' });
   expect(new Set((await client.listEvents({ types: ['config'] })).map(({ type }) => type))).toEqual(
     new Set(['config']),
   );

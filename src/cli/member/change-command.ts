@@ -69,21 +69,21 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     if (this.verbose) this.progress(`request ${request.requestId}`);
     this.#startHint = await checkNewNodes(client, request);
     const asked = request.dryRun ? request : { ...request, refuseWarnings: !(await this.#isConfirmed(request)) };
-    const { plan, last, detached } = await this.#follow((...caller) => client.changeMembers(asked, ...caller), request);
+    const { plan, last, ...end } = await this.#follow((...caller) => client.changeMembers(asked, ...caller), request);
     if (last === undefined) throw new RaftctlError('E_CONN_TIMEOUT', 'timed out waiting for the plan');
-    if (plan === undefined) return this.#fromRecord(request.requestId, detached);
+    if (plan === undefined) return this.#fromRecord(request.requestId, end.detached);
     const data = toChangeData(plan, last, request);
     if (data.unchanged && request.leaderAfter) await this.#warnOfOtherLeader(request.leaderAfter);
-    return request.dryRun ? this.output(data) : this.#ended(data, detached);
+    return request.dryRun ? this.output(data) : this.#ended(data, end);
   }
 
   /** Follows a change that was started earlier. */
   protected async resume({ id, request, from, to }: ChangeRecord): Promise<Output> {
     const client = await this.connect();
     const asked = { requestId: id, dryRun: false, explicitLeave: request?.explicitLeave ?? false };
-    const { plan, last, detached } = await this.#follow((...caller) => client.changes.watch(id, ...caller), asked);
-    if (plan === undefined || last === undefined) return this.#fromRecord(id, detached);
-    return this.#ended(toChangeData({ ...plan, from, to }, last, request ?? {}), detached);
+    const { plan, last, ...end } = await this.#follow((...caller) => client.changes.watch(id, ...caller), asked);
+    if (plan === undefined || last === undefined) return this.#fromRecord(id, end.detached);
+    return this.#ended(toChangeData({ ...plan, from, to }, last, request ?? {}), end);
   }
 
   /** The output for a change. For a dry run, this also sets the exit code. */
@@ -115,11 +115,14 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     });
   }
 
-  async #ended(data: ChangeData, detached: boolean): Promise<Output> {
+  async #ended(
+    data: ChangeData,
+    { detached, outage }: { detached: boolean; outage: string | undefined },
+  ): Promise<Output> {
     const { id, phase, from, to } = data;
     const newVoters = to.voters.filter((voter) => !from.voters.includes(voter));
     if (detached) {
-      this.fail(stillRunning(id, phase));
+      this.fail(stillRunning(id, phase, outage));
     } else if (phase === 'joint' || phase === 'ready') {
       const promote = `raftctl member promote ${newVoters.join(' ')}`;
       const next = phase === 'joint' ? `raftctl member change leave ${id}` : promote;

@@ -215,10 +215,12 @@ export function endOf(record: ChangeRecord): RaftctlError | undefined {
   }
 }
 
-/** The error for a change that continues after the command exits. */
-export function stillRunning(id: string, phase: string): RaftctlError {
+/** The error for a change whose end the command has not seen. @param outage why no leader reports the change now */
+export function stillRunning(id: string, phase: string, outage?: string): RaftctlError {
   const undo = phase === 'catching-up' ? `, or undo it: raftctl member change abort ${id}` : '';
-  return new RaftctlError('E_PENDING', `change ${id} is still running; last seen: ${phase}`, {
+  const state = outage === undefined ? 'is still running' : 'may still be running';
+  return new RaftctlError('E_PENDING', `change ${id} ${state}; last seen: ${phase}`, {
+    facts: outage === undefined ? [] : [`no contact with a leader: ${outage}`],
     changed: 'unknown',
     hint: `raftctl member change watch ${id}${undo}`,
   });

@@ -26,7 +26,7 @@ interface FollowOptions {
 
 /**
  * Follows a change until it ends or the timeout expires. Ctrl-C ends the command, but not the change.
- * @returns the plan, the last event, and in `detached` whether the change is still in progress
+ * @returns the plan and the last event; `detached` if it was still in progress; `outage` if contact was lost since
  */
 export async function followChange(
   open: (signal: AbortSignal, onOutage: OnOutage) => AsyncIterable<ChangeMembersResponse>,
@@ -36,11 +36,12 @@ export async function followChange(
   const stop = new AbortController();
   let last: ChangeMembersResponse | undefined;
   let hasBegun = false;
+  let outage: string | undefined;
   const detach = () => {
     report.end();
     const id = last?.changeId || options.id;
     const next = options.suggest(`raftctl member change watch ${id}`);
-    const state = hasBegun ? 'continues' : 'may have started';
+    const state = !hasBegun ? 'may have started' : outage === undefined ? 'continues' : 'may continue';
     process.stderr.write(`\ndetached: the change ${state}.\nRe-attach with: ${next}\n`);
     process.exit(INTERRUPTED_EXIT);
   };
@@ -48,9 +49,14 @@ export async function followChange(
   const startedMs = performance.now();
   let timer = setTimeout(() => stop.abort(), Math.max(waitTimeoutMs, beginTimeoutMs));
   let plan: ChangePlan | undefined;
+  const onOutage: OnOutage = ({ message }) => {
+    outage = message;
+    report.lose(message);
+  };
   try {
-    for await (const event of open(stop.signal, ({ message }) => report.lose(message))) {
+    for await (const event of open(stop.signal, onOutage)) {
       last = event;
+      outage = undefined;
       if (!hasBegun && phaseNames[event.phase] !== 'planned') {
         hasBegun = true;
         clearTimeout(timer);
@@ -71,7 +77,7 @@ export async function followChange(
     process.off('SIGINT', detach);
   }
   const phase = last === undefined || last.unchanged ? 'done' : phaseNames[last.phase];
-  return { plan, last, detached: !hasEnded(phase) && !restsIn.includes(phase) };
+  return { plan, last, outage, detached: !hasEnded(phase) && !restsIn.includes(phase) };
 }
 
 /** Adds the connection flags to the commands in the texts of an event. */

@@ -104,10 +104,10 @@ async function follow(
     if (restsIn.includes(last.phase)) return last;
   }
   if (last?.phase === 'done') return last;
-  const details = { changed: 'unknown', hint: 'raftctl member change status' } as const;
-  if (last?.phase === 'failed') throw new RaftctlError('E_CHANGE_FAILED', last.text, details);
-  if (last?.phase === 'aborted') throw new RaftctlError('E_ABORTED', last.text, details);
-  throw new RaftctlError('E_PENDING', 'the change has not ended yet', details);
+  const hint = 'raftctl member change status';
+  if (last?.phase === 'failed') throw new RaftctlError('E_CHANGE_FAILED', last.text, { changed: 'yes', hint });
+  if (last?.phase === 'aborted') throw new RaftctlError('E_ABORTED', last.text, { changed: 'yes', hint });
+  throw new RaftctlError('E_PENDING', 'the change has not ended yet', { changed: 'unknown', hint });
 }
 
 export const memberFields = {
