@@ -1,5 +1,6 @@
 import { RaftctlError } from '../base/errors.js';
 import { majority } from '../base/majority.js';
+import { nodeList } from '../base/words.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
 import { configuredIds } from '../raft/conf-change.js';
 import { isTermNear } from '../raft/terms.js';
@@ -75,7 +76,7 @@ export function checkAccountedFor(
   if (forgotten.length === 0) return;
   const allLost = [...lost, ...forgotten].sort((a, b) => a - b).join(',');
   const hint = `stop it and collect it, or, if it is gone for good: --lost ${allLost}`;
-  refuse(`node ${forgotten.join(', ')}: neither collected nor named as lost`, hint);
+  refuse(`${nodeList(forgotten)}: neither collected nor named as lost`, hint);
 }
 
 const canVote = ({ hasLostEntries }: CollectedNode) => !hasLostEntries;

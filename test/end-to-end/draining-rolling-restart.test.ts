@@ -29,6 +29,7 @@ describe('a rolling restart as described in the help', () => {
       // The drain survives the restart.
       const { nodes } = await cluster.succeed<{ nodes: { id: number; drained: boolean }[] }>(['status']);
       expect(nodes.find((node) => node.id === id)?.drained).toBe(true);
+      expect((await cluster.runText(['node', 'show', String(id)])).stdout).toMatch(/^SERVICE +drained/m);
       await cluster.succeed(['node', 'undrain', String(id)]);
     }
     expect((await cluster.runText(['node', 'ready', '1'])).exitCode).toBe(0);

@@ -36,7 +36,7 @@ export function targetOf(flags: Interfaces.InferredFlags<typeof setFlags>): Chan
   }
   if (voters?.length === 0) throw usageError('--voters none: a cluster needs at least one voter');
   const both = voters?.filter((id) => learners?.includes(id)) ?? [];
-  if (both.length > 0) throw usageError(`node ${both.join(',')} is in both --voters and --learners`);
+  if (both.length > 0) throw usageError(`both --voters and --learners name ${nodeList(both)}`);
   const twice = findDuplicate(peers.map(({ id }) => id));
   if (twice !== undefined) throw usageError(`--peer names node ${twice} twice`);
   return {

@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import { counted } from '../../base/words.js';
+import { counted, nodeList } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import type { RecoveredNode } from '../../daemon/offline/recover.js';
 import type { CollectedNode, EntryRange, PlannedSurvivor, RecoveryPlan } from '../../recovery/index.js';
@@ -169,9 +169,7 @@ export function recoveredText(data: RecoveredData, planFile: string): string {
   return [
     `node ${id}: ${what}; a ${role} of incarnation ${incarnation},\n  from index ${index}, term ${term}`,
     factsText(facts),
-    ...(isBase && others.length > 0
-      ? [`next: copy the snapshot to node ${others.join(', ')}, and there:\n  ${apply}`]
-      : []),
+    ...(isBase && others.length > 0 ? [`next: copy the snapshot to ${nodeList(others)}, and there:\n  ${apply}`] : []),
     `next: when all are done, start them as before, and run:\n  raftctl recover verify ${shellWord(planFile)}`,
   ].join('\n');
 }
@@ -226,7 +224,7 @@ function leader({ incarnation }: RecoveryPlan, view: ClusterView): RecoveryCheck
 function lost(plan: RecoveryPlan, view: ClusterView, probed: Probed): RecoveryCheck {
   const fail = (message: string): RecoveryCheck => ({ id: 'lost-absent', ok: false, message });
   const back = plan.lost.filter(({ id }) => isMember(id, view.confState)).map(({ id }) => id);
-  if (back.length > 0) return fail(`node ${back.join(',')} is a member again`);
+  if (back.length > 0) return fail(`${nodeList(back)} ${back.length === 1 ? 'is a member' : 'are members'} again`);
   const answering = probed.found
     .filter(({ incarnation }) => incarnation !== view.incarnation)
     .map((one) => ({ ...one, id: one.node, hasLeader: one.leader !== null }));

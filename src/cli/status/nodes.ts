@@ -31,6 +31,10 @@ function toNodeDetailData(status: NodeStatus, log: GetLogInfoResponse | undefine
     uptimeMs: status.uptimeMs,
     hardState: { term, vote: vote || null, commit },
     softState: { lead: status.leader || null, role: roleName(status) },
+    drained: status.drained ?? false,
+    electionsPaused: status.electionsPaused ?? false,
+    /** Time until it may campaign again after a step-down. */
+    cooldownMs: status.cooldownMs ?? null,
     config: status.confState === undefined ? null : toConfigData(status.configIndex, status.confState, status.change),
     log: {
       ...toLogData(status.log),
@@ -71,6 +75,8 @@ async function nodeDetailText(data: ReturnType<typeof toNodeDetailData>, options
   if (log.terms?.length) facts.push(['TERMS', log.terms.map((t) => `${t.term}: ${t.first}..${t.last}`).join('   ')]);
   if (log.snapshot) facts.push(['SNAPSHOT', `${log.snapshot.index}, term ${log.snapshot.term}`]);
   facts.push(['MACHINE', data.stateMachine], ['VERSION', `${data.version}   up ${formatDuration(data.uptimeMs)}`]);
+  const restriction = restrictionText(data);
+  if (restriction) facts.push(['SERVICE', restriction]);
   if (data.lost) facts.push(['LOST', `${describeLoss(data.name, data.lost)}: ${replaceCommand(data.id)}`]);
   if (storage) {
     const used = `${formatBytes(storage.dbBytes)} of ${formatBytes(storage.mapBytes)} map`;
@@ -88,6 +94,13 @@ async function nodeDetailText(data: ReturnType<typeof toNodeDetailData>, options
   });
   const links = await renderTable(['PEER', 'ADDRESS', 'LINK', 'LAST-SEEN', 'RTT', 'ERROR'], rows, options);
   return `${factsText(facts)}\n\n${links}`;
+}
+
+/** Why the node does not campaign; undefined if it may. */
+function restrictionText({ drained, electionsPaused, cooldownMs }: ReturnType<typeof toNodeDetailData>) {
+  if (drained) return 'drained';
+  if (electionsPaused) return 'elections paused';
+  return cooldownMs ? `has stepped down, and does not campaign for another ${formatDuration(cooldownMs)}` : undefined;
 }
 
 /** `2..8   commit 8   applied 8   446 B`. */
