@@ -144,8 +144,11 @@ export class CatchUpWatch {
       node.furthest = { match, reached, atMs: now, failedAtMs: [] };
     else if (reached < node.reached) node.furthest.failedAtMs.push(now);
     const isUnstarted = node.furthest.reached === 0 && this.required.includes(id) && !isConnected;
-    if (reached !== node.reached || (isUnstarted && this.record.request?.waitForStart))
-      node = { ...node, reached, writtenBytes: 0, movedAtMs: now };
+    // A failed transfer restarts the stall timeout only if the next one can begin.
+    const hasMoved = reached > node.reached || (reached < node.reached && isConnected);
+    if (hasMoved || (isUnstarted && this.record.request?.waitForStart))
+      node = { ...node, writtenBytes: 0, movedAtMs: now };
+    node.reached = reached;
     const awaitsFile = isConnected && state === 'probe' && nextIdx < options.store.firstIndex();
     const { writtenBytes } = options.store.snapshots;
     if (awaitsFile && writtenBytes > node.writtenBytes) node = { ...node, writtenBytes, movedAtMs: now };
