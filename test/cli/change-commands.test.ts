@@ -288,6 +288,9 @@ describe('member change revert', () => {
     announced: [],
     removed: [],
   });
+  beforeEach(() => {
+    nodes[0].on('listChanges', () => ({ changes: [doneRecord()] }));
+  });
 
   test('restores the old members with their old addresses', async () => {
     const members = [{ id: 2, name: 'n2', address: '127.0.0.1:1', addedIndex: 1 }];
@@ -336,8 +339,19 @@ describe('member change revert', () => {
     nodes[0].on('getChange', () => answer(failed));
     nodes[0].on('listMembers', () => listing([1, 2, 3], [4]));
     nodes[0].onStream('changeMembers', () => telling(...storyOf()));
-    await revert();
+    expect((await revert()).stderr).toContain('{1,2,3} -> {1,2,3}   learners {4} -> {}\n');
     expect(nodes[0].requests('changeMembers')).toMatchObject([{ learners: { ids: [] } }]);
+  });
+
+  test('follows a revert of the same change that another operator has begun', async () => {
+    const undone = doneRecord();
+    nodes[0].on('getChange', () => answer(undone));
+    nodes[0].on('listChanges', () => ({ changes: [{ ...record(), id: 'OTHER', from: undone.to, to: undone.from }] }));
+    nodes[0].on('listMembers', () => ({ ...listing([1, 3, 4], [2, 5]), configIndex: 130 }));
+    nodes[0].onStream('changeMembers', () => telling(...storyOf()));
+    expect((await revert(changeId)).exitCode).toBe(0);
+    const [request] = nodes[0].requests<ChangeMembersRequest>('changeMembers');
+    expect([request?.voters?.ids, request?.ifConfigIndex]).toEqual([[1, 2, 3], 0]);
   });
 
   test('refuses a running change, and suggests abort', async () => {

@@ -3,9 +3,8 @@ import { RaftctlError } from '../../../src/base/errors.js';
 import { ChangeCommand } from '../../../src/cli/member/change-command.js';
 import { recordedChange } from '../../../src/cli/member/change-data.js';
 import { promotionFlags } from '../../../src/cli/member/change-flags.js';
-import { setsText } from '../../../src/cli/member/change-progress.js';
 import { fetchChange } from '../../../src/cli/member/change-status.js';
-import { begunReversal, requireSameOptions, reversal } from '../../../src/cli/member/target.js';
+import { begunReversal, requireSameOptions, reversal, reversalLine } from '../../../src/cli/member/target.js';
 
 export default class MemberChangeRevert extends ChangeCommand<typeof MemberChangeRevert> {
   static override summary = 'undo a finished membership change';
@@ -26,9 +25,11 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
       requireSameOptions(begun, this.flags);
       return this.flags['dry-run'] ? this.output({ ...recordedChange(begun), dryRun: true }) : this.resume(begun);
     }
-    const { record, data } = await fetchChange(client, this.args.id ?? '');
-    const target = this.#reversal(record, await client.listMembersOfLeader());
-    this.progress(`back from change ${record.id}: ${setsText(data.to, data.from)}`);
+    const { record } = await fetchChange(client, this.args.id ?? '');
+    const current = await client.listMembersOfLeader();
+    const [newest] = await client.changes.list(1);
+    const target = this.#reversal(record, current, newest);
+    this.progress(reversalLine(record, current));
     return this.change(target);
   }
 

@@ -15,6 +15,7 @@ import { findDuplicate } from '../command/flag-values.js';
 import { idFlag, idSetFlag, joinerFlag, zonedAddressFlag } from '../command/flags.js';
 import { peerFlag } from './change-data.js';
 import { type ChangeTarget, type PlanFlagValues, type spareFlag, toRequest } from './change-flags.js';
+import { setsText } from './change-progress.js';
 import { resolveJoiner, withOwnNames } from './joiner.js';
 
 /** Flags of `member change`. A list that is not given stays the same. */
@@ -223,15 +224,16 @@ export async function plannedTarget(client: Client, flags: TargetFlagValues) {
 
 /**
  * Undoes a finished change: the target is its old members, at their old addresses.
+ * @param newest the cluster's last change. If it is on its way to that target, the command follows it.
  * @throws RaftctlError E_CHANGE_RUNNING; E_CONFLICT if the members have changed since; E_REFUSED for a mere update,
  * or if an old voter cannot return
  */
-export function reversal(record: ChangeRecord, current: ListMembersResponse): ChangeTarget {
+export function reversal(record: ChangeRecord, current: ListMembersResponse, newest?: ChangeRecord): ChangeTarget {
   const { id, members } = record;
   if (resultNames[record.result] === 'running') {
     throw new RaftctlError('E_CHANGE_RUNNING', `change ${id} is running`, {
       facts: record.text === '' ? [] : [record.text],
-      hint: `raftctl member change abort ${id}`,
+      hint: `raftctl member change watch ${id}, or cancel it: raftctl member change abort ${id}`,
     });
   }
   const before = settledSets(record.from);
@@ -247,6 +249,8 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
   const ids = [...before.voters, ...before.learners];
   const peers = members.filter(({ id }) => ids.includes(id) && !current.members.some((known) => known.id === id));
   refuseLostVoters(id, ids, current);
+  const target = { voters: { ids: [...before.voters] }, learners: { ids: [...before.learners] }, peers };
+  if (newest && resultNames[newest.result] === 'running' && sameSets(settledSets(newest.to), before)) return target;
   const isAsLeft = record.configIndex === current.configIndex || (isDone && sameSets(now, wanted));
   if (!isAsLeft && !sameSets(now, before)) {
     throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${id}`, {
@@ -254,12 +258,12 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
       hint: `if that is what you want: raftctl member change ${asFlags(before, peers)}`,
     });
   }
-  return {
-    voters: { ids: [...before.voters] },
-    learners: { ids: [...before.learners] },
-    peers,
-    ifConfigIndex: current.configIndex,
-  };
+  return { ...target, ifConfigIndex: current.configIndex };
+}
+
+/** Says what a revert does. It starts from the current members, because a failed change never reached its target. */
+export function reversalLine({ id, from }: ChangeRecord, { confState }: ListMembersResponse): string {
+  return `back from change ${id}: ${setsText(settledSets(confState), settledSets(from))}`;
 }
 
 /** A removed voter can return only with its recorded data directory. A recovery or restore erases that record. */
