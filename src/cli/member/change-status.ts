@@ -210,6 +210,7 @@ function abortError(data: ChangeStatusData, notedBy: readonly number[]): Raftctl
     const facts = [
       noted,
       'under another leader the change continues: then abort it again',
+      'if its last step is in the log already, the change finishes: then revert it',
       ...abortObstacleFacts(data),
       ...data.advice,
     ];

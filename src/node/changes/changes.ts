@@ -119,7 +119,7 @@ export class MembershipChanges {
     const status = changeStatusOf(context, record, records.stillMs, execution);
     if (notedAbort?.id !== record.id || record.abortRequested) return status;
     const { change = record } = status;
-    const note = `node ${context.options.id} will abort it if it becomes the leader, as ${notedAbort.by || 'a caller'} asked`;
+    const note = `node ${context.options.id} will try to abort it if it becomes the leader, as ${notedAbort.by || 'a caller'} asked`;
     return { ...status, change: { ...change, text: `${change.text}; ${note}` } };
   }
 

@@ -55,7 +55,7 @@ export class OperatorSteps {
       if (isBeyondAbort(record, context.applied.confState)) throw tooLate(record);
       if (!record.abortRequested) this.executor.notedAbort = value;
       const { change = record, abortObstacle } = changeStatusOf(context, record, records.stillMs);
-      const text = `node ${context.options.id} will abort it if it becomes the leader: ${abortObstacle}`;
+      const text = `node ${context.options.id} will try to abort it if it becomes the leader: ${abortObstacle}`;
       return { change: { ...change, text }, notedOnly: true };
     }
     if (!record.abortRequested) {

@@ -144,7 +144,7 @@ describe('a joint configuration without one of its majorities', () => {
       expect(notedOnly).toBe(true);
       expect(noted?.text).toContain('n4, n5 are unreachable');
       expect(noted?.abortRequested).toBe(false);
-      expect(cluster.at(node).node.getChange('').change?.text).toMatch(/will abort it .* as ann@ops asked$/);
+      expect(cluster.at(node).node.getChange('').change?.text).toMatch(/will try to abort it .* as ann@ops asked$/);
     }
     // Only nodes that noted the abort can lead: the returning node has no longer log, and may not campaign.
     const back = await cluster.start(4);
@@ -265,6 +265,26 @@ describe('a new voter whose snapshot transfers break', () => {
     cluster.clock.nowMs += SNAPSHOT_STILL_MS_MAX;
     expect(leader.node.getChange(id).stuck).toBe(true);
     broken.resolve();
+  });
+
+  it('stalls from its last byte on if it is cut off, not from the failure of the transfer', async () => {
+    const leader = await leaderWithSnapshot(1);
+    const broken = deferred<void>();
+    cluster.network.ends.get(1)!.sendSnapshot = (_message, _source, onSent) => {
+      onSent(1);
+      cluster.network.cut(1, 4);
+      return broken.promise;
+    };
+    const id = await begin(leader, { ...addFour, stallMs: 30_000 }, ChangePhase.CATCHING_UP);
+    const sentBytes = () => leader.node.getChange(id).catchUp[0]?.snapshotBytesSent;
+    await cluster.until(() => sentBytes() || undefined);
+    const cutAtMs = cluster.clock.nowMs;
+    cluster.clock.nowMs += 25_000;
+    broken.reject(new Error('no answer'));
+    await cluster.until(() => !sentBytes() || undefined);
+    cluster.clock.nowMs += 6000;
+    expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.FAILED });
+    expect(cluster.clock.nowMs - cutAtMs).toBeLessThan(40_000);
   });
 
   it('stalls if they all break at the same place', async () => {
