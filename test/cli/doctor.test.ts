@@ -383,7 +383,7 @@ describe('a membership change', () => {
       {
         id: 'change-stuck',
         what: 'change ab12 has been running for 1m00s, without a step for 1m00s: stuck, waits for n3',
-        evidence: ['incoming {1,3,4}: 1 of 2 needed, missing 3', 'bring n3 back'],
+        evidence: ['incoming {1,3,4}: 2 needed, 1 acknowledged, missing 3', 'bring n3 back'],
         nodes: [3],
       },
     ]);

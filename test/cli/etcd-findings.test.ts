@@ -75,6 +75,25 @@ test.each([
   expect(assess(view).findings[0]?.next?.[0]).toMatch(advice);
 });
 
+test('a fresh cut is not blamed on the URLs, although etcd still lists a lost follower as connected', () => {
+  const members = [1, 2, 3].map((id) => ({
+    id,
+    name: `infra${id}`,
+    peerUrls: [`http://10.0.0.${id}:2380`],
+    clientUrls: [`http://10.0.0.${id}:2379`],
+    isLearner: false,
+    url: id === 1 ? 'http://10.0.0.1:2379' : undefined,
+    error: id === 1 ? undefined : new RaftctlError('E_CONN_TIMEOUT', 'no answer'),
+    status: id === 1 ? StatusResponse.create({ leader: '3' }) : undefined,
+  }));
+  const links = [2, 3].map((id) => ({ id, connected: id === 2 }));
+  const survey = { clusterId: 'c', members, leader: members[2], strangers: [], hasTwin: false };
+  const { findings } = assess(toView(survey, [{ ...parseMetrics(''), links }], { endpoints: [] }));
+  expect(findings[0]?.what).toContain('1 of 3 voters is reachable');
+  expect(findings[0]?.next?.[0]).toMatch(/^the network may be cut/);
+  expect(findings.flatMap(({ next = [] }) => next).join()).not.toMatch(/member remove|advertise/);
+});
+
 test('a few slow flushes and a database at 80% are no findings', () => {
   expect(findingsWith({ metrics: flushes(995), status: { dbSize: 800, dbSizeInUse: 700 } })).toEqual([]);
 });

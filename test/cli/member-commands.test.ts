@@ -134,7 +134,7 @@ describe('a node that joins', () => {
 
   test('is told to keep its data directory if it has had one', async () => {
     const { stderr } = await runCommand(MemberAdd, 'member:add', ['127.0.0.1:1', '--voter', ...at]);
-    expect(stderr).toContain('no node answers at 127.0.0.1:1; start node 4 there with its old data directory\n');
+    expect(stderr).toContain('at 127.0.0.1:1; if node 4 has stopped, start it there with its old data directory\n');
     expect(stderr).not.toContain('raftctl node start');
   });
 

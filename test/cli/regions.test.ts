@@ -179,6 +179,15 @@ test('doctor does not advise a rolling restart while it would stop writes', () =
   expect(finding?.next?.[0]).toMatch(/^once all voters are live, restart the nodes/);
 });
 
+test('doctor does not postpone a longer tick if the timeout keeps the live voters from electing a leader', () => {
+  const view = oneDown();
+  view.leader!.links[0]!.baseRttMs = 2400;
+  const finding = assess({ ...view, leader: undefined, ledBy: undefined }).findings.find(
+    ({ id }) => id === 'short-timeout',
+  );
+  expect(finding?.next?.[0]).toMatch(/^if no leader is elected, restart the nodes/);
+});
+
 test('doctor does not base a new tick on a line that a snapshot may fill', () => {
   const view = steady();
   view.leader!.links[0]!.baseRttMs = 800;

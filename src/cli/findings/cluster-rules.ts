@@ -290,9 +290,10 @@ function failedElection({ view, members }: Facts): Cause {
 
 function changeEvidence({ quorums, fromLeader, advice }: GetChangeResponse): string[] {
   const sets = quorums.map(({ set, voters, needed, acked, missing }) => {
-    // Only the leader knows which nodes have acknowledged.
-    const count = `${fromLeader ? `${acked.length} of ` : ''}${needed} needed`;
-    return `${set} {${formatIds(voters)}}: ${count}, ${missing.length === 0 ? 'all reachable' : `missing ${missing}`}`;
+    // Only the leader knows which nodes have acknowledged. It does not count them as missing, even if they fail later.
+    const state = missing.length > 0 ? [`missing ${missing}`] : fromLeader ? [] : ['all reachable'];
+    const counts = [`${needed} needed`, ...(fromLeader ? [`${acked.length} acknowledged`] : []), ...state];
+    return `${set} {${formatIds(voters)}}: ${counts.join(', ')}`;
   });
   // Without a leader, the finding about the quorum has better advice: it knows this client's errors too.
   return fromLeader ? [...sets, ...advice] : sets;

@@ -1,4 +1,5 @@
 import { cutHint, mayBeCutOff, startOrReconnect } from '../../base/lost-quorum.js';
+import { majority } from '../../base/majority.js';
 import { quorumShortage } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { evenVotersWarning } from '../../membership/tolerance.js';
@@ -13,9 +14,14 @@ export const etcdMemberRules: Rules = {
     const voters = members.filter(({ set }) => set === 'voter');
     const down = voters.filter(({ running }) => !running);
     const isShort = view.absence?.code === 'E_NO_QUORUM';
+    const live = voters.filter((node) => node.running && !mayBeJustCut(node, leader)).length;
+    const isDoubtful = !isShort && live < majority(voters.length);
     const cause = isShort
       ? quorumShortage(quorum.sets[0]?.live ?? 0, voters.length)
-      : 'enough voters run, but they have not agreed on a leader';
+      : isDoubtful
+        ? `there is no leader, and ${quorumShortage(live, voters.length)}`
+        : 'enough voters run, but they have not agreed on a leader';
+    const wait = ['raftctl wait leader --timeout 30s', 'check that they reach each other’s peer URLs'];
     const mayBeCut = down.some((node) => !isNotStarted(node) && (leader !== null || mayBeCutOff(node)));
     const restore = [
       ...(mayBeCut ? [cutHint] : []),
@@ -31,7 +37,7 @@ export const etcdMemberRules: Rules = {
       severity: 'acts-now',
       what: `writes have stopped: ${cause}`,
       evidence: isShort ? [] : voters.map(nodeLine),
-      next: isShort ? restore : ['raftctl wait leader --timeout 30s', 'check that they reach each other’s peer URLs'],
+      next: isShort ? restore : [...(isDoubtful ? [cutHint] : []), ...wait],
       nodes: down.map(({ id }) => id),
       checks: { ...(leader === null && { leader: 'fail' }), ...(!quorum.available && { quorum: 'fail' }) },
     };
@@ -113,23 +119,25 @@ export const etcdMemberRules: Rules = {
     }
   },
 
-  *unreachable({ view, members, data: { quorum } }) {
+  *unreachable({ view, members, data: { leader, quorum } }) {
     const silent = members.filter((node) => !node.reachable && !isNotStarted(node));
-    for (const { id, name, address, set, running, error } of silent) {
+    const canChange = quorum.available && leader !== null;
+    for (const node of silent) {
+      const { id, name, address, set, running, error } = node;
       const finding = { code: 'W_UNREACHABLE', nodes: [id], checks: { members: 'warn' } } as const;
       const reason = ` (${error?.message ?? 'it was not asked'})`;
-      if (running) {
+      if (running && !mayBeJustCut(node, leader)) {
         const what = `${name} runs, but does not serve this client${reason}`;
         const isRefused = error?.code === 'E_TLS' || error?.code === 'E_PERMISSION';
-        const ownHint = isRefused ? view.nodes.find((node) => node.id === id)?.error?.hint : undefined;
+        const ownHint = isRefused ? view.nodes.find((other) => other.id === id)?.error?.hint : undefined;
         const otherUrl = `add a URL that reaches ${name} to the endpoints, or correct its --advertise-client-urls`;
         const next = [ownHint ?? otherUrl];
         yield { ...finding, id: 'unserved-here', severity: 'warning', what, next };
         continue;
       }
       const next = [startOrReconnect({ name, address, error })];
-      if (quorum.available) next.push(`gone for good? raftctl member remove ${id}`);
-      if (quorum.available && set === 'voter') next.push(`or: raftctl member replace ${id} --with NAME=PEER-URL`);
+      if (canChange) next.push(`gone for good? raftctl member remove ${id}`);
+      if (canChange && set === 'voter') next.push(`or: raftctl member replace ${id} --with NAME=PEER-URL`);
       yield { ...finding, id: 'unreachable-node', severity: 'acts-now', what: `${name} is unreachable${reason}`, next };
     }
   },
@@ -251,4 +259,9 @@ function isNotStarted({ role }: NodeData): boolean {
 
 function peerUrlsOf(id: number, { nodes }: ClusterView): string[] {
   return nodes.find((node) => node.id === id)?.member?.address.split(',') ?? [];
+}
+
+/** etcd lists a lost peer as connected for another 5 s. Only the traffic of a leader can disprove that sooner. */
+function mayBeJustCut({ error }: NodeData, leader: unknown): boolean {
+  return leader === null && error?.code === 'E_CONN_TIMEOUT';
 }

@@ -108,13 +108,18 @@ export function judgeTimeout(view: ClusterView): { rttMs: number; limitMs: numbe
   const longestMs = Math.max(...links.map((link) => link.rttMs));
   const trip = `the round trip of ${formatDuration(rttMs)} between ${from.name} and ${nameOf(to, view)}`;
   const isCritical = rttMs > criticalMs;
+  // If elections keep failing, writes have stopped already, and a lost voter cannot be replaced first.
+  const blocksElection = isCritical && view.ledBy === undefined;
   const finding: Finding = {
     id: 'short-timeout',
     code: 'W_SHORT_TIMEOUT',
     severity: isCritical ? 'acts-now' : 'warning',
     what: `the election timeout of ${formatDuration(electionTimeoutMs)} is short for ${trip}`,
-    evidence: ['a few lost packets can cause an election'],
-    next: [whenToRestart(view) + tickAdvice(longestMs, { tickMs, electionTimeoutMs })],
+    evidence: [blocksElection ? 'elections can keep failing' : 'a few lost packets can cause an election'],
+    next: [
+      (blocksElection ? 'if no leader is elected, ' : whenToRestart(view)) +
+        tickAdvice(longestMs, { tickMs, electionTimeoutMs }),
+    ],
     // This check does not block `wait healthy`, which the rolling restart needs.
     checks: isCritical ? { network: 'warn' } : {},
     nodes: [from.id, to],

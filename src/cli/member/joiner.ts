@@ -93,7 +93,7 @@ export async function checkNewNodes(client: Client, request: ChangeMembersReques
   const tls = clusterId === undefined ? '' : ' --tls-ca FILE --tls-cert FILE --tls-key FILE';
   return silent.flatMap(({ id, address }) => {
     if (known.some((member) => member.id === id && member.instance !== undefined)) {
-      return `no node answers at ${address}; start node ${id} there with its old data directory`;
+      return `no node answers at ${address}; if node ${id} has stopped, start it there with its old data directory`;
     }
     const isAnnounced = announced.some((node) => node.id === id && node.address === address);
     return [
