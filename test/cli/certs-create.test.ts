@@ -60,10 +60,11 @@ test('refuses a certificate that would outlast its authority', async () => {
 });
 
 test('a second run reuses the CA and the cluster id', async () => {
-  await create('--node', '1=localhost');
+  expect((await create('--node', '1=localhost')).stdout).toContain('ca.pem, which is new');
   const ca = readFileSync(join(dir, 'ca.pem'));
   const key = readFileSync(join(dir, 'node-1-key.pem'));
-  expect((await create('--client', 'viewer:grafana', '--days', '30')).exitCode).toBe(0);
+  const second = await create('--client', 'viewer:grafana', '--days', '30');
+  expect(second).toMatchObject({ exitCode: 0, stdout: expect.not.stringContaining('which is new') });
   expect(readFileSync(join(dir, 'ca.pem'))).toEqual(ca);
   expect(certificateIn('grafana.pem').checkIssued(certificateIn('ca.pem'))).toBe(true);
   const [node, client] = ['node-1.pem', 'grafana.pem'].map((file) => identityIn(certificateIn(file).subjectAltName));

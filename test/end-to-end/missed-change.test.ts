@@ -88,7 +88,7 @@ describe('the cluster moves to node 4 while node 3 is down', () => {
 
     const { json } = await cluster.run<{ checks: unknown[] }>(['recover', 'verify', 'rec.json'], [3, 4]);
     const message = `a second cluster with a leader runs at ${cluster.address(4)}`;
-    expect(json.data?.checks).toContainEqual({ id: 'lost-absent', ok: false, message });
+    expect(json.data?.checks).toContainEqual(expect.objectContaining({ id: 'lost-absent', ok: false, message }));
   });
 });
 
@@ -121,6 +121,7 @@ describe('node 3 is recovered while the others are out of reach, and they go on'
 
     const { json } = await offline('recover verify rec.json');
     expect(json.errors).toMatchObject([{ facts: [expect.stringContaining('a second cluster with a leader')] }]);
+    expect(json.errors).toMatchObject([{ hint: expect.stringContaining('stop the second cluster') }]);
 
     await cluster.kill(1, 2);
     expect((await offline(`node reset --data-dir node-1 --confirm ${clusterId}`)).exitCode).toBe(0);

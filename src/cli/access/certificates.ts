@@ -66,6 +66,7 @@ export function createCerts(plan: CertsPlan, now: Date) {
   refuseTaken(dir, ['ca', ...wanted.map(({ file }) => file)]);
   const newFiles: NewFile[] = [];
   const { authority, clusterId } = openAuthority(plan, now, newFiles);
+  const isNewCa = newFiles.length > 0;
   const notBefore = new Date(now.getTime() - clockSkewMs);
   const notAfter = new Date(now.getTime() + days * dayMs);
   requireLasting(authority, join(dir, 'ca.pem'), now, days);
@@ -77,7 +78,7 @@ export function createCerts(plan: CertsPlan, now: Date) {
     return { identity: formatIdentity(identity), cert, key, expires: notAfter.toISOString() };
   });
   writeAllOrNone(dir, newFiles);
-  return { clusterId, dir, ca: join(dir, 'ca.pem'), files };
+  return { clusterId, dir, ca: join(dir, 'ca.pem'), isNewCa, files };
 }
 
 type NewFile = Parameters<typeof writeNewFile>;
@@ -159,7 +160,8 @@ function loadAuthority(certFile: string, keyFile: string, wantedId: string | und
 export async function certsText(data: CertsData, options: TableOptions): Promise<string> {
   const rows = data.files.map(({ identity, cert, key, expires }) => [identity, cert, key, expires.slice(0, 10)]);
   const table = await renderTable(['IDENTITY', 'CERTIFICATE', 'KEY', 'EXPIRES'], rows, options, ['IDENTITY']);
-  return `${table}\n\ncluster id  ${data.clusterId}\nauthority   ${data.ca}\n\nnext, for an empty cluster: raftctl cluster bootstrap --peer ID=HOST:PORT …`;
+  const authority = data.isNewCa ? `${data.ca}, which is new` : data.ca;
+  return `${table}\n\ncluster id  ${data.clusterId}\nauthority   ${authority}\n\nnext, for an empty cluster: raftctl cluster bootstrap --peer ID=HOST:PORT …`;
 }
 
 /** Writes a token to a new file. The result has the line for the nodes, and never the token itself. */

@@ -297,7 +297,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const { unused = [], endpoints = [], urls = [], kind, context } = this.#cluster ?? {};
     const name = context === undefined ? await defaultContext(endpoints) : undefined;
     return [
-      ...(unused.length > 0 ? [unusedText(unused)] : []),
+      ...(unused.length > 0 ? [unusedText(unused), 'if it is meant for this one, give each value as a flag'] : []),
       ...(urls.some((url) => url.startsWith('http://')) && kind === undefined
         ? ['for etcd with TLS, write https://']
         : []),

@@ -178,6 +178,8 @@ export interface RecoveryCheck {
   readonly id: 'nodes-up' | 'incarnation' | 'configuration' | 'leader' | 'lost-absent';
   readonly ok: boolean;
   readonly message: string;
+  /** Set if `doctor` may not see the problem. */
+  readonly hint?: string;
 }
 
 /** Compares a running cluster with its recovery plan. @param probed what runs at the addresses of the lost nodes */
@@ -230,7 +232,10 @@ function lost(plan: RecoveryPlan, view: ClusterView, probed: Probed): RecoveryCh
     .map((one) => ({ ...one, id: one.node, hasLeader: one.leader !== null }));
   const others = [...view.strangers, ...answering].filter(({ clusterId }) => clusterId === plan.clusterId);
   const rivals = new Set(others.filter(({ hasLeader }) => hasLeader).map(({ address }) => address));
-  if (rivals.size > 0) return fail(`a second cluster with a leader runs at ${[...rivals].join(', ')}`);
+  if (rivals.size > 0) {
+    const hint = 'stop the second cluster; to save its data first, see docs/recovery.md';
+    return { ...fail(`a second cluster with a leader runs at ${[...rivals].join(', ')}`), hint };
+  }
   const hidden = unseenOldNodes(view).filter((address) => unknownAddresses(probed).includes(address));
   if (hidden.length > 0) return fail(`old nodes at ${hidden.join(', ')} dial a survivor: they may be a second cluster`);
   const up = plan.lost.filter(({ id }) => others.some((node) => node.id === id)).map(({ id }) => id);
@@ -243,5 +248,6 @@ function lost(plan: RecoveryPlan, view: ClusterView, probed: Probed): RecoveryCh
 export function recoveryError(checks: readonly RecoveryCheck[]): RaftctlError | undefined {
   const facts = checks.filter(({ ok }) => !ok).map(({ id, message }) => `${id}: ${message}`);
   if (facts.length === 0) return undefined;
-  return new RaftctlError('E_UNHEALTHY', 'the cluster is not as it was planned', { facts, hint: 'raftctl doctor' });
+  const hint = checks.find((check) => check.hint)?.hint ?? 'raftctl doctor';
+  return new RaftctlError('E_UNHEALTHY', 'the cluster is not as it was planned', { facts, hint });
 }

@@ -58,8 +58,12 @@ export function certificatesCommand(plan: RestorePlan, before: SnapshotFacts['me
   if (nodes.length === 0) return null;
   const named = nodes.map(({ id, address }) => `--node ${id}=${hostOf(address)}`);
   const clients = isReplaced ? [] : ['--client admin:ops'];
-  const folder = `--dir certs-${clusterId.slice(0, 8)} --cluster-id ${clusterId}`;
+  const folder = `--dir ${certificatesFolder(plan)} --cluster-id ${clusterId}`;
   return ['raftctl certs create', folder, ...named, ...clients].join(' ');
+}
+
+function certificatesFolder({ clusterId }: RestorePlan): string {
+  return `certs-${clusterId.slice(0, 8)}`;
 }
 
 /**
@@ -129,7 +133,7 @@ export function preferenceText(preferredZone: string, members: readonly Restored
 function certificatesText({ certificates, ...plan }: RestorePlanData): string {
   if (certificates === null) return 'the old ones stay valid';
   const why = replacesCluster(plan)
-    ? 'with TLS, nodes on other hosts need new ones, made where ca.pem and ca-key.pem are'
+    ? `with TLS, nodes on other hosts need new ones. Copy ca.pem and ca-key.pem into a new folder ${certificatesFolder(plan)}, then run`
     : 'with TLS, the new cluster needs its own';
   return `${why}: ${certificates}`;
 }

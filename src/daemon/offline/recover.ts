@@ -143,7 +143,12 @@ function survivorOf(plan: RecoveryPlan, { identity }: OfflineDirectory): Planned
   const survivor = plan.survivors.find(({ id }) => id === identity.nodeId);
   if (survivor !== undefined) return survivor;
   const nodes = nodeList(plan.survivors.map(({ id }) => id));
-  throw new RaftctlError('E_REFUSED', `the plan is for ${nodes}; this is the directory of node ${identity.nodeId}`);
+  const isLost = plan.lost.some(({ id }) => id === identity.nodeId);
+  throw new RaftctlError('E_REFUSED', `the plan is for ${nodes}; this is the directory of node ${identity.nodeId}`, {
+    hint: isLost
+      ? 'the plan names it as lost, so it can only join as a new node: raftctl node reset --help'
+      : undefined,
+  });
 }
 
 async function checkAsCollected(plan: RecoveryPlan, survivor: PlannedSurvivor, directory: OfflineDirectory) {
