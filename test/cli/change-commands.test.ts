@@ -346,12 +346,14 @@ describe('member change revert', () => {
   test('follows a revert of the same change that another operator has begun', async () => {
     const undone = doneRecord();
     nodes[0].on('getChange', () => answer(undone));
-    nodes[0].on('listChanges', () => ({ changes: [{ ...record(), id: 'OTHER', from: undone.to, to: undone.from }] }));
+    const begun = { ...record(), id: 'OTHER', from: undone.to, to: undone.from, fromIndex: 125 };
+    nodes[0].on('listChanges', () => ({ changes: [begun] }));
     nodes[0].on('listMembers', () => ({ ...listing([1, 3, 4], [2, 5]), configIndex: 130 }));
     nodes[0].onStream('changeMembers', () => telling(...storyOf()));
     expect((await revert(changeId)).exitCode).toBe(0);
     const [request] = nodes[0].requests<ChangeMembersRequest>('changeMembers');
-    expect([request?.voters?.ids, request?.ifConfigIndex]).toEqual([[1, 2, 3], 0]);
+    // With that index, a late request cannot undo a third change.
+    expect([request?.voters?.ids, request?.ifConfigIndex]).toEqual([[1, 2, 3], 125]);
   });
 
   test('refuses a running change, and suggests abort', async () => {

@@ -250,7 +250,9 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse, new
   const peers = members.filter(({ id }) => ids.includes(id) && !current.members.some((known) => known.id === id));
   refuseLostVoters(id, ids, current);
   const target = { voters: { ids: [...before.voters] }, learners: { ids: [...before.learners] }, peers };
-  if (newest && resultNames[newest.result] === 'running' && sameSets(settledSets(newest.to), before)) return target;
+  if (newest && resultNames[newest.result] === 'running' && sameSets(settledSets(newest.to), before)) {
+    return { ...target, ifConfigIndex: newest.fromIndex };
+  }
   const isAsLeft = record.configIndex === current.configIndex || (isDone && sameSets(now, wanted));
   if (!isAsLeft && !sameSets(now, before)) {
     throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${id}`, {
