@@ -28,7 +28,7 @@ export function chooseBase(
     const excluded = survivors.filter(({ hasLostEntries }) => hasLostEntries).map(({ nodeId }) => nodeId);
     const hint =
       excluded.length > 0
-        ? `leave out the file of node ${excluded.join(', ')}, which no longer votes, and name it in --lost`
+        ? `leave out the files of nodes that no longer vote, and add them to --lost: ${excluded.join(',')}`
         : 'collect again from the nodes themselves: one of these files is outdated or comes from a copy';
     throw refuse('the survivors contradict each other: no log holds all committed entries', hint);
   }

@@ -188,6 +188,17 @@ test('doctor does not postpone a longer tick if the timeout keeps the live voter
   expect(finding?.next?.[0]).toMatch(/^if no leader is elected, restart the nodes/);
 });
 
+test('doctor advises a restart only for the voters whose timeout is too short', () => {
+  const view = steady();
+  view.leader!.links[0]!.baseRttMs = 240;
+  const advice = () => assess(view).findings.find(({ id }) => id === 'short-timeout')?.next;
+  const values = 'with the values of n3: --tick 300ms --election-ticks 10';
+  Object.assign(view.nodes[2]!.status!, { tickMs: 300, electionTimeoutMs: 3000 });
+  expect(advice()).toEqual([`restart n1, n2 one at a time ${values}`]);
+  Object.assign(view.nodes[1]!.status!, { tickMs: 400, electionTimeoutMs: 4000 });
+  expect(advice()).toEqual([`restart n1 ${values}`]);
+});
+
 test('doctor does not base a new tick on a line that a snapshot may fill', () => {
   const view = steady();
   view.leader!.links[0]!.baseRttMs = 800;

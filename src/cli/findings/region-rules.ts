@@ -1,5 +1,5 @@
 import { formatDuration } from '../../base/words.js';
-import type { ClusterView } from '../../client/index.js';
+import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { isTooFar } from '../../membership/placement/distances.js';
 import { roundTripLimits, tickAdvice } from '../../membership/placement/election-timeout.js';
 import { forbidsTransfer } from '../../membership/promotion.js';
@@ -101,7 +101,7 @@ export function judgeTimeout(view: ClusterView): { rttMs: number; limitMs: numbe
   const [worst] = links.sort((a, b) => b.rttMs / b.from.electionTimeoutMs - a.rttMs / a.from.electionTimeoutMs);
   if (worst === undefined) return undefined;
   const { from, to, rttMs } = worst;
-  const { electionTimeoutMs, tickMs = electionTimeoutMs } = from;
+  const { electionTimeoutMs } = from;
   const { shortMs: limitMs, criticalMs } = roundTripLimits(electionTimeoutMs);
   if (rttMs <= limitMs) return { rttMs, limitMs };
 
@@ -116,15 +116,28 @@ export function judgeTimeout(view: ClusterView): { rttMs: number; limitMs: numbe
     severity: isCritical ? 'acts-now' : 'warning',
     what: `the election timeout of ${formatDuration(electionTimeoutMs)} is short for ${trip}`,
     evidence: [blocksElection ? 'elections can keep failing' : 'a few lost packets can cause an election'],
-    next: [
-      (blocksElection ? 'if no leader is elected, ' : whenToRestart(view)) +
-        tickAdvice(longestMs, { tickMs, electionTimeoutMs }),
-    ],
+    next: [(blocksElection ? 'if no leader is elected, ' : whenToRestart(view)) + restartAdvice(view, from, longestMs)],
     // This check does not block `wait healthy`, which the rolling restart needs.
     checks: isCritical ? { network: 'warn' } : {},
     nodes: [from.id, to],
   };
   return { rttMs, limitMs, finding };
+}
+
+/** If some voters have a timeout that suits the round trip, only the others need a restart. */
+function restartAdvice(view: ClusterView, worst: NodeStatus, rttMs: number): string {
+  const voters = votersIn(view).sort((a, b) => a.electionTimeoutMs - b.electionTimeoutMs);
+  const suits = (voter: NodeStatus) => rttMs <= roundTripLimits(voter.electionTimeoutMs).shortMs;
+  const model = voters.find((voter) => suits(voter) && voter.tickMs !== undefined);
+  const { electionTimeoutMs, tickMs = electionTimeoutMs } = worst;
+  if (model === undefined) return tickAdvice(rttMs, { tickMs, electionTimeoutMs });
+  const names = voters.filter((voter) => !suits(voter)).map(({ name }) => name);
+  const pace = names.length > 1 ? ' one at a time' : '';
+  return `restart ${names.join(', ')}${pace} with the values of ${model.name}: ${timingFlags(model)}`;
+}
+
+function timingFlags({ tickMs = 1, electionTimeoutMs }: NodeStatus): string {
+  return `--tick ${tickMs}ms --election-ticks ${electionTimeoutMs / tickMs}`;
 }
 
 /** The start of the advice for a rolling restart, if now is the wrong time. A snapshot can fill a line for minutes. */
@@ -148,10 +161,7 @@ export function compareTimeouts(view: ClusterView): Finding | undefined {
     code: 'W_MIXED_TIMEOUTS',
     severity: 'warning',
     what: `the voters have different election timeouts: ${timeouts.map(formatDuration).join(', ')}`,
-    evidence: voters.map(
-      ({ name, tickMs = 1, electionTimeoutMs }) =>
-        `${name} --tick ${tickMs}ms --election-ticks ${electionTimeoutMs / tickMs}`,
-    ),
+    evidence: voters.map((voter) => `${voter.name} ${timingFlags(voter)}`),
     next: [`${whenToRestart(view)}restart the nodes one at a time, with the same values`],
   };
 }
