@@ -16,6 +16,7 @@ import { ChangeExecutor } from './executor.js';
 import { OperatorSteps } from './operator-steps.js';
 import {
   answersRequest,
+  differsInPromotion,
   newChange,
   planHash,
   planningFacts,
@@ -28,7 +29,7 @@ import {
   requireSameTarget,
   sameChange,
 } from './planning.js';
-import { isPaused, requireNoChange, waitLimits } from './refusals.js';
+import { isPaused, requireNoChange, runningError, waitLimits } from './refusals.js';
 import { absentNodes, changeStatusOf } from './situation.js';
 
 /**
@@ -91,7 +92,7 @@ export class MembershipChanges {
     requirePlan(request, plan);
     if (!planned.unchanged) context.space.requireForControl(context.quorum.blockingFullDisks);
     if (request.dryRun) return yield first;
-    requireNoChange(records.running, this.absent());
+    if (records.running !== undefined) throw this.refusal(records.running, request);
     if (answerLost && !planned.unchanged) requireNeverJoined(records.list(0), request);
     if (planned.refusal !== undefined) {
       yield first;
@@ -126,6 +127,13 @@ export class MembershipChanges {
   /** The unreachable nodes that the running change waits for. */
   absent(): string[] {
     return absentNodes(this.context, this.executor.execution?.catchUp);
+  }
+
+  private refusal(running: ChangeRecord, request: ChangeMembersRequest): RaftctlError {
+    const error = runningError(running, this.absent());
+    if (!differsInPromotion(running, request)) return error;
+    const follow = `to follow it: raftctl member change watch ${running.id}`;
+    return error.with({ facts: ['it has the same target, but a different --promote-when', follow, ...error.facts] });
   }
 
   /** Appends the record. If another caller began an equivalent change first, returns that change. */

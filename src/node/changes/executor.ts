@@ -193,7 +193,8 @@ class ChangeRun implements Execution {
   private wait(record: ChangeRecord, step: Wait): void {
     const { options, electionTimeoutMs } = this.context;
     const text = this.voterDownReason(record);
-    if (step.for === 'promotion' && text !== undefined) {
+    // The request cannot be taken back, so it waits until the spares are ready.
+    if (step.for === 'promotion' && text !== undefined && this.watch(record).poll().behind.length === 0) {
       if (this.propose({ $case: 'requestPromotion', value: { ...this.stamp(), text, reason: '', by: '' } })) return;
     }
     const isForNodes = step.for === 'catching-up' || step.for === 'majority';
@@ -221,11 +222,14 @@ class ChangeRun implements Execution {
   }
 
   /** For `--promote-when voter-down`: the reason to promote now, if a voter has been down or stalled long enough. */
-  private voterDownReason({ request, from, to }: ChangeRecord): string | undefined {
+  private voterDownReason(record: ChangeRecord): string | undefined {
+    const { request, from, to } = record;
     const { when, voterDownMs = 0 } = request?.promotion ?? {};
     if (when !== PromoteWhen.VOTER_DOWN) return undefined;
     const reachable = this.context.quorum.reachableIds();
     const now = this.context.options.clock();
+    // A cut may take a spare together with the voter. After the repair, the voter gets the full time to return.
+    if (!wayOf(record).catchUp.every((id) => reachable.has(id))) this.downSinceMs.clear();
     for (const id of watchedVoters(from, to)) {
       if (reachable.has(id) && this.context.progresses.stalledMs(id) === undefined) this.downSinceMs.delete(id);
       else if (!this.downSinceMs.has(id)) this.downSinceMs.set(id, now);

@@ -150,6 +150,12 @@ export function requireJoinable(record: ChangeRecord, request: ChangeMembersRequ
   });
 }
 
+/** Whether only its promotion policy keeps a request from joining the running change. */
+export function differsInPromotion(running: ChangeRecord, request: ChangeMembersRequest): boolean {
+  if (running.abortRequested || hasSameTarget(running, request)) return false;
+  return hasSameTarget(running, { ...request, promotion: running.request?.promotion });
+}
+
 /** @throws RaftctlError E_CONFLICT if the request names a different plan */
 export function requirePlan(request: ChangeMembersRequest, { hash, configIndex }: ChangePlan): void {
   if (!request.planHash || request.planHash === hash) return;

@@ -16,34 +16,42 @@ export function isPaused(record: ChangeRecord): boolean {
   return staysJoint(record) || waitsForPromotion(record);
 }
 
-/**
- * @param absent the unreachable nodes that the change waits for
- * @throws RaftctlError E_CHANGE_RUNNING if a change is running, or `jointCode` if it stays joint
- */
+/** @throws RaftctlError E_CHANGE_RUNNING if a change is running, or `jointCode` if it stays joint */
 export function requireNoChange(
   running: ChangeRecord | undefined,
   absent: readonly string[] = [],
-  jointCode: ErrorCode = 'E_CHANGE_RUNNING',
+  jointCode?: ErrorCode,
 ): void {
-  if (running === undefined) return;
+  if (running !== undefined) throw runningError(running, absent, jointCode);
+}
+
+/**
+ * The refusal of a request while a change is running.
+ * @param absent the unreachable nodes that the change waits for
+ */
+export function runningError(
+  running: ChangeRecord,
+  absent: readonly string[],
+  jointCode: ErrorCode = 'E_CHANGE_RUNNING',
+): RaftctlError {
   const { id } = running;
   if (staysJoint(running)) {
     const hint = `raftctl member change leave ${id}, or undo it: raftctl member change abort ${id}`;
-    throw new RaftctlError(jointCode, `the configuration is joint: change ${id} waits to be left`, { hint });
+    return new RaftctlError(jointCode, `the configuration is joint: change ${id} waits to be left`, { hint });
   }
   const message = `membership change ${id} is running`;
   if (waitsForPromotion(running)) {
     const hint = `raftctl member change status ${id}, or undo it: raftctl member change abort ${id}`;
-    throw new RaftctlError('E_CHANGE_RUNNING', `${message}: ${running.text}`, { hint });
+    return new RaftctlError('E_CHANGE_RUNNING', `${message}: ${running.text}`, { hint });
   }
   const undo = running.phase === ChangePhase.CATCHING_UP ? `, or undo it: raftctl member change abort ${id}` : '';
   if (running.phase === ChangePhase.CATCHING_UP && absent.length > 0) {
-    throw new RaftctlError('E_CHANGE_RUNNING', message, {
+    return new RaftctlError('E_CHANGE_RUNNING', message, {
       facts: absent.map((node) => `it waits for ${node}, which does not answer`),
       hint: `start ${absent.length === 1 ? 'that node' : 'those nodes'}, or undo the change: raftctl member change abort ${id}`,
     });
   }
-  throw new RaftctlError('E_CHANGE_RUNNING', message, { hint: `raftctl member change watch ${id}${undo}` });
+  return new RaftctlError('E_CHANGE_RUNNING', message, { hint: `raftctl member change watch ${id}${undo}` });
 }
 
 /** Refuses a leadership transfer if a change forbids it. */

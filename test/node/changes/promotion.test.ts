@@ -43,6 +43,12 @@ describe('a change that waits to be promoted', () => {
       expect((await follow({ ...waiting, ...same })).at(-1)?.changeId).toBe('first');
     for (const other of [{ maxLag: 8 }, { stallMs: 1 }, { maxRounds: 1 }])
       await expect(follow({ ...waiting, ...other })).rejects.toThrow(/first is running with a different --/);
+    await expect(follow(fourth)).rejects.toMatchObject({
+      facts: [
+        'it has the same target, but a different --promote-when',
+        'to follow it: raftctl member change watch first',
+      ],
+    });
     await expect(follow({ voters: sets(1), requestId: 'first', dryRun: true })).rejects.toThrow('a different change');
   });
 
@@ -111,6 +117,30 @@ describe('a change that waits to be promoted', () => {
     const id = events[0]?.changeId ?? '';
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE, promotionRequested: true });
     expect(shape(await cluster.leader())).toBe('1234///');
+  });
+
+  it.each([
+    ['before', [3, 4]],
+    ['just after', [4, 3]],
+  ])('keeps a voter that returns %s its spare, and still replaces it later', async (_, returning) => {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    await cluster.start(4);
+    const leader = await lead(cluster, 1);
+    const promotion = { ...whenDown, voterDownMs: 20_000 };
+    const id = (await follow({ voters: sets(1, 2, 4), peers: peers(4), promotion, stallMs: 1000 }))[0]?.changeId ?? '';
+    await cluster.crash(4);
+    await cluster.crash(3);
+    await cluster.until(() => leader.node.getChange(id).stillMs > 25_000 || undefined);
+    for (const node of returning) {
+      await cluster.start(node);
+      await put(leader, `after ${node}`);
+      await cluster.untilCaughtUp(leader, node);
+      await cluster.turns(1, 20);
+    }
+    expect(await phase()).toBe(ChangePhase.READY);
+
+    await cluster.crash(3);
+    expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE });
   });
 
   it('takes a voter that acknowledges no entries for down', async () => {
