@@ -358,7 +358,7 @@ it('a change of zones names each one, warns if one zone gets a majority, and can
   expect(first?.plan?.checks.find(({ id }) => id === 'zone-spof')?.message).toContain('it becomes a single point');
 
   const [record] = node(1).listChanges(1);
-  expect(() => reversal(record!, { ...node(1).listMembers(), clusterId: '' })).toThrow('only updated members');
+  expect(() => reversal(record!, { ...node(1).listMembers(), clusterId: '' }, [])).toThrow('only updated members');
 });
 
 describe('a new voter whose first ping is slow', () => {

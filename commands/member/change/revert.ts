@@ -27,8 +27,7 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
     }
     const { record } = await fetchChange(client, this.args.id ?? '');
     const current = await client.listMembersOfLeader();
-    const [newest] = await client.changes.list(1);
-    const target = this.#reversal(record, current, newest);
+    const target = this.#reversal(record, current, await client.changes.list());
     this.progress(reversalLine(record, current));
     return this.change(target);
   }

@@ -224,11 +224,15 @@ export async function plannedTarget(client: Client, flags: TargetFlagValues) {
 
 /**
  * Undoes a finished change: the target is its old members, at their old addresses.
- * @param newest the cluster's last change. If it is on its way to that target, the command follows it.
+ * @param changes the recorded changes, newest first. If one is on its way to that target, the command follows it.
  * @throws RaftctlError E_CHANGE_RUNNING; E_CONFLICT if the members have changed since; E_REFUSED for a mere update,
  * or if an old voter cannot return
  */
-export function reversal(record: ChangeRecord, current: ListMembersResponse, newest?: ChangeRecord): ChangeTarget {
+export function reversal(
+  record: ChangeRecord,
+  current: ListMembersResponse,
+  changes: readonly ChangeRecord[],
+): ChangeTarget {
   const { id, members } = record;
   if (resultNames[record.result] === 'running') {
     throw new RaftctlError('E_CHANGE_RUNNING', `change ${id} is running`, {
@@ -250,13 +254,27 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse, new
   const peers = members.filter(({ id }) => ids.includes(id) && !current.members.some((known) => known.id === id));
   refuseLostVoters(id, ids, current);
   const target = { voters: { ids: [...before.voters] }, learners: { ids: [...before.learners] }, peers };
-  if (newest && resultNames[newest.result] === 'running' && sameSets(settledSets(newest.to), before)) {
-    return { ...target, ifConfigIndex: newest.fromIndex };
-  }
-  const isAsLeft = record.configIndex === current.configIndex || (isDone && sameSets(now, wanted));
+  const later = changes.slice(
+    0,
+    Math.max(
+      0,
+      changes.findIndex((change) => change.id === id),
+    ),
+  );
+  const reverts = later.filter(({ to }) => sameSets(settledSets(to), before));
+  const running = reverts.find(({ result }) => resultNames[result] === 'running');
+  if (running !== undefined) return { ...target, ifConfigIndex: running.fromIndex };
+  // After a revert, the same members can only come from another change.
+  const undone = reverts.findLast(({ result }) => resultNames[result] === 'done');
+  const isAsLeft = record.configIndex === current.configIndex || (isDone && !undone && sameSets(now, wanted));
   if (!isAsLeft && !sameSets(now, before)) {
+    const leaving = [...now.voters, ...now.learners].filter((member) => !ids.includes(member));
     throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${id}`, {
-      facts: [`its target   ${setsWords(wanted)}`, `they are now ${setsWords(now)}`],
+      facts: [
+        undone ? `change ${undone.id} has already undone it` : `its target   ${setsWords(wanted)}`,
+        `they are now ${setsWords(now)}`,
+        ...(leaving.length > 0 ? [`going back would remove ${nodeList(leaving)}`] : []),
+      ],
       hint: `if that is what you want: raftctl member change ${asFlags(before, peers)}`,
     });
   }

@@ -1,0 +1,132 @@
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import MemberChangeRevert from '../../commands/member/change/revert.js';
+import { type ChangeMembersRequest, ChangeResult } from '../../src/gen/raftctl/v1/member.js';
+import { type FakeNode, startTrio } from '../client/fake-node.js';
+import { bareEnvironment } from './bare-environment.js';
+import { answer, changeId, doneRecord, record, storyOf, telling } from './change-fixture.js';
+import { runCommand } from './run-command.js';
+
+let nodes: [FakeNode, FakeNode, FakeNode];
+let at: string[];
+
+beforeEach(async () => {
+  bareEnvironment();
+  nodes = await startTrio();
+  at = ['-e', nodes[0].address, '--timeout', '2s'];
+});
+afterEach(() => {
+  for (const node of nodes) node.stop();
+  vi.unstubAllEnvs();
+});
+
+const emptyConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
+
+describe('member change revert', () => {
+  const revert = (...flags: string[]) => runCommand(MemberChangeRevert, 'member:change:revert', [...flags, ...at]);
+  const listing = (voters: number[], learners: number[]) => ({
+    clusterId: 'c'.repeat(32),
+    configIndex: 121,
+    confState: { ...emptyConfState, voters, learners },
+    members: [...voters, ...learners].map((id) => ({ id, name: '', address: `10.0.0.${id}:7400`, addedIndex: 1 })),
+    announced: [],
+    removed: [],
+  });
+  beforeEach(() => {
+    nodes[0].on('listChanges', () => ({ changes: [doneRecord()] }));
+  });
+
+  test('restores the old members with their old addresses', async () => {
+    const members = [{ id: 2, name: 'n2', address: '127.0.0.1:1', addedIndex: 1 }];
+    nodes[0].on('getChange', () => answer({ ...doneRecord(), members }));
+    nodes[0].on('listMembers', () => listing([1, 3, 4], [5]));
+    nodes[0].onStream('changeMembers', () => telling(...storyOf()));
+    const run = await revert();
+    expect(run.stderr).toContain('back from change 01J8Z3P2QK4T: {1,3,4} -> {1,2,3}   learners {5} -> {}\n');
+    expect(run.stderr).toContain('no node answers at 127.0.0.1:1 yet; the id is 2. Start it with:\n');
+    expect(nodes[0].requests<ChangeMembersRequest>('changeMembers')[0]).toMatchObject({
+      voters: { ids: [1, 2, 3] },
+      learners: { ids: [] },
+      peers: [{ id: 2, address: '127.0.0.1:1' }],
+      ifConfigIndex: 121,
+    });
+  });
+
+  test('does not suggest adding a voter that a recovery has left out', async () => {
+    const removed = [
+      { member: { id: 2, name: 'n2', address: '10.0.0.2:7400', addedIndex: 1 }, removedIndex: 121, removedMs: 0 },
+    ];
+    nodes[0].on('getChange', () => answer({ ...doneRecord(), configIndex: 120 }));
+    nodes[0].on('listMembers', () => ({ ...listing([1, 3], []), removed }));
+    const run = await revert();
+    expect(run.exitCode).toBe(9);
+    expect(run.stderr).toContain('node 2 cannot return');
+    expect(run.stderr).not.toContain('--voters');
+  });
+
+  test('refuses if the members have changed since', async () => {
+    nodes[0].on('getChange', () => answer({ ...doneRecord(), configIndex: 120 }));
+    nodes[0].on('listMembers', () => listing([1, 3], []));
+    const run = await revert();
+    expect(run.exitCode).toBe(10);
+    expect(run.stderr).toContain('raftctl member change --voters 1,2,3 --learners none');
+  });
+
+  test('of an aborted change does not undo later changes', async () => {
+    nodes[0].on('getChange', () => answer({ ...doneRecord(), result: ChangeResult.ABORTED, configIndex: 119 }));
+    nodes[0].on('listMembers', () => listing([1, 6, 7], []));
+    expect((await revert(changeId)).exitCode).toBe(10);
+  });
+
+  test('of a failed change removes the learners that it left', async () => {
+    const failed = { ...doneRecord(), result: ChangeResult.FAILED, addedLearners: [4], members: [] };
+    nodes[0].on('getChange', () => answer(failed));
+    nodes[0].on('listMembers', () => listing([1, 2, 3], [4]));
+    nodes[0].onStream('changeMembers', () => telling(...storyOf()));
+    expect((await revert()).stderr).toContain('{1,2,3} -> {1,2,3}   learners {4} -> {}\n');
+    expect(nodes[0].requests('changeMembers')).toMatchObject([{ learners: { ids: [] } }]);
+  });
+
+  test('follows a revert of the same change that another operator has begun', async () => {
+    const undone = doneRecord();
+    nodes[0].on('getChange', () => answer(undone));
+    const begun = { ...record(), id: 'OTHER', from: undone.to, to: undone.from, fromIndex: 125 };
+    nodes[0].on('listChanges', () => ({ changes: [begun, undone] }));
+    nodes[0].on('listMembers', () => ({ ...listing([1, 3, 4], [2, 5]), configIndex: 130 }));
+    nodes[0].onStream('changeMembers', () => telling(...storyOf()));
+    expect((await revert(changeId)).exitCode).toBe(0);
+    const [request] = nodes[0].requests<ChangeMembersRequest>('changeMembers');
+    // With that index, a late request cannot undo a third change.
+    expect([request?.voters?.ids, request?.ifConfigIndex]).toEqual([[1, 2, 3], 125]);
+  });
+
+  test('does not undo a later change that had the same target', async () => {
+    const first = { ...doneRecord(), configIndex: 100, members: [] };
+    const back = { ...first, id: 'BACK', from: first.to, to: first.from };
+    nodes[0].on('getChange', () => answer(first));
+    nodes[0].on('listChanges', () => ({ changes: [{ ...doneRecord(), id: 'AGAIN' }, back, first] }));
+    nodes[0].on('listMembers', () => listing([1, 3, 4], [5]));
+    const run = await revert(changeId);
+    expect(run.exitCode).toBe(10);
+    expect(run.stderr).toContain('change BACK has already undone it');
+    expect(run.stderr).toContain('going back would remove nodes 4, 5');
+  });
+
+  test('undoes a change after a later one was reverted', async () => {
+    const first = { ...doneRecord(), configIndex: 100, members: [] };
+    const second = { ...first, id: 'SECOND', from: first.to, to: listing([1, 3, 4], []).confState };
+    const back = { ...first, id: 'BACK', from: second.to, to: second.from };
+    nodes[0].on('getChange', () => answer(first));
+    nodes[0].on('listChanges', () => ({ changes: [back, second, first] }));
+    nodes[0].on('listMembers', () => listing([1, 3, 4], [5]));
+    nodes[0].onStream('changeMembers', () => telling(...storyOf()));
+    expect((await revert(changeId)).exitCode).toBe(0);
+  });
+
+  test('refuses a running change, and suggests abort', async () => {
+    nodes[0].on('getChange', () => answer(record()));
+    nodes[0].on('listMembers', () => listing([1, 2, 3], []));
+    const stderr = expect.stringContaining('member change abort');
+    expect(await revert()).toMatchObject({ exitCode: 10, stderr });
+    expect(await revert('--dry-run')).toMatchObject({ exitCode: 9, stderr });
+  });
+});
