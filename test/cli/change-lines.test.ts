@@ -131,13 +131,13 @@ describe('the report', () => {
   function written(
     isTTY: boolean,
     env: NodeJS.ProcessEnv,
-    { quiet = false, format = 'table', events = storyOf() } = {},
+    { quiet = false, format = 'table', events = storyOf(), columns = 80 } = {},
   ): string {
     const parts: string[] = [];
     const report = reportFor(
       changeId,
       { quiet, format, verbose: env['DEBUG'] !== undefined },
-      { isTTY, columns: 80, write: (text) => parts.push(text) },
+      { isTTY, columns, write: (text) => parts.push(text) },
       env,
     );
     for (const told of events) report.see(told);
@@ -150,6 +150,11 @@ describe('the report', () => {
     expect(block).toContain('\u001b[');
     expect(block.slice(block.lastIndexOf('\u001b[0J'))).toContain('✔ done');
     expect(written(true, { LC_ALL: 'C', LANG: 'C.UTF-8' })).toMatch(/\+ done/);
+  });
+
+  test('is 80 columns wide on a terminal that reports no width', () => {
+    const lineCount = (columns: number) => written(true, {}, { columns }).split('\n').length;
+    expect(lineCount(0)).toBe(lineCount(80));
   });
 
   test.each([

@@ -200,7 +200,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   protected get tableOptions(): TableOptions {
     return {
       headers: this.values['no-headers'] !== true,
-      width: process.stdout.isTTY ? process.stdout.columns : undefined,
+      width: (process.stdout.isTTY && process.stdout.columns) || undefined,
     };
   }
 

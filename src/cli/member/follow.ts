@@ -160,7 +160,7 @@ function blockReport(progress: ChangeProgress, stream: ReportStream, unicode: bo
     height = lines.reduce((rows, line) => rows + (Math.ceil(line.length / (stream.columns || 80)) || 1), 0);
   };
   // Some terminals wrap as soon as the last column is written.
-  const width = () => Math.max(20, (stream.columns ?? 80) - 1);
+  const width = () => Math.max(20, (stream.columns || 80) - 1);
   const block = () => changeBlock(progress, performance.now(), { width: width(), unicode });
   const draw = () => {
     if (progress.seen.length > 0) replace([...block(), ...(progress.hasStarted ? [detachNote.slice(0, width())] : [])]);

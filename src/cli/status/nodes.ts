@@ -98,7 +98,7 @@ async function nodeDetailText(data: ReturnType<typeof toNodeDetailData>, options
 
 /** Why the node does not campaign; undefined if it may. */
 function restrictionText({ drained, electionsPaused, cooldownMs }: ReturnType<typeof toNodeDetailData>) {
-  if (drained) return 'drained';
+  if (drained) return electionsPaused ? 'drained, elections paused' : 'drained';
   if (electionsPaused) return 'elections paused';
   return cooldownMs ? `has stepped down, and does not campaign for another ${formatDuration(cooldownMs)}` : undefined;
 }

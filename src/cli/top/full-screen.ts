@@ -50,7 +50,7 @@ export class FullScreen {
   }
 
   get size(): { readonly width: number; readonly height: number } {
-    return { width: this.output.columns ?? 80, height: this.output.rows ?? 24 };
+    return { width: this.output.columns || 80, height: this.output.rows || 24 };
   }
 
   /** Replaces the content of the screen. @param lines one for each row */
