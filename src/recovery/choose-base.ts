@@ -1,4 +1,5 @@
 import { RaftctlError } from '../base/errors.js';
+import { nodeList } from '../base/words.js';
 import type { CollectedNode } from './collected-node.js';
 import { holdsCommitted, isMoreUpToDate } from './logs.js';
 
@@ -28,7 +29,7 @@ export function chooseBase(
     const excluded = survivors.filter(({ hasLostEntries }) => hasLostEntries).map(({ nodeId }) => nodeId);
     const hint =
       excluded.length > 0
-        ? `leave out the files of nodes that no longer vote, and add them to --lost: ${excluded.join(',')}`
+        ? `name ${nodeList(excluded)} in --lost, and leave out the file of each node that no longer votes`
         : 'collect again from the nodes themselves: one of these files is outdated or comes from a copy';
     throw refuse('the survivors contradict each other: no log holds all committed entries', hint);
   }

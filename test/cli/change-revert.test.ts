@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import MemberChangeRevert from '../../commands/member/change/revert.js';
+import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { type ChangeMembersRequest, ChangeResult } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { bareEnvironment } from './bare-environment.js';
@@ -19,14 +20,12 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-const emptyConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
-
 describe('member change revert', () => {
   const revert = (...flags: string[]) => runCommand(MemberChangeRevert, 'member:change:revert', [...flags, ...at]);
   const listing = (voters: number[], learners: number[]) => ({
     clusterId: 'c'.repeat(32),
     configIndex: 121,
-    confState: { ...emptyConfState, voters, learners },
+    confState: ConfState.create({ voters, learners }),
     members: [...voters, ...learners].map((id) => ({ id, name: '', address: `10.0.0.${id}:7400`, addedIndex: 1 })),
     announced: [],
     removed: [],

@@ -88,7 +88,8 @@ describe('the cluster moves to node 4 while node 3 is down', () => {
 
     const { json } = await cluster.run<{ checks: unknown[] }>(['recover', 'verify', 'rec.json'], [3, 4]);
     const message = `a second cluster with a leader runs at ${cluster.address(4)}`;
-    expect(json.data?.checks).toContainEqual(expect.objectContaining({ id: 'lost-absent', ok: false, message }));
+    const hint = expect.stringContaining('stop the second cluster');
+    expect(json.data?.checks).toContainEqual({ id: 'lost-absent', ok: false, message, hint });
   });
 });
 

@@ -16,11 +16,10 @@ export const etcdMemberRules: Rules = {
     const isShort = view.absence?.code === 'E_NO_QUORUM';
     const live = voters.filter((node) => node.running && !mayBeJustCut(node, leader)).length;
     const isDoubtful = !isShort && live < majority(voters.length);
-    const cause = isShort
-      ? quorumShortage(quorum.sets[0]?.live ?? 0, voters.length)
-      : isDoubtful
-        ? `there is no leader, and ${quorumShortage(live, voters.length)}`
-        : 'enough voters run, but they have not agreed on a leader';
+    const noLeader = isDoubtful
+      ? `there is no leader, and ${quorumShortage(live, voters.length)}`
+      : 'enough voters run, but they have not agreed on a leader';
+    const cause = isShort ? quorumShortage(quorum.sets[0]?.live ?? 0, voters.length) : noLeader;
     const wait = ['raftctl wait leader --timeout 30s', 'check that they reach each other’s peer URLs'];
     const mayBeCut = down.some((node) => !isNotStarted(node) && (leader !== null || mayBeCutOff(node)));
     const restore = [
@@ -261,7 +260,7 @@ function peerUrlsOf(id: number, { nodes }: ClusterView): string[] {
   return nodes.find((node) => node.id === id)?.member?.address.split(',') ?? [];
 }
 
-/** etcd lists a lost peer as connected for another 5 s. Only the traffic of a leader can disprove that sooner. */
+/** etcd lists a lost peer as connected for another 5 s. So without a leader, a silent node may be cut off. */
 function mayBeJustCut({ error }: NodeData, leader: unknown): boolean {
   return leader === null && error?.code === 'E_CONN_TIMEOUT';
 }

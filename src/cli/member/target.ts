@@ -6,6 +6,7 @@ import { phaseNames, resultNames } from '../../client/wire-names.js';
 import {
   addressConflict,
   differingOptions,
+  memberIds,
   sameSets,
   settledSets,
   type TargetSets,
@@ -224,7 +225,7 @@ export async function plannedTarget(client: Client, flags: TargetFlagValues) {
 
 /**
  * Undoes a finished change: the target is its old members, at their old addresses.
- * @param changes the recorded changes, newest first. If one is on its way to that target, the command follows it.
+ * @param changes the recorded changes, newest first. If a revert is already running, the command follows it.
  * @throws RaftctlError E_CHANGE_RUNNING; E_CONFLICT if the members have changed since; E_REFUSED for a mere update,
  * or if an old voter cannot return
  */
@@ -254,21 +255,15 @@ export function reversal(
   const peers = members.filter(({ id }) => ids.includes(id) && !current.members.some((known) => known.id === id));
   refuseLostVoters(id, ids, current);
   const target = { voters: { ids: [...before.voters] }, learners: { ids: [...before.learners] }, peers };
-  const later = changes.slice(
-    0,
-    Math.max(
-      0,
-      changes.findIndex((change) => change.id === id),
-    ),
-  );
-  const reverts = later.filter(({ to }) => sameSets(settledSets(to), before));
+  const place = changes.findIndex((change) => change.id === id);
+  const reverts = changes.filter(({ to }, at) => at < place && sameSets(settledSets(to), before));
   const running = reverts.find(({ result }) => resultNames[result] === 'running');
   if (running !== undefined) return { ...target, ifConfigIndex: running.fromIndex };
-  // After a revert, the same members can only come from another change.
+  // If the change was undone, a later change has made the current members, even if they match its target.
   const undone = reverts.findLast(({ result }) => resultNames[result] === 'done');
   const isAsLeft = record.configIndex === current.configIndex || (isDone && !undone && sameSets(now, wanted));
   if (!isAsLeft && !sameSets(now, before)) {
-    const leaving = [...now.voters, ...now.learners].filter((member) => !ids.includes(member));
+    const leaving = memberIds(now).filter((member) => !ids.includes(member));
     throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${id}`, {
       facts: [
         undone ? `change ${undone.id} has already undone it` : `its target   ${setsWords(wanted)}`,

@@ -193,7 +193,7 @@ class ChangeRun implements Execution {
   private wait(record: ChangeRecord, step: Wait): void {
     const { options, electionTimeoutMs } = this.context;
     const text = this.voterDownReason(record);
-    // The request cannot be taken back, so it waits until the spares are ready.
+    // A promotion request is final, so make it only when the spares are ready.
     if (step.for === 'promotion' && text !== undefined && this.watch(record).poll().behind.length === 0) {
       if (this.propose({ $case: 'requestPromotion', value: { ...this.stamp(), text, reason: '', by: '' } })) return;
     }

@@ -250,7 +250,8 @@ describe('a new voter whose snapshot transfers break', () => {
     expect(shape(leader)).toBe('14///');
   });
 
-  it('is not called stuck while its snapshot advances, although its link is down', async () => {
+  /** Node 4 is cut off after the first byte of its snapshot. The transfer lasts until `broken` settles. */
+  async function leaderWithCutTransfer() {
     const leader = await leaderWithSnapshot(1);
     const broken = deferred<void>();
     cluster.network.ends.get(1)!.sendSnapshot = (_message, _source, onSent) => {
@@ -258,6 +259,11 @@ describe('a new voter whose snapshot transfers break', () => {
       cluster.network.cut(1, 4);
       return broken.promise;
     };
+    return { leader, broken };
+  }
+
+  it('is not called stuck while its snapshot advances, although its link is down', async () => {
+    const { leader, broken } = await leaderWithCutTransfer();
     const id = await begin(leader, { ...addFour, stallMs: 600_000 }, ChangePhase.CATCHING_UP);
     await cluster.until(() => leader.node.getChange(id).catchUp[0]?.snapshotBytesSent || undefined);
     cluster.clock.nowMs += 5000;
@@ -268,13 +274,7 @@ describe('a new voter whose snapshot transfers break', () => {
   });
 
   it('stalls from its last byte on if it is cut off, not from the failure of the transfer', async () => {
-    const leader = await leaderWithSnapshot(1);
-    const broken = deferred<void>();
-    cluster.network.ends.get(1)!.sendSnapshot = (_message, _source, onSent) => {
-      onSent(1);
-      cluster.network.cut(1, 4);
-      return broken.promise;
-    };
+    const { leader, broken } = await leaderWithCutTransfer();
     const id = await begin(leader, { ...addFour, stallMs: 30_000 }, ChangePhase.CATCHING_UP);
     const sentBytes = () => leader.node.getChange(id).catchUp[0]?.snapshotBytesSent;
     await cluster.until(() => sentBytes() || undefined);
