@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { untilAborted } from '../base/deferred.js';
 import { RaftctlError, rethrowAfterChanges } from '../base/errors.js';
 import { noKnownAddress } from '../base/peer-facts.js';
 import type * as member from '../gen/raftctl/v1/member.js';
@@ -220,7 +221,9 @@ async function* followLeader(
   for (let opens = 1; ; opens++) {
     let leader: KnownLeader | undefined;
     try {
-      const { first, rest } = await callLeader(context, firstEvent(open, signal), write);
+      const call = () => callLeader(context, firstEvent(open, signal), write);
+      // The first call runs to its end, because only its error says whether the change may have started.
+      const { first, rest } = await (phase === undefined || !signal ? call() : untilAborted(signal, call));
       leader = context.directory.leader;
       // `unchanged` is the last event if another caller's change has reached the same target meanwhile.
       if (phase === undefined || first.unchanged) yield first;

@@ -171,6 +171,20 @@ describe('a caller that follows a change and loses the leader', () => {
     expect(flags).toEqual([undefined, expected]);
   });
 
+  test('stops looking for the next leader as soon as the signal is aborted', async () => {
+    resumeIn(ChangePhase.DONE);
+    client.close();
+    // The search would outlast this test.
+    client = createClient({ endpoints: [nodes[1].address], timeoutMs: 3_600_000, dialTimeoutMs: 3_600_000 });
+    const stop = new AbortController();
+    const stopAndHang = () => new Promise<never>(() => stop.abort());
+    const events = client.changes.watch('change', stop.signal, () => {
+      for (const node of nodes) node.on('getStatus', stopAndHang);
+    });
+    await events.next();
+    expect((await events.next()).done).toBe(true);
+  });
+
   test('reports the outage between the events', async () => {
     resumeIn(ChangePhase.DONE);
     const seen: unknown[] = [];

@@ -7,7 +7,7 @@ import { followChange, reportFor } from '../../../src/cli/member/follow.js';
 export default class MemberChangeWatch extends ClusterCommand<typeof MemberChangeWatch> {
   static override summary = 'follow a membership change until it ends';
   static override description =
-    'Without an id, follows the running change, also across elections. Ctrl-C stops watching, but not the change.';
+    'Without an id, follows the running change, also across elections. Ctrl-C stops watching, but not the change. After --wait-timeout, the command asks for the state once more. It exits with 5 if the change seems stuck, and with 8 if it is still running.';
   static override examples = [
     'raftctl member change watch',
     'raftctl member change watch 01HZX3P2QK7V',

@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { untilAborted } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
 import { Client as WireClient } from '../client.js';
 import { type ClientContext, closedError } from '../routing/context.js';
@@ -122,16 +123,4 @@ export class Runner {
 async function throwLater(thrown: unknown): Promise<never> {
   await nextTurn();
   throw thrown;
-}
-
-/** Rejects without waiting for the work, which may be sharing a search for the leader with other calls. */
-function untilAborted<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    signal.throwIfAborted();
-    const abort = () => reject(signal.reason);
-    signal.addEventListener('abort', abort);
-    work()
-      .finally(() => signal.removeEventListener('abort', abort))
-      .then(resolve, reject);
-  });
 }
