@@ -177,3 +177,8 @@ export function ofOneCluster(view: ClusterView): ClusterView {
   if (view.twoClustersError !== undefined) throw view.twoClustersError;
   return view;
 }
+
+/** The restrictions that an operator has put on a node, as `drained, elections paused`. Empty if there are none. */
+export function serviceText(node: Partial<Pick<NodeData, 'drained' | 'electionsPaused'>>): string {
+  return [node.drained && 'drained', node.electionsPaused && 'elections paused'].filter(Boolean).join(', ');
+}

@@ -1,6 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import { counted, formatBytes, nameOrDefault } from '../../base/words.js';
 import type { LookedAt, OfflineInfo, offlineCheck } from '../../daemon/offline/inspection.js';
+import { serviceText } from '../cluster/cluster-data.js';
 import { configText, toConfigData } from '../cluster/configuration.js';
 import type { Output } from '../command/base-command.js';
 import { factsText } from '../terminal/style.js';
@@ -22,7 +23,6 @@ export function offlineInfoOutput({ configIndex, confState, ...info }: OfflineIn
   const config = toConfigData(configIndex, confState);
   const data = { ...info, clusterId: clusterId || null, clusterName: clusterName || null, supersededBy, config };
   const fenced = supersededBy === null ? '' : `   fenced off by incarnation ${supersededBy}`;
-  const settings = [info.settings.drained && 'drained', info.settings.electionsPaused && 'elections paused'];
   const facts = factsText([
     ['CLUSTER', clusterId ? `${clusterName || '-'}  ${clusterId}   incarnation ${incarnation}${fenced}` : 'none'],
     ['INSTANCE', `${instance}   made ${info.createdAt}`],
@@ -30,7 +30,7 @@ export function offlineInfoOutput({ configIndex, confState, ...info }: OfflineIn
     ['TERM', `${hardState.term}   vote ${hardState.vote || '-'}`],
     ['LOG', `${log.first}..${log.last}   commit ${hardState.commit}   applied ${applied.index}, term ${applied.term}`],
     ['CONFIG', configText(config)],
-    ['SETTINGS', settings.filter(Boolean).join(', ') || '-'],
+    ['SETTINGS', serviceText(info.settings) || '-'],
   ]);
   const rows = info.members.map(({ id, name, address }) => [String(id), nameOrDefault(id, name), address]);
   const table = () => renderTable(['ID', 'NAME', 'ADDRESS'], rows, options);

@@ -3,7 +3,7 @@ import { describeLoss, replaceCommand } from '../../base/peer-facts.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
 import type { Client, ClusterView, GetLogInfoResponse, NodeStatus, SnapshotInfo } from '../../client/index.js';
 import { roleName } from '../../client/wire-names.js';
-import { type NodeData, toLoadData, toLogData, toStatusData } from '../cluster/cluster-data.js';
+import { type NodeData, serviceText, toLoadData, toLogData, toStatusData } from '../cluster/cluster-data.js';
 import { configText, toConfigData } from '../cluster/configuration.js';
 import type { Output } from '../command/base-command.js';
 import { closest } from '../command/errors.js';
@@ -97,10 +97,10 @@ async function nodeDetailText(data: ReturnType<typeof toNodeDetailData>, options
 }
 
 /** Why the node does not campaign; undefined if it may. */
-function restrictionText({ drained, electionsPaused, cooldownMs }: ReturnType<typeof toNodeDetailData>) {
-  if (drained) return electionsPaused ? 'drained, elections paused' : 'drained';
-  if (electionsPaused) return 'elections paused';
-  return cooldownMs ? `has stepped down, and does not campaign for another ${formatDuration(cooldownMs)}` : undefined;
+function restrictionText(node: ReturnType<typeof toNodeDetailData>) {
+  const { cooldownMs } = node;
+  const cooldown = cooldownMs && `has stepped down, and does not campaign for another ${formatDuration(cooldownMs)}`;
+  return serviceText(node) || cooldown || undefined;
 }
 
 /** `2..8   commit 8   applied 8   446 B`. */

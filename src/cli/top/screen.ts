@@ -1,7 +1,7 @@
 import { shownId, withShownIds } from '../../base/wide-ids.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
 import { describeCuts } from '../../membership/words.js';
-import { type NodeData, nameOf } from '../cluster/cluster-data.js';
+import { type NodeData, nameOf, serviceText } from '../cluster/cluster-data.js';
 import { configText, phaseText } from '../cluster/configuration.js';
 import { withNames } from '../command/node-names.js';
 import type { Assessment } from '../findings/assess.js';
@@ -171,9 +171,8 @@ function* nodePanel(node: NodeData): Iterable<string> {
   );
   const [db, free] = [node.dbBytes, node.diskFreeBytes].map((bytes) => orUnknown(bytes, formatBytes));
   const [term, version] = [orUnknown(node.term), orUnknown(node.version)];
-  const service = node.drained ? '   drained' : node.electionsPaused ? '   elections paused' : '';
   yield `node     ${shownId(node.id)}  ${node.name}  ${node.address}${node.zone === null ? '' : `  zone ${node.zone}`}`;
-  yield `role     ${node.role} (${node.set})   term ${term}   version ${version}   up ${uptime}${service}`;
+  yield `role     ${node.role} (${node.set})   term ${term}   version ${version}   up ${uptime}   ${serviceText(node)}`.trimEnd();
   if (node.quotaBytes !== undefined) {
     yield `storage  ${db} of ${orUnknown(node.quotaBytes, formatBytes)}   in use ${orUnknown(node.dbInUseBytes, formatBytes)}`;
     return yield node.error

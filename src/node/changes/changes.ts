@@ -29,7 +29,7 @@ import {
   requireSameTarget,
   sameChange,
 } from './planning.js';
-import { isPaused, requireNoChange, runningError, waitLimits } from './refusals.js';
+import { isPaused, runningError, waitLimits } from './refusals.js';
 import { absentNodes, changeStatusOf } from './situation.js';
 
 /**
@@ -147,8 +147,8 @@ export class MembershipChanges {
       if (!(thrown instanceof RaftctlError && ['E_CHANGE_RUNNING', 'E_CONFLICT'].includes(thrown.code))) throw thrown;
       const other = this.equivalentChange(request);
       if (other !== undefined) return other;
-      requireNoChange(this.records.running);
-      throw thrown;
+      const { running } = this.records;
+      throw running === undefined ? thrown : runningError(running);
     }
   }
 

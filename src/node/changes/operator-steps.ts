@@ -19,7 +19,7 @@ import { dropReason } from '../loop/core.js';
 import { configurationAfter, isRunning } from '../state/change-records.js';
 import type { AppliedChanges } from './applied-changes.js';
 import type { ChangeExecutor } from './executor.js';
-import { leadershipLost, notWaiting, requireNoChange, staysJoint, tooLate, waitLimits } from './refusals.js';
+import { leadershipLost, notWaiting, runningError, staysJoint, tooLate, waitLimits } from './refusals.js';
 import { changeStatusOf, electionObstacle } from './situation.js';
 
 /**
@@ -101,7 +101,7 @@ export class OperatorSteps {
       const text = 'leaving the joint configuration';
       const value = { id: record.id, phase: ChangePhase.LEAVING_JOINT, text, atMs: context.clusterTimeMs() };
       await this.proposing.proposeControl({ $case: 'advanceChange', value }, call);
-    } else if (record.phase !== ChangePhase.LEAVING_JOINT) requireNoChange(record);
+    } else if (record.phase !== ChangePhase.LEAVING_JOINT) throw runningError(record);
     return this.untilLeft(call);
   }
 

@@ -16,22 +16,14 @@ export function isPaused(record: ChangeRecord): boolean {
   return staysJoint(record) || waitsForPromotion(record);
 }
 
-/** @throws RaftctlError E_CHANGE_RUNNING if a change is running, or `jointCode` if it stays joint */
-export function requireNoChange(
-  running: ChangeRecord | undefined,
-  absent: readonly string[] = [],
-  jointCode?: ErrorCode,
-): void {
-  if (running !== undefined) throw runningError(running, absent, jointCode);
-}
-
 /**
  * The refusal of a request while a change is running.
  * @param absent the unreachable nodes that the change waits for
+ * @param jointCode the code if the change stays joint
  */
 export function runningError(
   running: ChangeRecord,
-  absent: readonly string[],
+  absent: readonly string[] = [],
   jointCode: ErrorCode = 'E_CHANGE_RUNNING',
 ): RaftctlError {
   const { id } = running;
@@ -56,7 +48,7 @@ export function runningError(
 
 /** Refuses a leadership transfer if a change forbids it. */
 export function requireNoActiveChange(running: ChangeRecord | undefined, absent: readonly string[]): void {
-  if (forbidsTransfer(running)) requireNoChange(running, absent, 'E_JOINT');
+  if (running !== undefined && forbidsTransfer(running)) throw runningError(running, absent, 'E_JOINT');
 }
 
 /** The error for an abort that comes too late. */
