@@ -23,6 +23,9 @@ const release = (version: string, dataFormat: number | undefined): SaidFacts => 
 const running = (stateMachine: string): SaidFacts => ({
   abilities: { dataFormat: DATA_FORMAT, features: [], certificateNames: [], stateMachine },
 });
+const ticking = (tickMs: number): SaidFacts => ({
+  abilities: { dataFormat: DATA_FORMAT, features: [], certificateNames: [], tickMs, electionTicks: 10 },
+});
 const zones = (byId: Record<number, string>): Partial<PlanningFacts> => ({
   members: Object.entries(byId).map(([id, zone]) => ({ ...member(Number(id)), zone })),
 });
@@ -64,6 +67,21 @@ export const nodeCheckRows: CheckRow[] = [
     `fail: ${short} 600ms between n4 and n5, so elections could keep failing; ${restart} 500ms, then again with --tick 700ms; a failover then takes 7.0s to 14.0s instead of 1.0s to 2.0s`,
   ],
   ['election-timeout', three, {}, { voters: [1] }, 'ok: no round trip between the new voters is known'],
+  [
+    'election-timeout',
+    twoLearners,
+    says(4, ticking(30)),
+    { voters: [1, 2, 4] },
+    'warn: n4 has an election timeout of 300ms, and the leader has 1.0s; restart it with --tick 100ms --election-ticks 10',
+  ],
+  // During a rolling change of the tick, a new voter may have either value.
+  [
+    'election-timeout',
+    twoLearners,
+    { said: new Map([2, 4].map((id) => [id, ticking(300)])) },
+    { voters: [1, 2, 4] },
+    'ok: no round trip between the new voters is known',
+  ],
   [
     'election-timeout',
     twoLearners,

@@ -164,7 +164,7 @@ describe('a voter with a link that keeps breaking', () => {
     await inZones('abc');
     cluster.network.flap(2, 3);
     await expect(node(1).transferLeader(2, undefined)).rejects.toMatchObject({
-      facts: ['from node 3: the link keeps breaking'],
+      facts: ['from node 3: the link keeps breaking; this clears after 30.0s without a break'],
     });
     await prefer('b');
     expect(await leaderAfter(13)).toBe(1);

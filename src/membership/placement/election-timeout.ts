@@ -1,14 +1,14 @@
 /** The one judgement of an election timeout, for changes, `status`, `doctor` and `check net`. */
 
 import { formatDuration } from '../../base/words.js';
-import { PromoteWhen } from '../../gen/raftctl/v1/member.js';
+import { CheckStatus, PromoteWhen } from '../../gen/raftctl/v1/member.js';
 import { type CheckInput, fail, ok, type Verdict, warn } from '../check-input.js';
 import { watchedVoters } from '../promotion.js';
 import { combinations, liveOf, type VoterSets } from '../tolerance.js';
 import { without } from '../what-if.js';
 import { nodeName } from '../words.js';
 import { isTooFar, roundTripMs, type Topology } from './distances.js';
-import { expected } from './successors.js';
+import { expected, type Succession } from './successors.js';
 
 /** Paper §5.6: a round trip should be an order of magnitude shorter than the election timeout. */
 const roundTripsWanted = 10;
@@ -54,9 +54,21 @@ interface Move {
 export function electionTimeout(input: CheckInput): Verdict {
   const { facts, now, changes, request } = input;
   const before = { ...facts, voters: now.voters };
-  return judgeMove(
-    { before, after: expected(input), joint: changes.joint, promoteWhen: request.promotion?.when },
-    facts,
+  const move = { before, after: expected(input), joint: changes.joint, promoteWhen: request.promotion?.when };
+  const verdict = judgeMove(move, facts);
+  return verdict.status === CheckStatus.OK ? (oddTimeout(input, move.after) ?? verdict) : verdict;
+}
+
+/** Warns if a new voter has a timeout that no present voter has. It was probably started without their `--tick`. */
+function oddTimeout({ facts, now, target }: CheckInput, { electionTimeoutMsOf }: Succession): Verdict | undefined {
+  const present = now.voters.map(electionTimeoutMsOf);
+  const odd = target.voters.find((id) => !present.includes(electionTimeoutMsOf(id)));
+  if (odd === undefined) return undefined;
+  const { tickMs, electionTimeoutMs } = facts;
+  const [its, leaders] = [electionTimeoutMsOf(odd), electionTimeoutMs].map(formatDuration);
+  const flags = `--tick ${tickMs}ms --election-ticks ${electionTimeoutMs / tickMs}`;
+  return warn(
+    `${nodeName(facts, odd)} has an election timeout of ${its}, and the leader has ${leaders}; restart it with ${flags}`,
   );
 }
 

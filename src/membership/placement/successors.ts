@@ -1,3 +1,4 @@
+import { STEADY_LINK_MS } from '../../base/limits.js';
 import { formatDuration } from '../../base/words.js';
 import type { NodeAbilities, PlanLatency } from '../../gen/raftctl/v1/member.js';
 import type { CheckInput } from '../check-input.js';
@@ -59,6 +60,8 @@ function liveLinks({ staying, live, distances }: Succession) {
   return reporters.flatMap((from) => (distances.get(from) ?? []).map((link) => ({ ...link, from, to: link.id })));
 }
 
+const unsteadyError = `the link keeps breaking; this clears after ${formatDuration(STEADY_LINK_MS)} without a break`;
+
 /**
  * The live voters and learners that have no steady link to `target`, or cannot open another connection to it.
  * A failed dial does not count if that member cannot dial the present leader either.
@@ -74,7 +77,7 @@ export function dialFailures(facts: Succession, target: number): { from: number;
   const unsteady = unsteadyPeers(facts, target).filter((from) => !unlinked.includes(from));
   return [
     ...unlinked.map((from) => ({ from, error: 'no connection' })),
-    ...unsteady.map((from) => ({ from, error: 'the link keeps breaking' })),
+    ...unsteady.map((from) => ({ from, error: unsteadyError })),
     ...failed,
   ];
 }

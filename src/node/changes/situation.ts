@@ -45,10 +45,7 @@ export function changeStatusOf(context: NodeContext, record: ChangeRecord, still
   const obstacle = abortObstacle(context, record, quorums);
   const advice = stuck || isMissing ? adviceFor(context, quorums, absent, remedy) : [];
   if (advice.length > 0 && obstacle === '') advice.push(`or abort it: raftctl member change abort ${record.id}`);
-  // The recorded text names the new voters, which may be ready by now.
-  const awaited = record.phase === ChangePhase.CATCHING_UP && !run?.catchUp?.isForSpares ? (nodes?.behind ?? []) : [];
-  const names = awaited.map(({ id }) => nameIn(context.members, id)).join(', ');
-  const text = names === '' ? record.text : `waiting for ${names} to catch up`;
+  const text = currentText(context, record, run?.catchUp?.isForSpares ? [] : nodes?.behind);
   const phase = hasLeader || !undecided.includes(record.phase) ? record.phase : ChangePhase.IN_DOUBT;
   return {
     change: { ...record, phase, text },
@@ -61,6 +58,14 @@ export function changeStatusOf(context: NodeContext, record: ChangeRecord, still
     fromLeader,
     stillMs: Math.round(stillMs),
   };
+}
+
+/** The recorded text names all new voters. Since then, some may have caught up, and a ready one may have failed. */
+function currentText({ members }: NodeContext, { phase, text }: ChangeRecord, behind: readonly CatchUp[] = []): string {
+  if (behind.length === 0) return text;
+  const names = behind.map(({ id }) => nameIn(members, id)).join(', ');
+  if (phase === ChangePhase.CATCHING_UP) return `waiting for ${names} to catch up`;
+  return `${names} must catch up before a promotion; earlier: ${text}`;
 }
 
 /**

@@ -131,6 +131,7 @@ describe('a change that waits to be promoted', () => {
     await cluster.crash(4);
     await cluster.crash(3);
     await cluster.until(() => leader.node.getChange(id).stillMs > 25_000 || undefined);
+    expect(leader.node.getChange(id).change?.text).toMatch(/^n4 must catch up before a promotion; earlier: 4 ready/);
     for (const node of returning) {
       await cluster.start(node);
       await put(leader, `after ${node}`);
