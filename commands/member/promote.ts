@@ -2,9 +2,10 @@ import { rethrowAfterChanges } from '../../src/base/errors.js';
 import { localUser } from '../../src/cli/command/connection.js';
 import { idArg } from '../../src/cli/command/flags.js';
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
-import { recordedChange } from '../../src/cli/member/change-data.js';
+import { recordedChange, retriedWith } from '../../src/cli/member/change-data.js';
 import { promotionFlags } from '../../src/cli/member/change-flags.js';
-import { promotion, waitingChange } from '../../src/cli/member/target.js';
+import { refuseStuckPromotion } from '../../src/cli/member/change-status.js';
+import { asFlags, promotion, waitingChange } from '../../src/cli/member/target.js';
 
 export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
   static override summary = 'turn learners into voters';
@@ -27,10 +28,13 @@ export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
     const { ids } = this.args;
     const waiting = await waitingChange(client, ids, this.flags);
     if (waiting === undefined) return this.changeFrom((members) => promotion(members, ids));
-    if (this.flags['dry-run']) return this.output({ ...recordedChange(waiting), dryRun: true });
+    if (!waiting.promotionRequested && !this.flags['promote-when']) await refuseStuckPromotion(client, waiting.id);
+    const data = recordedChange(waiting);
+    if (this.flags['dry-run']) return this.output({ ...data, dryRun: true });
     const { reason = '' } = this.flags;
     this.requireReason(reason);
     await client.changes.promote({ id: waiting.id, by: localUser(), reason });
-    return this.resume(waiting).catch(rethrowAfterChanges);
+    const retry = retriedWith(`raftctl member change ${asFlags(data.to)}`);
+    return this.resume(waiting).catch(retry).catch(rethrowAfterChanges);
   }
 }

@@ -137,7 +137,7 @@ export class NodeParts {
   }
 
   status(): NodeStatus {
-    const change = this.changes.records.running;
+    const change = this.changes.current();
     return {
       ...nodeStatus(this.context),
       uptimeMs: Math.round(this.options.clock() - this.startedMs),

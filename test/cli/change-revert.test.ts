@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import MemberChangeRevert from '../../commands/member/change/revert.js';
+import { RaftctlError } from '../../src/base/errors.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { type ChangeMembersRequest, ChangeResult } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
@@ -96,6 +97,24 @@ describe('member change revert', () => {
     const [request] = nodes[0].requests<ChangeMembersRequest>('changeMembers');
     // With that index, a late request cannot undo a third change.
     expect([request?.voters?.ids, request?.ifConfigIndex]).toEqual([[1, 2, 3], 125]);
+  });
+
+  test('names itself by id if it fails, and that command continues', async () => {
+    const first = { ...doneRecord(), configIndex: 100, members: [] };
+    nodes[0].on('getChange', () => answer(first));
+    nodes[0].on('listMembers', () => listing([1, 3, 4], [5]));
+    nodes[0].onStream('changeMembers', () => telling(new RaftctlError('E_CHANGE_FAILED', 'node 2 has stalled')));
+    expect((await revert()).stderr).toContain(`then run: raftctl member change revert ${changeId}`);
+
+    const back = { ...first, id: 'BACK', from: first.to, to: first.from };
+    nodes[0].on('listChanges', () => ({
+      changes: [{ ...back, result: ChangeResult.FAILED, addedLearners: [2] }, first],
+    }));
+    nodes[0].on('listMembers', () => listing([1, 3, 4], [2, 5]));
+    nodes[0].onStream('changeMembers', () => telling(...storyOf()));
+    expect((await revert(changeId)).exitCode).toBe(0);
+    nodes[0].on('listMembers', () => listing([1, 3, 4], [2, 5, 6]));
+    expect((await revert(changeId)).exitCode).toBe(10);
   });
 
   test('does not undo a later change that had the same target', async () => {

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import MemberChangeStatus from '../../commands/member/change/status.js';
 import MemberChangeWatch from '../../commands/member/change/watch.js';
+import { RaftctlError } from '../../src/base/errors.js';
 import { ChangePhase, ChangeResult } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, notLeader, startTrio, withoutLeader } from '../client/fake-node.js';
 import { bareEnvironment } from './bare-environment.js';
@@ -118,6 +119,20 @@ describe('member change watch', () => {
     });
     const run = await runCommand(MemberChangeWatch, 'member:change:watch', [...at, '--wait-timeout', '1ms']);
     expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done @121') });
+  });
+
+  test('names the change and its last phase if no node answers at the timeout', async () => {
+    nodes[0].on('getChange', () => answer(record()));
+    nodes[0].onStream('watchChange', async function* () {
+      for (const node of nodes) node.on('getChange', () => new RaftctlError('E_CONN_REFUSED', 'cut off'));
+      yield { event: event(ChangePhase.JOINT, 'joint') };
+      await new Promise(() => {});
+    });
+    const run = await runCommand(MemberChangeWatch, 'member:change:watch', [...at, '--wait-timeout', '1ms']);
+    expect(run).toMatchObject({
+      exitCode: 8,
+      stderr: expect.stringContaining('may still be running; last seen: joint'),
+    });
   });
 
   test('returns at once if the change has ended', async () => {

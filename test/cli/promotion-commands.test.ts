@@ -3,6 +3,7 @@ import MemberAdd from '../../commands/member/add.js';
 import MemberChangeStatus from '../../commands/member/change/status.js';
 import MemberPromote from '../../commands/member/promote.js';
 import MemberReplace from '../../commands/member/replace.js';
+import { RaftctlError } from '../../src/base/errors.js';
 import {
   type ChangeMembersRequest,
   ChangePhase,
@@ -120,6 +121,23 @@ describe('member promote', () => {
     expect(sent()).toBeUndefined();
   });
 
+  test('keeps the change waiting if its spare is down', async () => {
+    nodes[0].on('listChanges', () => ({ changes: [waiting()] }));
+    nodes[0].on('getChange', () => GetChangeResponse.fromPartial({ stuck: true, advice: ['start or reconnect n4'] }));
+    const refused = { exitCode: 9, stderr: expect.stringContaining('start or reconnect n4') };
+    expect(await promote('4')).toMatchObject(refused);
+    expect(await promote('4', '--dry-run')).toMatchObject(refused);
+    expect(nodes[0].requests('promoteChange')).toEqual([]);
+  });
+
+  test('names the target of the change if that fails, because a repeat would only promote', async () => {
+    nodes[0].on('listChanges', () => ({ changes: [{ ...waiting(), to: { ...confState, voters: [1, 2, 4] } }] }));
+    nodes[0].on('promoteChange', () => ({ change: waiting() }));
+    nodes[0].onStream('watchChange', () => telling(new RaftctlError('E_CHANGE_FAILED', 'node 4 has stalled')));
+    const { stderr } = await promote('4', '--promote-when=ready');
+    expect(stderr).toContain('then run: raftctl member change --voters 1,2,4 --learners none');
+  });
+
   test('must name all nodes that the change promotes', async () => {
     const both = { ...waiting(), to: { ...confState, voters: [1, 2, 3, 4, 5] } };
     nodes[0].on('listChanges', () => ({ changes: [both] }));
@@ -155,6 +173,7 @@ describe('member promote', () => {
 
   test('resumes nothing with --dry-run', async () => {
     nodes[0].on('listChanges', () => ({ changes: [waiting()] }));
+    nodes[0].on('getChange', () => GetChangeResponse.create());
     const run = await promote('4', '--dry-run', '--json');
     expect(documentOf(run).data).toMatchObject({ id: changeId, phase: 'ready', dryRun: true });
     expect(nodes[0].requests('promoteChange')).toEqual([]);

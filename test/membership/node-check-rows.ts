@@ -72,7 +72,7 @@ export const nodeCheckRows: CheckRow[] = [
     twoLearners,
     says(4, ticking(30)),
     { voters: [1, 2, 4] },
-    'warn: n4 has an election timeout of 300ms, and the leader has 1.0s; restart it with --tick 100ms --election-ticks 10',
+    'warn: the leader has an election timeout of 1.0s, but n4 has 300ms; restart it with --tick 100ms --election-ticks 10',
   ],
   // During a rolling change of the tick, a new voter may have either value.
   [

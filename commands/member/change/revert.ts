@@ -1,7 +1,7 @@
 import { Args } from '@oclif/core';
 import { RaftctlError } from '../../../src/base/errors.js';
 import { ChangeCommand } from '../../../src/cli/member/change-command.js';
-import { recordedChange } from '../../../src/cli/member/change-data.js';
+import { recordedChange, retriedWith } from '../../../src/cli/member/change-data.js';
 import { promotionFlags } from '../../../src/cli/member/change-flags.js';
 import { fetchChange } from '../../../src/cli/member/change-status.js';
 import { begunReversal, requireSameOptions, reversal, reversalLine } from '../../../src/cli/member/target.js';
@@ -29,7 +29,7 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
     const current = await client.listMembersOfLeader();
     const target = this.#reversal(record, current, await client.changes.list());
     this.progress(reversalLine(record, current));
-    return this.change(target);
+    return this.change(target).catch(retriedWith(`raftctl member change revert ${record.id}`));
   }
 
   /** In a dry run, a refusal exits with 9, like a failed check. */

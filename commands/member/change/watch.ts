@@ -1,13 +1,16 @@
 import { Args } from '@oclif/core';
+import { RaftctlError } from '../../../src/base/errors.js';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
+import { stillRunning } from '../../../src/cli/member/change-data.js';
 import { waitFlags } from '../../../src/cli/member/change-flags.js';
 import { changeStatusOutput, fetchChange } from '../../../src/cli/member/change-status.js';
 import { followChange, reportFor } from '../../../src/cli/member/follow.js';
+import { phaseNames } from '../../../src/client/wire-names.js';
 
 export default class MemberChangeWatch extends ClusterCommand<typeof MemberChangeWatch> {
   static override summary = 'follow a membership change until it ends';
   static override description =
-    'Without an id, follows the running change, also across elections. Ctrl-C stops watching, but not the change. After --wait-timeout, the command asks for the state once more. It exits with 5 if the change seems stuck, and with 8 if it is still running.';
+    'Without an id, follows the running change, also across elections. Ctrl-C stops watching, but not the change. After --wait-timeout, the command asks for the state once more. It exits with 5 if the change seems stuck, and with 8 if it may still be running.';
   static override examples = [
     'raftctl member change watch',
     'raftctl member change watch 01HZX3P2QK7V',
@@ -25,7 +28,7 @@ export default class MemberChangeWatch extends ClusterCommand<typeof MemberChang
       return changeStatusOutput(before, this.tableOptions.width);
     }
     const reporting = { quiet: this.quiet, verbose: this.verbose, format: this.format };
-    await followChange((...caller) => client.changes.watch(before.id, ...caller), {
+    const { last, detached } = await followChange((...caller) => client.changes.watch(before.id, ...caller), {
       id: before.id,
       report: reportFor(before.id, reporting, process.stderr, process.env),
       wait: true,
@@ -34,7 +37,10 @@ export default class MemberChangeWatch extends ClusterCommand<typeof MemberChang
       suggest: this.suggest,
       emit: this.emit,
     });
-    const { data, end } = await fetchChange(client, before.id);
+    const { data, end } = await fetchChange(client, before.id).catch((thrown) => {
+      if (!detached || !(thrown instanceof RaftctlError)) throw thrown;
+      throw stillRunning(before.id, last ? phaseNames[last.phase] : before.phase, thrown.message);
+    });
     this.fail(end);
     return changeStatusOutput(data, this.tableOptions.width);
   }

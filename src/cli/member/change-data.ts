@@ -257,3 +257,11 @@ export function toleranceError({ safety, steps }: ChangeData, required: number |
   const found = weak.tolerates === null ? 'writes would stop' : `failure tolerance is ${weak.tolerates}`;
   return new RaftctlError('E_UNHEALTHY', `${found} in phase "${weak.phase}", and ${required} is required`);
 }
+
+/** A `catch` handler for a command whose repeat would do something else. Names the command that retries its change. */
+export function retriedWith(command: string): (thrown: unknown) => never {
+  return (thrown) => {
+    if (!(thrown instanceof RaftctlError) || thrown.code !== 'E_CHANGE_FAILED') throw thrown;
+    throw thrown.with({ hint: `fix the cause, and then run: ${command}` });
+  };
+}

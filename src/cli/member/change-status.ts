@@ -62,6 +62,16 @@ function abortObstacleFacts({ abortRequested, abortObstacle }: ChangeStatusData)
   return abortRequested || abortObstacle === null ? [] : [`it cannot be aborted now: ${abortObstacle}`];
 }
 
+/** @throws RaftctlError E_REFUSED if a promotion would fail now. It would also end the change, and so its standby. */
+export async function refuseStuckPromotion(client: Client, id: string): Promise<void> {
+  const { stuck, advice } = await client.changes.getFromLeader(id);
+  if (!stuck) return;
+  throw new RaftctlError('E_REFUSED', `change ${id} cannot promote its learners now, and keeps waiting`, {
+    facts: advice,
+    hint: 'fix the cause and run the command again, or add --promote-when ready to wait for that',
+  });
+}
+
 /** A warning for each voter that does not answer the leader. Empty if no leader answers. */
 export async function silentVoterWarnings(client: Client) {
   const { links = [], members = [], confState } = (await optional(client.leader()))?.status ?? {};

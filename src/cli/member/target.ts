@@ -261,7 +261,11 @@ export function reversal(
   if (running !== undefined) return { ...target, ifConfigIndex: running.fromIndex };
   // If the change was undone, a later change has made the current members, even if they match its target.
   const undone = reverts.findLast(({ result }) => resultNames[result] === 'done');
-  const isAsLeft = record.configIndex === current.configIndex || (isDone && !undone && sameSets(now, wanted));
+  // A revert that failed has left its returning voters as learners.
+  const returning = reverts.flatMap(({ addedLearners }) => addedLearners);
+  const learners = now.learners.filter((learner) => !returning.includes(learner));
+  const hasTarget = sameSets({ ...now, learners }, wanted);
+  const isAsLeft = record.configIndex === current.configIndex || (isDone && !undone && hasTarget);
   if (!isAsLeft && !sameSets(now, before)) {
     const leaving = memberIds(now).filter((member) => !ids.includes(member));
     throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${id}`, {
@@ -305,7 +309,7 @@ export async function begunReversal(client: Client, requestId: string | undefine
 }
 
 /** `--voters 1,2 --learners none --peer 2=10.0.0.2:7400`. */
-function asFlags({ voters, learners }: TargetSets, peers: readonly Member[]): string {
+export function asFlags({ voters, learners }: TargetSets, peers: readonly Member[] = []): string {
   return [`--voters ${voters.join()} --learners ${learners.join() || 'none'}`, ...peers.map(peerFlag)].join(' ');
 }
 

@@ -62,14 +62,13 @@ export function electionTimeout(input: CheckInput): Verdict {
 /** Warns if a new voter has a timeout that no present voter has. It was probably started without their `--tick`. */
 function oddTimeout({ facts, now, target }: CheckInput, { electionTimeoutMsOf }: Succession): Verdict | undefined {
   const present = now.voters.map(electionTimeoutMsOf);
-  const odd = target.voters.find((id) => !present.includes(electionTimeoutMsOf(id)));
-  if (odd === undefined) return undefined;
+  const odd = target.voters.filter((id) => !present.includes(electionTimeoutMsOf(id)));
+  if (odd.length === 0) return undefined;
   const { tickMs, electionTimeoutMs } = facts;
-  const [its, leaders] = [electionTimeoutMsOf(odd), electionTimeoutMs].map(formatDuration);
+  const others = odd.map((id) => `${nodeName(facts, id)} has ${formatDuration(electionTimeoutMsOf(id))}`).join(' and ');
   const flags = `--tick ${tickMs}ms --election-ticks ${electionTimeoutMs / tickMs}`;
-  return warn(
-    `${nodeName(facts, odd)} has an election timeout of ${its}, and the leader has ${leaders}; restart it with ${flags}`,
-  );
+  const advice = `restart ${odd.length === 1 ? 'it' : 'them'} with ${flags}`;
+  return warn(`the leader has an election timeout of ${formatDuration(electionTimeoutMs)}, but ${others}; ${advice}`);
 }
 
 /** Warns if the move takes a round trip between voters over a limit. Fails if every election would be too slow. */

@@ -73,6 +73,11 @@ export class CatchUpWatch {
     return { all, behind: all.filter((node) => node.required && !node.ready) };
   }
 
+  /** Starts the stall timeout again. The time on standby must not count against a spare at its promotion. */
+  restartStall(): void {
+    for (const node of this.tracked.values()) node.movedAtMs = this.context.options.clock();
+  }
+
   /** Why the change should fail: a needed node has stalled, or is too slow. Undefined to keep waiting. */
   failure(): string | undefined {
     const { options, applied, electionTimeoutMs } = this.context;

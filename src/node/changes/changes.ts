@@ -30,7 +30,7 @@ import {
   sameChange,
 } from './planning.js';
 import { isPaused, runningError, waitLimits } from './refusals.js';
-import { absentNodes, changeStatusOf } from './situation.js';
+import { absentNodes, changeStatusOf, currentText } from './situation.js';
 
 /**
  * Plans and begins membership changes. A change is a replicated record (state/change-records.ts) that the leader
@@ -122,6 +122,12 @@ export class MembershipChanges {
     const { change = record } = status;
     const note = `node ${context.options.id} will try to abort it if it becomes the leader, as ${notedAbort.by || 'a caller'} asked`;
     return { ...status, change: { ...change, text: `${change.text}; ${note}` } };
+  }
+
+  /** The running change, as a status reports it. */
+  current(): ChangeRecord | undefined {
+    const { running } = this.records;
+    return running && { ...running, text: currentText(this.context, running, this.executor.execution?.catchUp) };
   }
 
   /** The unreachable nodes that the running change waits for. */

@@ -192,6 +192,7 @@ class ChangeRun implements Execution {
 
   private wait(record: ChangeRecord, step: Wait): void {
     const { options, electionTimeoutMs } = this.context;
+    if (step.for === 'promotion') this.watch(record).restartStall();
     const text = this.voterDownReason(record);
     // A promotion request is final, so make it only when the spares are ready.
     if (step.for === 'promotion' && text !== undefined && this.watch(record).poll().behind.length === 0) {

@@ -45,7 +45,7 @@ export function changeStatusOf(context: NodeContext, record: ChangeRecord, still
   const obstacle = abortObstacle(context, record, quorums);
   const advice = stuck || isMissing ? adviceFor(context, quorums, absent, remedy) : [];
   if (advice.length > 0 && obstacle === '') advice.push(`or abort it: raftctl member change abort ${record.id}`);
-  const text = currentText(context, record, run?.catchUp?.isForSpares ? [] : nodes?.behind);
+  const text = currentText(context, record, run?.catchUp);
   const phase = hasLeader || !undecided.includes(record.phase) ? record.phase : ChangePhase.IN_DOUBT;
   return {
     change: { ...record, phase, text },
@@ -60,12 +60,18 @@ export function changeStatusOf(context: NodeContext, record: ChangeRecord, still
   };
 }
 
-/** The recorded text names all new voters. Since then, some may have caught up, and a ready one may have failed. */
-function currentText({ members }: NodeContext, { phase, text }: ChangeRecord, behind: readonly CatchUp[] = []): string {
-  if (behind.length === 0) return text;
-  const names = behind.map(({ id }) => nameIn(members, id)).join(', ');
-  if (phase === ChangePhase.CATCHING_UP) return `waiting for ${names} to catch up`;
-  return `${names} must catch up before a promotion; earlier: ${text}`;
+/** The text of a running change. The recorded one may be outdated: nodes catch up, and a ready spare may fail. */
+export function currentText(context: NodeContext, { phase, text }: ChangeRecord, watch?: CatchUpWatch): string {
+  if (watch === undefined || watch.isForSpares) return text;
+  const namesOf = (ids: readonly number[]) => ids.map((id) => nameIn(context.members, id)).join(', ');
+  if (phase === ChangePhase.CATCHING_UP) {
+    const names = namesOf(watch.poll().behind.map(({ id }) => id));
+    return names === '' ? text : `waiting for ${names} to catch up`;
+  }
+  const absent = phase === ChangePhase.READY ? unconnected(context, watch.poll().behind) : [];
+  return absent.length === 0
+    ? text
+    : `no promotion is possible now: the leader has no connection to ${namesOf(absent)}`;
 }
 
 /**

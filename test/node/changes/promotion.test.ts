@@ -131,7 +131,8 @@ describe('a change that waits to be promoted', () => {
     await cluster.crash(4);
     await cluster.crash(3);
     await cluster.until(() => leader.node.getChange(id).stillMs > 25_000 || undefined);
-    expect(leader.node.getChange(id).change?.text).toMatch(/^n4 must catch up before a promotion; earlier: 4 ready/);
+    for (const { change } of [leader.node.getChange(id), leader.node.status()])
+      expect(change?.text).toBe('no promotion is possible now: the leader has no connection to n4');
     for (const node of returning) {
       await cluster.start(node);
       await put(leader, `after ${node}`);
@@ -141,6 +142,20 @@ describe('a change that waits to be promoted', () => {
     expect(await phase()).toBe(ChangePhase.READY);
 
     await cluster.crash(3);
+    expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE });
+  });
+
+  it('gives a spare that failed long ago the whole stall timeout after its promotion', async () => {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    await cluster.start(4);
+    const { node } = await lead(cluster, 1);
+    const id = (await follow({ ...fourth, promotion: manual, stallMs: 10_000 }))[0]?.changeId ?? '';
+    const standsFor = (ms: number) => cluster.until(() => node.getChange(id).stillMs > ms || undefined);
+    await cluster.crash(4);
+    await standsFor(15_000);
+    await node.promoteChange({ id, reason: '', by: '' });
+    await standsFor(5000);
+    await cluster.start(4);
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE });
   });
 
