@@ -108,6 +108,11 @@ export class RaftNode implements NodeApi {
     return this.context.core.raft.term;
   }
 
+  /** Whether this leader has lately heard no quorum, and stays in office only because its line may be slow. */
+  awaitsQuorum(): boolean {
+    return this.context.core.raft.awaitsDelayedPeers;
+  }
+
   // The rest routes each call to the part that serves it. `NodeApi` documents the calls.
 
   status: NodeApi['status'] = () => this.parts.status();

@@ -291,6 +291,7 @@ function reset(raft: Raft, term: number): void {
   raft.electionElapsed = 0;
   raft.heartbeatElapsed = 0;
   raft.leaderTicks = 0;
+  raft.awaitsDelayedPeers = false;
   raft.electedBy = [];
   raft.randomizedElectionTimeout = raft.drawElectionTimeout();
   raft.leadTransferee = INVALID_ID;

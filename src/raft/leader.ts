@@ -135,7 +135,10 @@ export function retrySnapshots(raft: Raft): void {
 
 /** Steps down if no quorum was active in the last period (Thesis §6.2), and starts the next period. */
 export function checkQuorum(raft: Raft): void {
-  if (raft.tracker.quorumRecentlyActive(raft.id, raft.delayedPeers)) return;
+  const { tracker, id, delayedPeers } = raft;
+  const active = [...tracker.progress].flatMap(([peer, { recentActive }]) => (recentActive ? peer : []));
+  raft.awaitsDelayedPeers = !tracker.quorumRecentlyActive(id);
+  if (tracker.hasQuorum(new Set([id, ...active, ...delayedPeers]))) return;
   raft.config.logger.warn('stepped down since quorum is not active', { id: raft.id, term: raft.term });
   becomeFollower(raft, raft.term, INVALID_ID);
 }

@@ -107,6 +107,8 @@ export class Raft {
   campaigns = true;
   /** Peers that check-quorum counts although they are silent. */
   delayedPeers: readonly number[] = [];
+  /** Whether this leader passed the last check-quorum only because of `delayedPeers`. */
+  awaitsDelayedPeers = false;
   maxCommittedSizePerReady: number;
 
   /** @throws RaftError of kind `config-invalid`; FatalRaftError if storage contradicts itself */

@@ -86,6 +86,14 @@ test('a leader that is deposed without knowing it renews nothing', async () => {
   expect(await renewal).toBe('refused');
 });
 
+test('a leader that waits for a silent quorum gives every lease its full time afterwards', async () => {
+  const { node, leasesAt } = await leaderWithLease();
+  const awaitsQuorum = vi.spyOn(node, 'awaitsQuorum').mockReturnValue(true);
+  expect([await leasesAt(9), await leasesAt(30)]).toEqual([1, 1]);
+  awaitsQuorum.mockRestore();
+  expect([await leasesAt(39), await leasesAt(40)]).toEqual([1, 0]);
+});
+
 test('a node that leads again gives every lease its full time', async () => {
   const { cluster, node, others, leasesAt } = await leaderWithLease();
   for (const { id } of [others[0]!, node]) await cluster.onLeader((leader) => leader.node.transferLeader(id, 100));

@@ -38,6 +38,21 @@ describe('a leader whose voters fall silent', () => {
     expect(await leadsForSeconds(writes)).toBe(seconds);
   });
 
+  it('reports that it waits, until a voter answers again', async () => {
+    await inZones('acc');
+    for (const id of [1, 2]) cluster.network.cut(id, 3);
+    await put(cluster.at(1), 'before');
+    expect(node(1).awaitsQuorum()).toBe(false);
+    const term = node(1).term();
+    cluster.network.silence(2, 1);
+    const puts = Array.from({ length: 20 }, () => put(cluster.at(1), 'key', 'x'.repeat(250_000)));
+    await cluster.until(() => node(1).awaitsQuorum() || undefined);
+    cluster.network.heal();
+    await Promise.all(puts);
+    await cluster.until(() => !node(1).awaitsQuorum() || undefined);
+    expect(node(1).term()).toBe(term);
+  });
+
   it('does not wait if the others can elect a leader without it', async () => {
     await inZones('acc');
     expect(await leadsForSeconds(3)).toBe(0);

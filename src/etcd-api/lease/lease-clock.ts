@@ -43,7 +43,7 @@ export class LeaseClock {
   #timer: NodeJS.Timeout | undefined;
 
   constructor(
-    private readonly node: Pick<RaftNode, 'isLeader' | 'term' | 'machineView' | 'propose' | 'query'>,
+    private readonly node: Pick<RaftNode, 'isLeader' | 'awaitsQuorum' | 'term' | 'machineView' | 'propose' | 'query'>,
     private readonly logger: Logger,
     private readonly clock: MonotonicClock = () => performance.now(),
   ) {}
@@ -87,6 +87,8 @@ export class LeaseClock {
     if (countdowns === undefined) return;
     const view = this.node.machineView();
     countdowns.follow(view);
+    // No renewal can be acknowledged meanwhile. An election in its place would have given every lease its full time.
+    if (this.node.awaitsQuorum()) countdowns.renewAll();
     if (this.#expiries > 0) return;
     let keys = 0;
     for (const due of countdowns.due(expiriesMax)) {
@@ -144,8 +146,12 @@ class Countdowns {
   find(view: StateView, id: string, renew: boolean): Countdown | undefined {
     const lease = readLease(view, id);
     const found = lease && this.#start(lease);
-    if (renew && found !== undefined && found.expiry === undefined) found.endMs = this.#fullTime(found.ttlSeconds);
+    if (renew && found !== undefined) this.#renew(found);
     return found;
+  }
+
+  renewAll(): void {
+    for (const one of this.#bySerial.values()) this.#renew(one);
   }
 
   /** Reads new leases. For each one it verifies two old countdowns, so that those of revoked leases cannot pile up. */
@@ -187,6 +193,10 @@ class Countdowns {
     const started = { id, serial, ttlSeconds, endMs: this.#fullTime(ttlSeconds), expiry: undefined };
     this.#bySerial.set(serial, started);
     return started;
+  }
+
+  #renew(countdown: Countdown): void {
+    if (countdown.expiry === undefined) countdown.endMs = this.#fullTime(countdown.ttlSeconds);
   }
 
   #fullTime(ttlSeconds: number): number {

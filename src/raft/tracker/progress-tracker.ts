@@ -126,9 +126,9 @@ export class ProgressTracker implements GroupAckedIndexer {
     return this.voteResult(votes) === 'won';
   }
 
-  /** Whether a quorum, counting `self` and `delayed`, was active since the last call. Marks all peers inactive. */
-  quorumRecentlyActive(self: number, delayed: readonly number[] = []): boolean {
-    const active = new Set(delayed);
+  /** Whether a quorum, counting `self`, was active since the last call. Marks all peers inactive. */
+  quorumRecentlyActive(self: number): boolean {
+    const active = new Set<number>();
     for (const [id, progress] of this.#progress) {
       if (id === self) progress.recentActive = true;
       if (progress.recentActive) active.add(id);
