@@ -178,7 +178,7 @@ export function ofOneCluster(view: ClusterView): ClusterView {
   return view;
 }
 
-/** The restrictions that an operator has put on a node, as `drained, elections paused`. Empty if there are none. */
+/** The restrictions that an operator has put on a node, such as `drained, elections paused`. May be empty. */
 export function serviceText(node: Partial<Pick<NodeData, 'drained' | 'electionsPaused'>>): string {
   return [node.drained && 'drained', node.electionsPaused && 'elections paused'].filter(Boolean).join(', ');
 }
