@@ -89,9 +89,17 @@ test('a leader that is deposed without knowing it renews nothing', async () => {
 test('a leader that waits for a silent quorum gives every lease its full time afterwards', async () => {
   const { node, leasesAt } = await leaderWithLease();
   const awaitsQuorum = vi.spyOn(node, 'awaitsQuorum').mockReturnValue(true);
-  expect([await leasesAt(9), await leasesAt(30)]).toEqual([1, 1]);
+  expect([await leasesAt(9), await leasesAt(15)]).toEqual([1, 1]);
   awaitsQuorum.mockRestore();
-  expect([await leasesAt(39), await leasesAt(40)]).toEqual([1, 0]);
+  expect([await leasesAt(24), await leasesAt(25)]).toEqual([1, 0]);
+});
+
+test('repeated waits for a quorum add at most 20 s after the last renewal', async () => {
+  const { node, leasesAt, check } = await leaderWithLease();
+  vi.spyOn(node, 'awaitsQuorum').mockReturnValue(true);
+  await leasesAt(25);
+  await check(true);
+  expect([await leasesAt(40), await leasesAt(54), await leasesAt(55)]).toEqual([1, 1, 0]);
 });
 
 test('a node that leads again gives every lease its full time', async () => {

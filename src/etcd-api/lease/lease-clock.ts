@@ -1,4 +1,5 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
+import { CONGESTED_SILENCE_MS_MAX } from '../../base/limits.js';
 import type { Logger } from '../../base/logger.js';
 import { KvCommand, KvQuery } from '../../gen/raftctl/v1/kv.js';
 import type { LeaseCheck, LeaseTime } from '../../gen/raftctl/v1/lease.js';
@@ -16,6 +17,11 @@ const readsMax = 2000;
 /** Expiries in flight, and their keys. A mass expiry must leave room for other writes. */
 const expiriesMax = 500;
 const expiringKeysMax = 5000;
+/**
+ * The most that waits for a quorum add to a lease: the longest wait, and as long again for TCP to recover. Without a
+ * limit, a lossy line would keep the locks of dead clients forever.
+ */
+const extensionMsMax = 2 * CONGESTED_SILENCE_MS_MAX;
 
 const barrier = KvQuery.encode({ op: { $case: 'barrier', value: true } }).finish();
 
@@ -23,6 +29,9 @@ interface Countdown {
   readonly id: string;
   readonly serial: number;
   readonly ttlSeconds: number;
+  /** The end according to the last renewal. */
+  ownEndMs: number;
+  /** The same, or later if the leader has waited for a quorum since. */
   endMs: number;
   /** Set while the lease's expiry may be in the log. Resolves when the proposal has ended. */
   expiry: Promise<void> | undefined;
@@ -88,7 +97,7 @@ export class LeaseClock {
     const view = this.node.machineView();
     countdowns.follow(view);
     // No renewal can be acknowledged meanwhile. An election in its place would have given every lease its full time.
-    if (this.node.awaitsQuorum()) countdowns.renewAll();
+    if (this.node.awaitsQuorum()) countdowns.extendAll();
     if (this.#expiries > 0) return;
     let keys = 0;
     for (const due of countdowns.due(expiriesMax)) {
@@ -146,12 +155,18 @@ class Countdowns {
   find(view: StateView, id: string, renew: boolean): Countdown | undefined {
     const lease = readLease(view, id);
     const found = lease && this.#start(lease);
-    if (renew && found !== undefined) this.#renew(found);
+    if (renew && found !== undefined && found.expiry === undefined) {
+      found.ownEndMs = this.#fullTime(found.ttlSeconds);
+      found.endMs = found.ownEndMs;
+    }
     return found;
   }
 
-  renewAll(): void {
-    for (const one of this.#bySerial.values()) this.#renew(one);
+  /** Gives every lease its full time again, within `extensionMsMax`. */
+  extendAll(): void {
+    for (const one of this.#bySerial.values()) {
+      if (one.expiry === undefined) one.endMs = Math.min(this.#fullTime(one.ttlSeconds), one.ownEndMs + extensionMsMax);
+    }
   }
 
   /** Reads new leases. For each one it verifies two old countdowns, so that those of revoked leases cannot pile up. */
@@ -190,13 +205,10 @@ class Countdowns {
   #start({ id, serial, ttlSeconds }: KvLease): Countdown {
     const known = this.#bySerial.get(serial);
     if (known !== undefined) return known;
-    const started = { id, serial, ttlSeconds, endMs: this.#fullTime(ttlSeconds), expiry: undefined };
+    const endMs = this.#fullTime(ttlSeconds);
+    const started = { id, serial, ttlSeconds, ownEndMs: endMs, endMs, expiry: undefined };
     this.#bySerial.set(serial, started);
     return started;
-  }
-
-  #renew(countdown: Countdown): void {
-    if (countdown.expiry === undefined) countdown.endMs = this.#fullTime(countdown.ttlSeconds);
   }
 
   #fullTime(ttlSeconds: number): number {
