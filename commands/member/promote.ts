@@ -10,7 +10,7 @@ import { asFlags, promotion, waitingChange } from '../../src/cli/member/target.j
 export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
   static override summary = 'turn learners into voters';
   static override description =
-    'Exits with 9 if a learner is down, is not replicating, or lags by more than --max-lag entries. --promote-when ready waits for it instead. --accept-risk learner-ready promotes it anyway, if it has received part of the log. If a running change is waiting to promote these learners, this command lets it continue, with the options that it began with. On etcd, the command always waits for the learner.';
+    'Exits with 9 if a learner is down, is not replicating, or lags by more than --max-lag entries. --promote-when ready waits for it instead. --accept-risk learner-ready promotes it anyway, if it has received part of the log. If a running change is waiting to promote these learners, this command lets it continue, with the options that it began with. It then refuses only a learner that is down, and the change waits for one that lags. On etcd, the command always waits for the learner.';
   static override examples = [
     'raftctl member promote 4',
     'raftctl member promote 4 5 --dry-run',
@@ -34,7 +34,10 @@ export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
     const { reason = '' } = this.flags;
     this.requireReason(reason);
     await client.changes.promote({ id: waiting.id, by: localUser(), reason });
-    const retry = retriedWith(`raftctl member change ${asFlags(data.to)}`);
+    const retry = retriedWith(`raftctl member change ${asFlags(data.to)}`, {
+      ...waiting.request,
+      promotion: undefined,
+    });
     return this.resume(waiting).catch(retry).catch(rethrowAfterChanges);
   }
 }

@@ -104,7 +104,8 @@ describe('member change revert', () => {
     nodes[0].on('getChange', () => answer(first));
     nodes[0].on('listMembers', () => listing([1, 3, 4], [5]));
     nodes[0].onStream('changeMembers', () => telling(new RaftctlError('E_CHANGE_FAILED', 'node 2 has stalled')));
-    expect((await revert()).stderr).toContain(`then run: raftctl member change revert ${changeId}`);
+    const { stderr } = await revert('--leader-after=2');
+    expect(stderr).toContain(`then run: raftctl member change revert ${changeId} --leader-after 2`);
 
     const back = { ...first, id: 'BACK', from: first.to, to: first.from };
     nodes[0].on('listChanges', () => ({
@@ -114,6 +115,16 @@ describe('member change revert', () => {
     nodes[0].onStream('changeMembers', () => telling(...storyOf()));
     expect((await revert(changeId)).exitCode).toBe(0);
     nodes[0].on('listMembers', () => listing([1, 3, 4], [2, 5, 6]));
+    expect((await revert(changeId)).exitCode).toBe(10);
+  });
+
+  test('does not promote a node that was demoted after a failed revert', async () => {
+    const first = { ...doneRecord(), configIndex: 100, members: [] };
+    const failed = { ...first, id: 'BACK', to: first.from, result: ChangeResult.FAILED, addedLearners: [2] };
+    const demoted = listing([1, 3, 4], [2, 5]);
+    nodes[0].on('getChange', () => answer(first));
+    nodes[0].on('listChanges', () => ({ changes: [{ ...first, id: 'DEMOTE', to: demoted.confState }, failed, first] }));
+    nodes[0].on('listMembers', () => demoted);
     expect((await revert(changeId)).exitCode).toBe(10);
   });
 

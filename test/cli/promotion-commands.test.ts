@@ -135,7 +135,7 @@ describe('member promote', () => {
     nodes[0].on('promoteChange', () => ({ change: waiting() }));
     nodes[0].onStream('watchChange', () => telling(new RaftctlError('E_CHANGE_FAILED', 'node 4 has stalled')));
     const { stderr } = await promote('4', '--promote-when=ready');
-    expect(stderr).toContain('then run: raftctl member change --voters 1,2,4 --learners none');
+    expect(stderr).toContain('then run: raftctl member change --voters 1,2,4 --learners none --max-rounds 10');
   });
 
   test('must name all nodes that the change promotes', async () => {

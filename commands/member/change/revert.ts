@@ -2,7 +2,7 @@ import { Args } from '@oclif/core';
 import { RaftctlError } from '../../../src/base/errors.js';
 import { ChangeCommand } from '../../../src/cli/member/change-command.js';
 import { recordedChange, retriedWith } from '../../../src/cli/member/change-data.js';
-import { promotionFlags } from '../../../src/cli/member/change-flags.js';
+import { promotionFlags, toRequest } from '../../../src/cli/member/change-flags.js';
 import { fetchChange } from '../../../src/cli/member/change-status.js';
 import { begunReversal, requireSameOptions, reversal, reversalLine } from '../../../src/cli/member/target.js';
 
@@ -20,16 +20,19 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
 
   async execute() {
     const client = await this.connect();
-    const begun = await begunReversal(client, this.flags['request-id'], this.args.id);
-    if (begun !== undefined) {
+    const repeat = await begunReversal(client, this.flags['request-id'], this.args.id);
+    if (repeat !== undefined) {
+      const { begun, undone } = repeat;
       requireSameOptions(begun, this.flags);
-      return this.flags['dry-run'] ? this.output({ ...recordedChange(begun), dryRun: true }) : this.resume(begun);
+      if (this.flags['dry-run']) return this.output({ ...recordedChange(begun), dryRun: true });
+      return this.resume(begun).catch(retriedWith(`raftctl member change revert ${undone.id}`, begun.request));
     }
     const { record } = await fetchChange(client, this.args.id ?? '');
     const current = await client.listMembersOfLeader();
     const target = this.#reversal(record, current, await client.changes.list());
     this.progress(reversalLine(record, current));
-    return this.change(target).catch(retriedWith(`raftctl member change revert ${record.id}`));
+    const request = toRequest(target, this.flags, this.flags['dry-run']);
+    return this.send(request).catch(retriedWith(`raftctl member change revert ${record.id}`, request));
   }
 
   /** In a dry run, a refusal exits with 9, like a failed check. */

@@ -62,7 +62,7 @@ export function toChangeData(plan: ChangePlan, last: ChangeMembersResponse, requ
   };
 }
 
-/** The flags that a better target keeps. Without them, it could skip a wait that the operator asked for. */
+/** The flags that a suggested command keeps. Without them, it could skip a wait that the operator asked for. */
 function keptFlags(request: Partial<ChangeMembersRequest>): string[] {
   const { peers = [], explicitLeave, promotion, stallMs, reason } = request;
   const exact = (ms: number) => (ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`);
@@ -259,9 +259,11 @@ export function toleranceError({ safety, steps }: ChangeData, required: number |
 }
 
 /** A `catch` handler for a command whose repeat would do something else. Names the command that retries its change. */
-export function retriedWith(command: string): (thrown: unknown) => never {
+export function retriedWith(command: string, request?: Partial<ChangeMembersRequest>): (thrown: unknown) => never {
+  // The failed attempt has made its new nodes members, and so has changed the index.
+  const flags = keptFlags({ ...request, peers: [], ifConfigIndex: 0 });
   return (thrown) => {
     if (!(thrown instanceof RaftctlError) || thrown.code !== 'E_CHANGE_FAILED') throw thrown;
-    throw thrown.with({ hint: `fix the cause, and then run: ${command}` });
+    throw thrown.with({ hint: `fix the cause, and then run: ${[command, ...flags].join(' ')}` });
   };
 }

@@ -261,8 +261,9 @@ export function reversal(
   if (running !== undefined) return { ...target, ifConfigIndex: running.fromIndex };
   // If the change was undone, a later change has made the current members, even if they match its target.
   const undone = reverts.findLast(({ result }) => resultNames[result] === 'done');
-  // A revert that failed has left its returning voters as learners.
-  const returning = reverts.flatMap(({ addedLearners }) => addedLearners);
+  // Failed attempts have left the returning voters as learners. After any other change, those may be learners on purpose.
+  const otherAt = changes.findIndex((change) => !reverts.includes(change) || resultNames[change.result] !== 'failed');
+  const returning = changes.slice(0, otherAt).flatMap(({ addedLearners }) => addedLearners);
   const learners = now.learners.filter((learner) => !returning.includes(learner));
   const hasTarget = sameSets({ ...now, learners }, wanted);
   const isAsLeft = record.configIndex === current.configIndex || (isDone && !undone && hasTarget);
@@ -300,12 +301,12 @@ function refuseLostVoters(change: string, wanted: readonly number[], { members, 
   );
 }
 
-/** The first attempt of a revert that is repeated under its request id. The retry must not undo that attempt. */
+/** For a revert that is repeated under its request id: the first attempt, which it must not undo, and its subject. */
 export async function begunReversal(client: Client, requestId: string | undefined, id: string | undefined) {
   const [last, ...earlier] = requestId === undefined ? [] : await client.changes.list(0);
   const undone = id === undefined ? earlier[0] : earlier.find((record) => record.id === id);
   if (last === undefined || last.id !== requestId || undone === undefined) return undefined;
-  return sameSets(settledSets(last.to), settledSets(undone.from)) ? last : undefined;
+  return sameSets(settledSets(last.to), settledSets(undone.from)) ? { begun: last, undone } : undefined;
 }
 
 /** `--voters 1,2 --learners none --peer 2=10.0.0.2:7400`. */
