@@ -258,9 +258,9 @@ export function toleranceError({ safety, steps }: ChangeData, required: number |
   return new RaftctlError('E_UNHEALTHY', `${found} in phase "${weak.phase}", and ${required} is required`);
 }
 
-/** A `catch` handler for a command whose repeat would do something else. Names the command that retries its change. */
+/** A `catch` handler that makes `command` the hint of a failed change. For commands that cannot simply be repeated. */
 export function retriedWith(command: string, request?: Partial<ChangeMembersRequest>): (thrown: unknown) => never {
-  // The failed attempt has made its new nodes members, and so has changed the index.
+  // The failed change has already added its peers, so the old configuration index would be refused.
   const flags = keptFlags({ ...request, peers: [], ifConfigIndex: 0 });
   return (thrown) => {
     if (!(thrown instanceof RaftctlError) || thrown.code !== 'E_CHANGE_FAILED') throw thrown;

@@ -62,7 +62,7 @@ function abortObstacleFacts({ abortRequested, abortObstacle }: ChangeStatusData)
   return abortRequested || abortObstacle === null ? [] : [`it cannot be aborted now: ${abortObstacle}`];
 }
 
-/** @throws RaftctlError E_REFUSED if a promotion would fail now. It would also end the change, and so its standby. */
+/** Keeps a stuck change waiting, because a failed promotion would end it. @throws RaftctlError E_REFUSED */
 export async function refuseStuckPromotion(client: Client, id: string): Promise<void> {
   const { stuck, advice } = await client.changes.getFromLeader(id);
   if (!stuck) return;

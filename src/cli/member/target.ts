@@ -261,7 +261,7 @@ export function reversal(
   if (running !== undefined) return { ...target, ifConfigIndex: running.fromIndex };
   // If the change was undone, a later change has made the current members, even if they match its target.
   const undone = reverts.findLast(({ result }) => resultNames[result] === 'done');
-  // Failed attempts have left the returning voters as learners. After any other change, those may be learners on purpose.
+  // Ignore the learners that failed reverts have added, unless another change came after those reverts.
   const otherAt = changes.findIndex((change) => !reverts.includes(change) || resultNames[change.result] !== 'failed');
   const returning = changes.slice(0, otherAt).flatMap(({ addedLearners }) => addedLearners);
   const learners = now.learners.filter((learner) => !returning.includes(learner));
@@ -301,7 +301,7 @@ function refuseLostVoters(change: string, wanted: readonly number[], { members, 
   );
 }
 
-/** For a revert that is repeated under its request id: the first attempt, which it must not undo, and its subject. */
+/** The revert that has this request id, and the change that it undoes. A retry must follow that revert, not undo it. */
 export async function begunReversal(client: Client, requestId: string | undefined, id: string | undefined) {
   const [last, ...earlier] = requestId === undefined ? [] : await client.changes.list(0);
   const undone = id === undefined ? earlier[0] : earlier.find((record) => record.id === id);

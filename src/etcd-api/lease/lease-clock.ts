@@ -18,8 +18,8 @@ const readsMax = 2000;
 const expiriesMax = 500;
 const expiringKeysMax = 5000;
 /**
- * The most that waits for a quorum add to a lease: the longest wait, and as long again for TCP to recover. Without a
- * limit, a lossy line would keep the locks of dead clients forever.
+ * A lease ends at most this late if the leader waits for a quorum. That covers the longest wait, and TCP's recovery.
+ * Without a limit, a lossy line would keep the locks of dead clients forever.
  */
 const extensionMsMax = 2 * CONGESTED_SILENCE_MS_MAX;
 
@@ -96,7 +96,7 @@ export class LeaseClock {
     if (countdowns === undefined) return;
     const view = this.node.machineView();
     countdowns.follow(view);
-    // No renewal can be acknowledged meanwhile. An election in its place would have given every lease its full time.
+    // Without a quorum, no renewal can be acknowledged. So that time must not count against leases.
     if (this.node.awaitsQuorum()) countdowns.extendAll();
     if (this.#expiries > 0) return;
     let keys = 0;
