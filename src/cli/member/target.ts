@@ -234,51 +234,65 @@ export function reversal(
   current: ListMembersResponse,
   changes: readonly ChangeRecord[],
 ): ChangeTarget {
-  const { id, members } = record;
+  refuseRunningOrUpdate(record);
+  const before = settledSets(record.from);
+  const ids = memberIds(before);
+  refuseLostVoters(record.id, ids, current);
+  const peers = record.members.filter(({ id }) => ids.includes(id) && !current.members.some((it) => it.id === id));
+  const target = { voters: { ids: [...before.voters] }, learners: { ids: [...before.learners] }, peers };
+  const place = changes.findIndex(({ id }) => id === record.id);
+  const later = changes.filter((_, at) => at < place);
+  const running = revertsOf(record, later, 'running')[0];
+  if (running !== undefined) return { ...target, ifConfigIndex: running.fromIndex };
+  const now = settledSets(current.confState);
+  if (sameSets(now, before) || isAsLeft(record, current, later)) {
+    return { ...target, ifConfigIndex: current.configIndex };
+  }
+  const undone = revertsOf(record, later, 'done').at(-1);
+  const leaving = memberIds(now).filter((id) => !ids.includes(id));
+  throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${record.id}`, {
+    facts: [
+      undone ? `change ${undone.id} has already undone it` : `its target   ${setsWords(settledSets(record.to))}`,
+      `they are now ${setsWords(now)}`,
+      ...(leaving.length > 0 ? [`going back would remove ${nodeList(leaving)}`] : []),
+    ],
+    hint: `if that is what you want: raftctl member change ${asFlags(before, peers)}`,
+  });
+}
+
+/** Whether the members are as a change left them. @param later the changes after it, newest first */
+function isAsLeft(record: ChangeRecord, current: ListMembersResponse, later: readonly ChangeRecord[]): boolean {
+  if (record.configIndex === current.configIndex) return true;
+  // If the change was undone, a later change has made the current members, even if they match its target.
+  if (resultNames[record.result] !== 'done' || revertsOf(record, later, 'done').length > 0) return false;
+  // Ignore the learners that failed reverts have added, unless another change came after those reverts.
+  const failed = revertsOf(record, later, 'failed');
+  const latest = failed.filter((revert, at) => revert === later[at]);
+  const returning = latest.flatMap(({ addedLearners }) => addedLearners);
+  const { voters, learners } = settledSets(current.confState);
+  return sameSets({ voters, learners: learners.filter((id) => !returning.includes(id)) }, settledSets(record.to));
+}
+
+/** The later changes that lead back to a change's old members, and have this result. */
+function revertsOf({ from }: ChangeRecord, later: readonly ChangeRecord[], result: 'running' | 'done' | 'failed') {
+  return later.filter((it) => resultNames[it.result] === result && sameSets(settledSets(it.to), settledSets(from)));
+}
+
+function refuseRunningOrUpdate(record: ChangeRecord): void {
+  const { id } = record;
   if (resultNames[record.result] === 'running') {
     throw new RaftctlError('E_CHANGE_RUNNING', `change ${id} is running`, {
       facts: record.text === '' ? [] : [record.text],
       hint: `raftctl member change watch ${id}, or cancel it: raftctl member change abort ${id}`,
     });
   }
-  const before = settledSets(record.from);
-  const now = settledSets(current.confState);
-  const wanted = settledSets(record.to);
-  const isDone = resultNames[record.result] === 'done';
-  if (isDone && sameSets(before, wanted) && record.configIndex > record.fromIndex) {
+  const keptSets = resultNames[record.result] === 'done' && sameSets(settledSets(record.from), settledSets(record.to));
+  if (keptSets && record.configIndex > record.fromIndex) {
     throw new RaftctlError('E_REFUSED', `change ${id} only updated members, and their old details are not recorded`, {
       facts: record.steps.map(({ text }) => text),
       hint: 'set them again: raftctl member update --help',
     });
   }
-  const ids = [...before.voters, ...before.learners];
-  const peers = members.filter(({ id }) => ids.includes(id) && !current.members.some((known) => known.id === id));
-  refuseLostVoters(id, ids, current);
-  const target = { voters: { ids: [...before.voters] }, learners: { ids: [...before.learners] }, peers };
-  const place = changes.findIndex((change) => change.id === id);
-  const reverts = changes.filter(({ to }, at) => at < place && sameSets(settledSets(to), before));
-  const running = reverts.find(({ result }) => resultNames[result] === 'running');
-  if (running !== undefined) return { ...target, ifConfigIndex: running.fromIndex };
-  // If the change was undone, a later change has made the current members, even if they match its target.
-  const undone = reverts.findLast(({ result }) => resultNames[result] === 'done');
-  // Ignore the learners that failed reverts have added, unless another change came after those reverts.
-  const otherAt = changes.findIndex((change) => !reverts.includes(change) || resultNames[change.result] !== 'failed');
-  const returning = changes.slice(0, otherAt).flatMap(({ addedLearners }) => addedLearners);
-  const learners = now.learners.filter((learner) => !returning.includes(learner));
-  const hasTarget = sameSets({ ...now, learners }, wanted);
-  const isAsLeft = record.configIndex === current.configIndex || (isDone && !undone && hasTarget);
-  if (!isAsLeft && !sameSets(now, before)) {
-    const leaving = memberIds(now).filter((member) => !ids.includes(member));
-    throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${id}`, {
-      facts: [
-        undone ? `change ${undone.id} has already undone it` : `its target   ${setsWords(wanted)}`,
-        `they are now ${setsWords(now)}`,
-        ...(leaving.length > 0 ? [`going back would remove ${nodeList(leaving)}`] : []),
-      ],
-      hint: `if that is what you want: raftctl member change ${asFlags(before, peers)}`,
-    });
-  }
-  return { ...target, ifConfigIndex: current.configIndex };
 }
 
 /** Says what a revert does. It starts from the current members, because a failed change never reached its target. */
