@@ -62,7 +62,10 @@ export function toChangeData(plan: ChangePlan, last: ChangeMembersResponse, requ
   };
 }
 
-/** The flags that a suggested command keeps. Without them, it could skip a wait that the operator asked for. */
+/**
+ * The flags that a suggested command keeps. Without them, it could skip a wait that the operator asked for.
+ * `--accept-risk` is left out: the operator accepted the risks of another plan.
+ */
 function keptFlags(request: Partial<ChangeMembersRequest>): string[] {
   const { peers = [], explicitLeave, promotion, stallMs, reason } = request;
   const exact = (ms: number) => (ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`);
