@@ -45,4 +45,11 @@ describe('leader transfer', () => {
     expect([1, 2]).toContain(stepped.to);
     expect((await leader()).id).toBe(stepped.to);
   });
+
+  test('node show names the cooldown of a leader that has stepped down', async () => {
+    const { from, to } = await cluster.succeed<Transfer>(['leader', 'step-down', '--cooldown', '5m']);
+    const shown = async (id: number) => (await cluster.runText(['node', 'show', String(id)])).stdout;
+    expect(await shown(from)).toMatch(/^SERVICE +has stepped down, and does not campaign for another \d/m);
+    expect(await shown(to)).not.toContain('SERVICE');
+  });
 });

@@ -96,11 +96,11 @@ async function nodeDetailText(data: ReturnType<typeof toNodeDetailData>, options
   return `${factsText(facts)}\n\n${links}`;
 }
 
-/** Why the node does not campaign; undefined if it may. */
-function restrictionText(node: ReturnType<typeof toNodeDetailData>) {
-  const { cooldownMs } = node;
-  const cooldown = cooldownMs && `has stepped down, and does not campaign for another ${formatDuration(cooldownMs)}`;
-  return serviceText(node) || cooldown || undefined;
+/** Why the node does not campaign; empty if it may. */
+function restrictionText(node: ReturnType<typeof toNodeDetailData>): string {
+  const service = serviceText(node);
+  if (service !== '' || !node.cooldownMs) return service;
+  return `has stepped down, and does not campaign for another ${formatDuration(node.cooldownMs)}`;
 }
 
 /** `2..8   commit 8   applied 8   446 B`. */
