@@ -108,6 +108,11 @@ export class RaftNode implements NodeApi {
     return this.context.core.raft.term;
   }
 
+  /** Whether this node leads, and has applied an entry of its term. Until then it can answer no linearizable read. */
+  isReadyLeader(): boolean {
+    return this.context.isLeader && this.context.hasAppliedOwnTerm;
+  }
+
   /** Whether this leader has lately heard no quorum, and stays in office only because its line may be slow. */
   awaitsQuorum(): boolean {
     return this.context.core.raft.awaitsDelayedPeers;

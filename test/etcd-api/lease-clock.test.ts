@@ -2,11 +2,14 @@ import { expect, test, vi } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { silentLogger } from '../../src/base/logger.js';
 import { LeaseClock } from '../../src/etcd-api/lease/lease-clock.js';
+import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { KvCommand } from '../../src/gen/raftctl/v1/kv.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { readLeases } from '../../src/state-machine/index.js';
 import { afterThisTest } from '../clean-up.js';
 import { MemoryCluster } from '../node/memory-cluster.js';
+
+const ended = { ttlSeconds: 0, remainingMs: 0, expiring: false };
 
 /** The leader of three nodes, with lease 1 of ten seconds. The test sets the time of its lease clock. */
 async function leaderWithLease() {
@@ -19,10 +22,13 @@ async function leaderWithLease() {
   const grant = (id: string) => apply({ $case: 'grant', value: { id, ttlSeconds: 10 } });
   let nowMs = 0;
   const clock = new LeaseClock(node, silentLogger, () => nowMs);
-  /** Ticks at that time, and counts the leases after the expiries are applied. */
-  const leasesAt = async (seconds: number) => {
+  const tickAt = (seconds: number) => {
     nowMs = seconds * 1000;
     clock.tick();
+  };
+  /** Ticks at that time, and counts the leases after the expiries are applied. */
+  const leasesAt = async (seconds: number) => {
+    tickAt(seconds);
     await apply({ $case: 'sweep', value: 0 });
     return [...readLeases(node.machineView())].length;
   };
@@ -36,27 +42,38 @@ async function leaderWithLease() {
   const others = [...cluster.nodes.values()].map((one) => one.node).filter((one) => one !== node);
   await grant('1');
   await leasesAt(0);
-  return { cluster, node, others, apply, grant, leasesAt, delayExpiry, check };
+  return { cluster, node, others, apply, grant, tickAt, leasesAt, delayExpiry, check };
 }
 
 test('a lease lasts its TTL from the last renewal, and asking for its time does not renew it', async () => {
   const { leasesAt, check } = await leaderWithLease();
   await leasesAt(9);
-  expect(await check(true)).toEqual({ ttlSeconds: 10, remainingMs: 10_000 });
+  expect(await check(true)).toEqual({ ttlSeconds: 10, remainingMs: 10_000, expiring: false });
   expect(await leasesAt(18)).toBe(1);
-  expect(await check(false)).toEqual({ ttlSeconds: 10, remainingMs: 1000 });
+  expect(await check(false)).toEqual({ ttlSeconds: 10, remainingMs: 1000, expiring: false });
   expect(await leasesAt(19)).toBe(0);
-  expect(await check(true)).toEqual({ ttlSeconds: 0, remainingMs: 0 });
+  expect(await check(true)).toEqual(ended);
 });
 
-test('a lease whose expiry is proposed is not renewed', async () => {
+test('a lease whose expiry is proposed is not renewed, and the check does not wait for the expiry', async () => {
   const { leasesAt, delayExpiry, check } = await leaderWithLease();
   const release = delayExpiry();
   expect(await leasesAt(10)).toBe(1);
-  const renewal = check(true);
-  expect(await check(false)).toEqual({ ttlSeconds: 10, remainingMs: 0 });
+  expect(await check(true)).toEqual({ ...ended, expiring: true });
+  expect(await check(false)).toEqual({ ttlSeconds: 10, remainingMs: 0, expiring: false });
   release();
-  expect(await renewal).toEqual({ ttlSeconds: 0, remainingMs: 0 });
+  expect(await leasesAt(10)).toBe(0);
+  expect(await check(true)).toEqual(ended);
+});
+
+test('a slow expiry does not delay the next one, and is not proposed twice', async () => {
+  const { grant, leasesAt, delayExpiry } = await leaderWithLease();
+  await grant('2');
+  await leasesAt(2);
+  const release = delayExpiry();
+  expect([await leasesAt(10), await leasesAt(11), await leasesAt(12)]).toEqual([2, 2, 1]);
+  release();
+  expect(await leasesAt(12)).toBe(0);
 });
 
 test('a late expiry spares a new lease with the same id', async () => {
@@ -105,8 +122,21 @@ test('repeated waits for a quorum add at most 20 s after the last renewal', asyn
 test('a node that leads again gives every lease its full time', async () => {
   const { cluster, node, others, leasesAt } = await leaderWithLease();
   for (const { id } of [others[0]!, node]) await cluster.onLeader((leader) => leader.node.transferLeader(id, 100));
-  await cluster.leader();
+  await cluster.until(() => node.isReadyLeader() || undefined);
   expect([await leasesAt(50), await leasesAt(59), await leasesAt(60)]).toEqual([1, 1, 0]);
+});
+
+test('the time of leases starts when a new leader has committed its first entry', async () => {
+  const { cluster, node, others, tickAt, leasesAt } = await leaderWithLease();
+  await node.transferLeader(others[0]!.id, 100);
+  await cluster.leader();
+  cluster.network.lose(MessageType.APPEND_RESPONSE, node.id);
+  await others[0]!.transferLeader(node.id, 100);
+  tickAt(50);
+  tickAt(70);
+  cluster.network.heal();
+  await cluster.until(() => node.isReadyLeader() || undefined);
+  expect([await leasesAt(70), await leasesAt(79), await leasesAt(80)]).toEqual([1, 1, 0]);
 });
 
 test('many leases expire in portions', async () => {

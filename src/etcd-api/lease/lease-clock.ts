@@ -33,9 +33,14 @@ interface Countdown {
   ownEndMs: number;
   /** The same, or later if the leader has waited for a quorum since. */
   endMs: number;
-  /** Set while the lease's expiry may be in the log. Resolves when the proposal has ended. */
-  expiry: Promise<void> | undefined;
+  /** `sent` means that the proposal has ended, and that the expiry may be in the log. */
+  expiry: 'none' | 'in-flight' | 'sent';
 }
+
+type LeaseNode = Pick<
+  RaftNode,
+  'isLeader' | 'isReadyLeader' | 'awaitsQuorum' | 'term' | 'machineView' | 'propose' | 'query'
+>;
 
 /**
  * Counts the time of leases while this node leads, and proposes their expiries.
@@ -48,11 +53,11 @@ export class LeaseClock {
   /** Applied expiries that this node has proposed. */
   expired = 0;
   #current: Countdowns | undefined;
-  #expiries = 0;
+  readonly #inFlight = { expiries: 0, keys: 0 };
   #timer: NodeJS.Timeout | undefined;
 
   constructor(
-    private readonly node: Pick<RaftNode, 'isLeader' | 'awaitsQuorum' | 'term' | 'machineView' | 'propose' | 'query'>,
+    private readonly node: LeaseNode,
     private readonly logger: Logger,
     private readonly clock: MonotonicClock = () => performance.now(),
   ) {}
@@ -71,22 +76,25 @@ export class LeaseClock {
     clearInterval(this.#timer);
   }
 
-  /** @throws RaftctlError if this node cannot show that it leads; the caller may try again */
+  /**
+   * Does not wait for expiries. They commit after all earlier writes, which would delay the other checks.
+   * @throws RaftctlError if this node cannot show that it leads; the caller may try again
+   */
   async check(checks: readonly LeaseCheck[], call?: CallOptions): Promise<LeaseTime[]> {
     const { node } = this;
-    const countdowns = this.#countdowns();
-    if (countdowns === undefined) throw notLeader();
+    if (!node.isLeader()) throw notLeader();
+    const term = node.term();
     // Renewing first keeps a lease from expiring while a slow quorum answers.
-    const expiries = checks.map(({ id, renew }) => renew && countdowns.find(node.machineView(), id, true)?.expiry);
-    await Promise.all([node.query(barrier, Consistency.LINEARIZABLE, call), ...expiries]);
-    if (this.#countdowns() !== countdowns) throw notLeader();
+    for (const { id, renew } of checks) if (renew) this.#countdowns()?.find(node.machineView(), id, true);
+    await node.query(barrier, Consistency.LINEARIZABLE, call);
+    const countdowns = this.#countdowns();
+    if (countdowns?.term !== term) throw notLeader();
     return checks.map(({ id, renew }) => {
       const found = countdowns.find(node.machineView(), id, renew);
-      if (found === undefined) return { ttlSeconds: 0, remainingMs: 0 };
-      if (renew && found.expiry !== undefined) {
-        throw new RaftctlError('E_CONN_TIMEOUT', `the expiry of lease ${id} is not decided yet`, { retryable: true });
-      }
-      return { ttlSeconds: found.ttlSeconds, remainingMs: Math.max(0, Math.floor(found.endMs - this.clock())) };
+      const expiring = renew && found !== undefined && found.expiry !== 'none';
+      if (found === undefined || expiring) return { ttlSeconds: 0, remainingMs: 0, expiring };
+      const remainingMs = Math.max(0, Math.floor(found.endMs - this.clock()));
+      return { ttlSeconds: found.ttlSeconds, remainingMs, expiring };
     });
   }
 
@@ -98,38 +106,41 @@ export class LeaseClock {
     countdowns.follow(view);
     // Without a quorum, no renewal can be acknowledged. So that time must not count against leases.
     if (this.node.awaitsQuorum()) countdowns.extendAll();
-    if (this.#expiries > 0) return;
-    let keys = 0;
     for (const due of countdowns.due(expiriesMax)) {
+      if (this.#inFlight.expiries >= expiriesMax || this.#inFlight.keys >= expiringKeysMax) return;
       const lease = countdowns.verify(view, due);
-      if (lease === undefined) continue;
-      due.expiry = this.#expire(due);
-      keys += lease.keys;
-      if (keys >= expiringKeysMax) return;
+      if (lease !== undefined) void this.#expire(due, lease.keys);
     }
   }
 
-  /** Undefined unless this node leads. Each term starts afresh, because another leader may have renewed leases. */
+  /**
+   * Undefined unless this node leads. Each term starts afresh, because another leader may have renewed leases. It starts
+   * only when the leader can acknowledge renewals, which takes long if a voter must catch up first.
+   */
   #countdowns(): Countdowns | undefined {
     const term = this.node.term();
-    if (!this.node.isLeader()) this.#current = undefined;
+    if (!this.node.isReadyLeader()) this.#current = undefined;
     else if (this.#current?.term !== term) this.#current = new Countdowns(term, this.clock);
     return this.#current;
   }
 
   /** An expiry does not use the relay, which would carry this leader's decision to the next one. */
-  async #expire(due: Countdown): Promise<void> {
+  async #expire(due: Countdown, keys: number): Promise<void> {
     const payload = KvCommand.encode({ op: { $case: 'revoke', value: due } }).finish();
-    const isFirstAttempt = due.expiry === undefined;
-    this.#expiries++;
+    const before = due.expiry;
+    due.expiry = 'in-flight';
+    this.#inFlight.expiries++;
+    this.#inFlight.keys += keys;
     try {
       await this.node.propose({ kind: CommandKind.MACHINE, payload });
+      due.expiry = 'sent';
       this.expired++;
     } catch (thrown) {
-      if (isFirstAttempt && thrown instanceof RaftctlError && thrown.changed === 'no') due.expiry = undefined;
+      due.expiry = thrown instanceof RaftctlError && thrown.changed === 'no' ? before : 'sent';
       this.logger.debug('the expiry of a lease is postponed', { lease: due.id, reason: messageOf(thrown) });
     } finally {
-      this.#expiries--;
+      this.#inFlight.expiries--;
+      this.#inFlight.keys -= keys;
     }
   }
 }
@@ -155,7 +166,7 @@ class Countdowns {
   find(view: StateView, id: string, renew: boolean): Countdown | undefined {
     const lease = readLease(view, id);
     const found = lease && this.#start(lease);
-    if (renew && found !== undefined && found.expiry === undefined) {
+    if (renew && found?.expiry === 'none') {
       found.ownEndMs = this.#fullTime(found.ttlSeconds);
       found.endMs = found.ownEndMs;
     }
@@ -165,7 +176,7 @@ class Countdowns {
   /** Gives every lease its full time again, within `extensionMsMax`. */
   extendAll(): void {
     for (const one of this.#bySerial.values()) {
-      if (one.expiry === undefined) one.endMs = Math.min(this.#fullTime(one.ttlSeconds), one.ownEndMs + extensionMsMax);
+      if (one.expiry === 'none') one.endMs = Math.min(this.#fullTime(one.ttlSeconds), one.ownEndMs + extensionMsMax);
     }
   }
 
@@ -195,10 +206,13 @@ class Countdowns {
     return undefined;
   }
 
+  /** The countdowns that have ended, except those whose expiry is in flight. */
   due(countMax: number): Countdown[] {
     const nowMs = this.clock();
     const due: Countdown[] = [];
-    for (const one of this.#bySerial.values()) if (one.endMs <= nowMs && due.push(one) === countMax) break;
+    for (const one of this.#bySerial.values()) {
+      if (one.endMs <= nowMs && one.expiry !== 'in-flight' && due.push(one) === countMax) break;
+    }
     return due;
   }
 
@@ -206,7 +220,7 @@ class Countdowns {
     const known = this.#bySerial.get(serial);
     if (known !== undefined) return known;
     const endMs = this.#fullTime(ttlSeconds);
-    const started = { id, serial, ttlSeconds, ownEndMs: endMs, endMs, expiry: undefined };
+    const started: Countdown = { id, serial, ttlSeconds, ownEndMs: endMs, endMs, expiry: 'none' };
     this.#bySerial.set(serial, started);
     return started;
   }
