@@ -122,7 +122,7 @@ describe('a drain', () => {
       code: 'E_REFUSED',
       exitCode: 9,
       changed: 'no',
-      message: `there is no other voter that node ${leader.id} could hand over to: it remains the leader`,
+      message: `no other voter could take over from node ${leader.id}: it remains the leader`,
       facts: expect.arrayContaining(
         others.map((id) => expect.stringContaining(`leadership transfer to node ${id} ended`)),
       ),

@@ -40,12 +40,52 @@ test('a leader behind full lines is drained in one attempt, after its writes hav
   await Promise.all(writes);
 });
 
-test('a drain that fails behind uncommitted writes names them', async () => {
+test('a hand-over outlasts a gap of several election timeouts between two commits', async () => {
   delay(MessageType.APPEND_RESPONSE, 4, 1);
+  const write = put(cluster.at(1), 'a');
+  await leaderAfter(0.5);
+  expect(await node(1).transferLeader(3, 10)).toMatchObject({ to: 3 });
+  await write;
+});
+
+test('after the commit, a successor has as long again to get the entries', async () => {
+  delay(MessageType.APPEND_RESPONSE, 3, 1);
+  delay(MessageType.APPEND, 2.5, 3);
+  const write = put(cluster.at(1), 'a');
+  await leaderAfter(0.2);
+  expect(await node(1).transferLeader(3, 10)).toMatchObject({ to: 3 });
+  await write;
+});
+
+test.each([
+  ['lags, if no write waits', () => delay(MessageType.APPEND, 4, 3)],
+  [
+    'is silent',
+    () => {
+      delay(MessageType.APPEND_RESPONSE, 4, 1);
+      cluster.network.lastSeenMs.set(3, 1500);
+    },
+  ],
+])('a hand-over gives up soon on a successor that %s', async (_, slowDown) => {
+  slowDown();
+  const write = put(cluster.at(1), 'a');
+  await leaderAfter(0.2);
+  const outcome = node(1)
+    .transferLeader(3, 10)
+    .catch((thrown: unknown) => thrown);
+  await leaderAfter(1.5);
+  expect(node(1).status().transferee).toBe(0);
+  expect(await outcome).toMatchObject({ code: 'E_TRANSFER_TIMEOUT', changed: 'no' });
+  await write;
+});
+
+test('a drain that fails behind uncommitted writes names them', async () => {
+  delay(MessageType.APPEND_RESPONSE, 25, 1);
   const write = put(cluster.at(1), 'a');
   await leaderAfter(0.5);
   await expect(node(1).drain()).rejects.toMatchObject({
     code: 'E_REFUSED',
+    message: 'no other voter could take over from node 1: it remains the leader',
     facts: expect.arrayContaining([expect.stringContaining('earlier writes still wait')]),
   });
   await write;

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { isSilent } from '../../base/limits.js';
 import { formatDuration, nameOrDefault } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
@@ -61,7 +62,8 @@ export async function transferLeadership(
 
 /**
  * The timer of a transfer that has just begun. It must be polled after each turn, and restarts with the core's timeout:
- * - While earlier writes commit. Later ones would have to wait for them anyway.
+ * - While earlier writes wait for their commit. Later ones would have to wait for them anyway.
+ * - For as long again afterwards, because the target may have had the smaller share of a full line.
  * - When the target has the whole log, and so is asked to campaign. If writes resumed during its campaign, it would
  *   depose this leader and then lose.
  */
@@ -69,19 +71,28 @@ function transferTimer(context: NodeContext, target: number): () => boolean {
   const { raft, knobs } = context.core;
   const hasWholeLog = () => context.matchOf(target) === raft.raftLog.lastIndex();
   const isBacklogOverdue = context.electionTimer(backlogElections);
-  let commit = raft.raftLog.committed;
+  const startTick = context.ticks;
+  let backlogTicks = 0;
   let isAsked = hasWholeLog();
   let isExpired = context.electionTimer(patienceElections);
   return () => {
     if (isAsked || raft.leadTransferee !== target) return isExpired();
     isAsked = hasWholeLog();
-    if (isAsked || (raft.raftLog.committed > commit && !isBacklogOverdue())) {
-      commit = raft.raftLog.committed;
+    const ticks = context.ticks - startTick;
+    if (raft.raftLog.committed < raft.raftLog.lastIndex()) backlogTicks = ticks;
+    if (isAsked || (ticks < 2 * backlogTicks && !isBacklogOverdue() && isWorthWaiting(context, target))) {
       knobs.extendTransfer();
       isExpired = context.electionTimer(patienceElections);
     }
     return isExpired();
   };
+}
+
+/** Whether the target and a quorum still answer. On a full line, commits alone can be seconds apart. */
+function isWorthWaiting(context: NodeContext, target: number): boolean {
+  const { connected = false, lastSeenMs = 0 } = context.linkTo(target) ?? {};
+  const { recentActive = false } = context.core.raft.tracker.get(target) ?? {};
+  return connected && !isSilent(lastSeenMs, recentActive, context.electionTimeoutMs) && context.quorum.isReachable;
 }
 
 /**
@@ -324,7 +335,10 @@ function noSuccessorError(context: NodeContext, failures: readonly string[]): Ra
   const isAnyTooFar = voters.some(({ id }) => isTooFarToWin(succession, id));
   const otherHint = isAnyTooFar ? 'raftctl check net' : 'raftctl status';
   const hint = declining ? whyDeclines(context, declining.id).hint : otherHint;
-  const message = `there is no other voter that node ${options.id} could hand over to: it remains the leader`;
+  const message =
+    failures.length === 0
+      ? `there is no other voter that node ${options.id} could hand over to: it remains the leader`
+      : `no other voter could take over from node ${options.id}: it remains the leader`;
   return new RaftctlError('E_REFUSED', message, { facts: [...failures, ...others, ...backlogFacts(context)], hint });
 }
 
