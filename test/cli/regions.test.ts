@@ -29,12 +29,23 @@ test.each([
 test.each([
   [{ preferredZone: 'b' }, 'b: it hands over once a voter there has stayed healthy'],
   [{ preferredZone: 'b', zoneReturnMs: 43_000 }, 'b: it hands over in 43.0s, if a voter there stays healthy'],
+  [{ preferredZone: 'b', transferee: 3 }, 'b: it is handing over now'],
   [{ preferredZone: 'b', pinned: true }, 'b: an operator chose this leader'],
   [{ preferredZone: 'c' }, 'c: it has no voter'],
 ])('status says why the leader is elsewhere: %j', (status, reason) => {
   const view = steady();
   Object.assign(view.leader!, status);
   expect(found(view)).toEqual([`n1 leads outside the preferred zone ${reason}`]);
+});
+
+test('doctor does not suggest a hand-over to a zone that lags', () => {
+  const view = steady();
+  view.leader!.preferredZone = 'b';
+  for (const peer of view.leader!.progress) if (peer.id !== 1) peer.match = 1500;
+  expect(assess(view).findings.find(({ id }) => id === 'leader-zone')).toMatchObject({
+    what: expect.stringContaining('once a voter there keeps up with the writes'),
+    next: ['raftctl progress --watch'],
+  });
 });
 
 test('doctor suggests a voter for an empty preferred zone before it suggests ending the preference', () => {

@@ -43,6 +43,7 @@ function whyOutside(facts: Facts, zone: string): Pick<Finding, 'severity' | 'wha
     const next = voters.some(({ id }) => isReachedByAll(id, view)) ? now : returnHint(view);
     return { severity: 'warning', what: 'an operator chose this leader', next };
   }
+  if (voters.some(({ id }) => id === data.transferee)) return { severity: 'note', what: 'it is handing over now' };
   const returnMs = view.leader?.zoneReturnMs;
   if (returnMs) {
     const what = `it hands over in ${formatDuration(returnMs)}, if a voter there stays healthy`;
@@ -63,6 +64,11 @@ function whyOutside(facts: Facts, zone: string): Pick<Finding, 'severity' | 'wha
   }
   if (forbidsTransfer(view.leader?.change)) {
     return { severity: 'note', what: 'it hands over after the running change', next: ['raftctl member change status'] };
+  }
+  const lagging = view.leader?.progress.filter(({ match = 0 }) => match < data.log.commit) ?? [];
+  if (willing.every(({ id }) => lagging.some((peer) => peer.id === id))) {
+    const what = 'it hands over once a voter there keeps up with the writes';
+    return { severity: 'note', what, next: ['raftctl progress --watch'] };
   }
   return { severity: 'note', what: 'it hands over once a voter there has stayed healthy', next: now };
 }
