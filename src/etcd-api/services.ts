@@ -60,7 +60,7 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): E
   add(kvDefinition, kvService(context));
 
   const watches = new WatchHub(context.node, context.logger);
-  const leases = new LeaseClock(context.node, context.logger);
+  const leases = new LeaseClock(context.node, context.logger, context.config.electionTicks * context.config.tickMs);
   const router = new LeaseRouter(context, leases);
   add(watchDefinition, watchService(context, watches));
   add(LeaseService, leaseService(context, router));

@@ -21,7 +21,7 @@ async function leaderWithLease() {
     propose({ kind: CommandKind.MACHINE, payload: KvCommand.encode({ op }).finish() });
   const grant = (id: string) => apply({ $case: 'grant', value: { id, ttlSeconds: 10 } });
   let nowMs = 0;
-  const clock = new LeaseClock(node, silentLogger, () => nowMs);
+  const clock = new LeaseClock(node, silentLogger, 1000, () => nowMs);
   const tickAt = (seconds: number) => {
     nowMs = seconds * 1000;
     clock.tick();
@@ -109,6 +109,21 @@ test('a leader that waits for a silent quorum gives every lease its full time af
   expect([await leasesAt(9), await leasesAt(15)]).toEqual([1, 1]);
   awaitsQuorum.mockRestore();
   expect([await leasesAt(24), await leasesAt(25)]).toEqual([1, 0]);
+});
+
+test('a renewal that is stuck in the leader extends the other leases, whose renewals wait for it', async () => {
+  const { node, grant, leasesAt, check } = await leaderWithLease();
+  await grant('2');
+  await leasesAt(0);
+  await leasesAt(8);
+  const { query } = node;
+  const disk = deferred<void>();
+  vi.spyOn(node, 'query').mockImplementationOnce((...asked) => disk.promise.then(() => query(...asked)));
+  const renewal = check(true);
+  expect([await leasesAt(9), await leasesAt(12)]).toEqual([2, 2]);
+  disk.resolve();
+  await renewal;
+  expect([await leasesAt(21), await leasesAt(22)]).toEqual([2, 0]);
 });
 
 test('repeated waits for a quorum add at most 20 s after the last renewal', async () => {

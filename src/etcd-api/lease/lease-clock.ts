@@ -18,8 +18,8 @@ const readsMax = 2000;
 const expiriesMax = 500;
 const expiringKeysMax = 5000;
 /**
- * A lease ends at most this late if the leader waits for a quorum. That covers the longest wait, and TCP's recovery.
- * Without a limit, a lossy line would keep the locks of dead clients forever.
+ * A lease ends at most this late if the leader cannot answer. That covers the longest wait for a quorum, and TCP's
+ * recovery. Without a limit, a lossy line would keep the locks of dead clients forever.
  */
 const extensionMsMax = 2 * CONGESTED_SILENCE_MS_MAX;
 
@@ -31,7 +31,7 @@ interface Countdown {
   readonly ttlSeconds: number;
   /** The end according to the last renewal. */
   ownEndMs: number;
-  /** The same, or later if the leader has waited for a quorum since. */
+  /** The same, or later if the leader has been unable to answer since. */
   endMs: number;
   /** `sent` means that the proposal has ended, and that the expiry may be in the log. */
   expiry: 'none' | 'in-flight' | 'sent';
@@ -54,11 +54,14 @@ export class LeaseClock {
   expired = 0;
   #current: Countdowns | undefined;
   readonly #inFlight = { expiries: 0, keys: 0 };
+  /** The checks that wait for their barrier, oldest first. */
+  readonly #waiting = new Set<{ readonly sinceMs: number }>();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly node: LeaseNode,
     private readonly logger: Logger,
+    private readonly electionTimeoutMs: number,
     private readonly clock: MonotonicClock = () => performance.now(),
   ) {}
 
@@ -86,7 +89,9 @@ export class LeaseClock {
     const term = node.term();
     // Renewing first keeps a lease from expiring while a slow quorum answers.
     for (const { id, renew } of checks) if (renew) this.#countdowns()?.find(node.machineView(), id, true);
-    await node.query(barrier, Consistency.LINEARIZABLE, call);
+    const wait = { sinceMs: this.clock() };
+    this.#waiting.add(wait);
+    await node.query(barrier, Consistency.LINEARIZABLE, call).finally(() => this.#waiting.delete(wait));
     const countdowns = this.#countdowns();
     if (countdowns?.term !== term) throw notLeader();
     return checks.map(({ id, renew }) => {
@@ -104,13 +109,19 @@ export class LeaseClock {
     if (countdowns === undefined) return;
     const view = this.node.machineView();
     countdowns.follow(view);
-    // Without a quorum, no renewal can be acknowledged. So that time must not count against leases.
-    if (this.node.awaitsQuorum()) countdowns.extendAll();
+    // The time in which no renewal can be acknowledged must not count against leases.
+    if (this.node.awaitsQuorum() || this.#isStuck()) countdowns.extendAll();
     for (const due of countdowns.due(expiriesMax)) {
       if (this.#inFlight.expiries >= expiriesMax || this.#inFlight.keys >= expiringKeysMax) return;
       const lease = countdowns.verify(view, due);
       if (lease !== undefined) void this.#expire(due, lease.keys);
     }
+  }
+
+  /** Whether a check has waited for an election timeout, as for a hung disk. Later renewals then wait in a router. */
+  #isStuck(): boolean {
+    const [oldest] = this.#waiting;
+    return oldest !== undefined && this.clock() - oldest.sinceMs >= this.electionTimeoutMs;
   }
 
   /**
