@@ -42,12 +42,9 @@ export class Knobs {
     if (this.raft.config.readOnlyOption !== 'lease-based') this.raft.delayedPeers = [...ids];
   }
 
-  /**
-   * Gives the leadership transfer in progress, if any, a new election timeout. Like the start of a transfer, this also
-   * postpones check-quorum, so call it only after progress, and for a limited time.
-   */
+  /** Gives the leadership transfer in progress, if any, a new election timeout. Check-quorum continues meanwhile. */
   extendTransfer(): void {
-    if (this.raft.leadTransferee !== INVALID_ID) this.raft.electionElapsed = 0;
+    this.raft.transferEndsAt = this.raft.leaderTicks + this.raft.config.electionTick;
   }
 
   /** See `Config.skipBcastCommit`. */

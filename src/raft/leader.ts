@@ -160,6 +160,7 @@ export function startTransfer(raft: Raft, transferee: number): void {
   if (raft.leadTransferee === transferee) return;
   raft.electionElapsed = 0;
   raft.leadTransferee = transferee;
+  raft.transferEndsAt = raft.leaderTicks + raft.config.electionTick;
   if (progress.matched === raft.raftLog.lastIndex()) sendTimeoutNow(raft, transferee);
   else maybeSendAppend(raft, transferee, progress, true);
 }

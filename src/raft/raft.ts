@@ -51,6 +51,8 @@ export class Raft {
   leaderId = INVALID_ID;
   /** The target of the leadership transfer in progress; 0: none. Proposals are dropped meanwhile. */
   leadTransferee = INVALID_ID;
+  /** The value of `leaderTicks` at which the transfer in progress expires. */
+  transferEndsAt = 0;
   /** This leader has asked a node to campaign. That message may still arrive after the transfer has ended. */
   hasSentTimeoutNow = false;
   /** The leader has asked this node to campaign, but it must first apply a configuration change. */

@@ -98,15 +98,14 @@ function tickHeartbeat(raft: Raft): boolean {
   raft.leaderTicks++;
   raft.heartbeatElapsed++;
   raft.electionElapsed++;
-  let gaveUp = false;
   if (raft.electionElapsed >= raft.config.electionTick) {
     raft.electionElapsed = 0;
     retrySnapshots(raft);
     if (raft.checkQuorum) checkQuorum(raft);
     if (raft.role !== 'leader') return true;
-    // A transfer expires after one election timeout (Thesis §3.10).
-    gaveUp = abortTransfer(raft);
   }
+  // A transfer expires after one election timeout (Thesis §3.10).
+  const gaveUp = raft.leaderTicks >= raft.transferEndsAt && abortTransfer(raft);
   if (raft.heartbeatElapsed < raft.config.heartbeatTick) return gaveUp;
   raft.heartbeatElapsed = 0;
   bcastHeartbeat(raft);

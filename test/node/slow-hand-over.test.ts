@@ -40,43 +40,40 @@ test('a leader behind full lines is drained in one attempt, after its writes hav
   await Promise.all(writes);
 });
 
-test('a hand-over outlasts a gap of several election timeouts between two commits', async () => {
-  delay(MessageType.APPEND_RESPONSE, 4, 1);
-  const write = put(cluster.at(1), 'a');
-  await leaderAfter(0.5);
-  expect(await node(1).transferLeader(3, 10)).toMatchObject({ to: 3 });
-  await write;
-});
+/** Node 1 takes two writes. Node 3 gets them 1.5 and 3 election timeouts from now. */
+async function trickleToNode3(): Promise<Promise<unknown>[]> {
+  const writes = [];
+  for (const elections of [1.5, 2.9]) {
+    delay(MessageType.APPEND, elections, 3);
+    writes.push(put(cluster.at(1), `key-${elections}`));
+    await leaderAfter(0.1);
+  }
+  delay(MessageType.APPEND, 2.8, 3);
+  return writes;
+}
 
-test('after the commit, a successor has as long again to get the entries', async () => {
-  delay(MessageType.APPEND_RESPONSE, 3, 1);
-  delay(MessageType.APPEND, 2.5, 3);
-  const write = put(cluster.at(1), 'a');
-  await leaderAfter(0.2);
+test.each([
+  ['outlasts gaps of more than an election timeout between commits', 4],
+  ['gives the successor as long again after the commit', 1.6],
+])('a hand-over %s', async (_, commitElections) => {
+  delay(MessageType.APPEND, commitElections, 2);
+  const writes = await trickleToNode3();
   expect(await node(1).transferLeader(3, 10)).toMatchObject({ to: 3 });
-  await write;
+  await Promise.all(writes);
 });
 
 test.each([
-  ['lags, if no write waits', () => delay(MessageType.APPEND, 4, 3)],
-  [
-    'is silent',
-    () => {
-      delay(MessageType.APPEND_RESPONSE, 4, 1);
-      cluster.network.lastSeenMs.set(3, 1500);
-    },
-  ],
-])('a hand-over gives up soon on a successor that %s', async (_, slowDown) => {
-  slowDown();
+  ['after an election timeout, if no write waits', 0, 1.5],
+  ['soon, even if writes wait', 5, 3.5],
+])('a hand-over to a successor that gets nothing ends %s', async (_, commitElections, elections) => {
+  delay(MessageType.APPEND, commitElections, 2);
+  delay(MessageType.APPEND, 20, 3);
   const write = put(cluster.at(1), 'a');
   await leaderAfter(0.2);
-  const outcome = node(1)
-    .transferLeader(3, 10)
-    .catch((thrown: unknown) => thrown);
-  await leaderAfter(1.5);
+  const failure = expect(node(1).transferLeader(3, 10)).rejects.toMatchObject({ code: 'E_TRANSFER_TIMEOUT' });
+  await leaderAfter(elections);
   expect(node(1).status().transferee).toBe(0);
-  expect(await outcome).toMatchObject({ code: 'E_TRANSFER_TIMEOUT', changed: 'no' });
-  await write;
+  await Promise.all([failure, write]);
 });
 
 test('a drain that fails behind uncommitted writes names them', async () => {

@@ -72,7 +72,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect(network.peer(2).commands).toEqual(['goes on']);
   });
 
-  test('can be extended by an election timeout; without a transfer, that does not postpone check-quorum', () => {
+  test('can be extended by an election timeout', () => {
     const network = led();
     const { raft, knobs } = network.node(1);
     network.isolate(3);
@@ -81,9 +81,20 @@ describe('transfer of leadership (thesis §3.10)', () => {
     knobs.extendTransfer();
     network.tick(1, 9);
     expect(raft.leadTransferee).toBe(3);
-    network.tick(1, 3);
-    knobs.extendTransfer();
-    expect(raft).toMatchObject({ leadTransferee: 0, electionElapsed: 2 });
+    network.tick(1, 1);
+    expect(raft.leadTransferee).toBe(0);
+  });
+
+  test('does not postpone check-quorum when it is extended', () => {
+    const network = led({ checkQuorum: true });
+    const { raft, knobs } = network.node(1);
+    network.isolate(1);
+    transfer(network, 1, 3);
+    for (let count = 0; count < 4; count++) {
+      knobs.extendTransfer();
+      network.tick(1, 5);
+    }
+    expect(raft.role).toBe('follower');
   });
 
   test('no proposal is taken meanwhile', () => {

@@ -1,5 +1,4 @@
 import { RaftctlError } from '../../base/errors.js';
-import { isSilent } from '../../base/limits.js';
 import { formatDuration, nameOrDefault } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
@@ -25,6 +24,8 @@ import type { LinkStatus } from '../ports.js';
 const patienceElections = 3;
 /** Election timeouts for which a transfer waits for the commit of earlier writes, such as those in a full line. */
 const backlogElections = 10;
+/** Election timeouts that may pass between two acknowledgements of a target on a full line. */
+const gapElections = 2;
 
 /**
  * Transfers the leadership to `target`. Resolves when the target leads.
@@ -62,8 +63,8 @@ export async function transferLeadership(
 
 /**
  * The timer of a transfer that has just begun. It must be polled after each turn, and restarts with the core's timeout:
- * - While earlier writes wait for their commit. Later ones would have to wait for them anyway.
- * - For as long again afterwards, because the target may have had the smaller share of a full line.
+ * - While the target makes progress, and earlier writes wait for their commit. Later ones would wait for them anyway.
+ * - While it makes progress for as long again, because it may have had the smaller share of a full line.
  * - When the target has the whole log, and so is asked to campaign. If writes resumed during its campaign, it would
  *   depose this leader and then lose.
  */
@@ -80,7 +81,7 @@ function transferTimer(context: NodeContext, target: number): () => boolean {
     isAsked = hasWholeLog();
     const ticks = context.ticks - startTick;
     if (raft.raftLog.committed < raft.raftLog.lastIndex()) backlogTicks = ticks;
-    if (isAsked || (ticks < 2 * backlogTicks && !isBacklogOverdue() && isWorthWaiting(context, target))) {
+    if (isAsked || (ticks < 2 * backlogTicks && !isBacklogOverdue() && makesProgress(context, target))) {
       knobs.extendTransfer();
       isExpired = context.electionTimer(patienceElections);
     }
@@ -88,11 +89,9 @@ function transferTimer(context: NodeContext, target: number): () => boolean {
   };
 }
 
-/** Whether the target and a quorum still answer. On a full line, commits alone can be seconds apart. */
-function isWorthWaiting(context: NodeContext, target: number): boolean {
-  const { connected = false, lastSeenMs = 0 } = context.linkTo(target) ?? {};
-  const { recentActive = false } = context.core.raft.tracker.get(target) ?? {};
-  return connected && !isSilent(lastSeenMs, recentActive, context.electionTimeoutMs) && context.quorum.isReachable;
+function makesProgress({ core: { raft } }: NodeContext, target: number): boolean {
+  const { progressedAt = -Infinity } = raft.tracker.get(target) ?? {};
+  return raft.leaderTicks - progressedAt < gapElections * raft.config.electionTick;
 }
 
 /**
