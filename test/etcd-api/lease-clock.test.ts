@@ -111,7 +111,7 @@ test('a leader that waits for a silent quorum gives every lease its full time af
   expect([await leasesAt(24), await leasesAt(25)]).toEqual([1, 0]);
 });
 
-test('a renewal that is stuck in the leader extends the other leases, whose renewals wait for it', async () => {
+test('after a renewal was stuck in the leader, other leases have three election timeouts for theirs', async () => {
   const { node, grant, leasesAt, check } = await leaderWithLease();
   await grant('2');
   await leasesAt(0);
@@ -123,7 +123,7 @@ test('a renewal that is stuck in the leader extends the other leases, whose rene
   expect([await leasesAt(9), await leasesAt(12)]).toEqual([2, 2]);
   disk.resolve();
   await renewal;
-  expect([await leasesAt(21), await leasesAt(22)]).toEqual([2, 0]);
+  expect([await leasesAt(14), await leasesAt(15), await leasesAt(22)]).toEqual([2, 1, 0]);
 });
 
 test('repeated waits for a quorum add at most 20 s after the last renewal', async () => {

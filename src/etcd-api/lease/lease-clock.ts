@@ -22,6 +22,8 @@ const expiringKeysMax = 5000;
  * recovery. Without a limit, a lossy line would keep the locks of dead clients forever.
  */
 const extensionMsMax = 2 * CONGESTED_SILENCE_MS_MAX;
+/** Election timeouts that leases have left after a stuck check, so that the waiting renewals can arrive. */
+const graceElections = 3;
 
 const barrier = KvQuery.encode({ op: { $case: 'barrier', value: true } }).finish();
 
@@ -109,8 +111,9 @@ export class LeaseClock {
     if (countdowns === undefined) return;
     const view = this.node.machineView();
     countdowns.follow(view);
-    // The time in which no renewal can be acknowledged must not count against leases.
-    if (this.node.awaitsQuorum() || this.#isStuck()) countdowns.extendAll();
+    // No lease may end because this leader cannot acknowledge its renewal.
+    if (this.node.awaitsQuorum()) countdowns.extendAll();
+    else if (this.#isStuck()) countdowns.extendAll(graceElections * this.electionTimeoutMs);
     for (const due of countdowns.due(expiriesMax)) {
       if (this.#inFlight.expiries >= expiriesMax || this.#inFlight.keys >= expiringKeysMax) return;
       const lease = countdowns.verify(view, due);
@@ -184,10 +187,12 @@ class Countdowns {
     return found;
   }
 
-  /** Gives every lease its full time again, within `extensionMsMax`. */
-  extendAll(): void {
+  /** Gives every lease at least `leftMs` from now, or its TTL if that is shorter. Adds at most `extensionMsMax`. */
+  extendAll(leftMs = Infinity): void {
+    const nowMs = this.clock();
     for (const one of this.#bySerial.values()) {
-      if (one.expiry === 'none') one.endMs = Math.min(this.#fullTime(one.ttlSeconds), one.ownEndMs + extensionMsMax);
+      const endMs = Math.min(nowMs + Math.min(leftMs, one.ttlSeconds * 1000), one.ownEndMs + extensionMsMax);
+      if (one.expiry === 'none' && endMs > one.endMs) one.endMs = endMs;
     }
   }
 
