@@ -206,7 +206,7 @@ export const coreMutants: readonly Mutant[] = [
     name: 'X21',
     profile: 'network',
     what: 'a transfer of leadership never ends by itself',
-    changes: [{ file: 'raft/step', from: 'gaveUp = abortTransfer(raft);', to: '' }],
+    changes: [{ file: 'raft/step', from: 'raft.leaderTicks >= raft.transferEndsAt', to: 'false' }],
   },
   {
     name: 'X25',
