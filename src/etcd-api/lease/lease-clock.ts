@@ -121,7 +121,7 @@ export class LeaseClock {
     }
   }
 
-  /** Whether a check has waited for an election timeout, as for a hung disk. Later renewals then wait in a router. */
+  /** Whether a check is an election timeout old, as with a hung disk. `LeaseRouter` then holds later renewals back. */
   #isStuck(): boolean {
     const [oldest] = this.#waiting;
     return oldest !== undefined && this.clock() - oldest.sinceMs >= this.electionTimeoutMs;

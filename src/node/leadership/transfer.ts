@@ -63,8 +63,8 @@ export async function transferLeadership(
 
 /**
  * The timer of a transfer that has just begun. It must be polled after each turn, and restarts with the core's timeout:
- * - While the target makes progress, and earlier writes wait for their commit. Later ones would wait for them anyway.
- * - While it makes progress for as long again, because it may have had the smaller share of a full line.
+ * - While the target makes progress, up to twice the time that earlier writes need to commit. New writes would wait
+ *   for those anyway, and the target may have had the smaller share of a full line.
  * - When the target has the whole log, and so is asked to campaign. If writes resumed during its campaign, it would
  *   depose this leader and then lose.
  */
