@@ -242,13 +242,14 @@ export function reversal(
   const target = { voters: { ids: [...before.voters] }, learners: { ids: [...before.learners] }, peers };
   const place = changes.findIndex(({ id }) => id === record.id);
   const later = changes.filter((_, at) => at < place);
-  const running = revertsOf(record, later, 'running')[0];
+  const reverts = later.filter(({ to }) => sameSets(settledSets(to), before));
+  const running = reverts.find(({ result }) => resultNames[result] === 'running');
   if (running !== undefined) return { ...target, ifConfigIndex: running.fromIndex };
   const now = settledSets(current.confState);
-  if (sameSets(now, before) || isAsLeft(record, current, later)) {
-    return { ...target, ifConfigIndex: current.configIndex };
-  }
-  const undone = revertsOf(record, later, 'done').at(-1);
+  const undone = reverts.findLast(({ result }) => resultNames[result] === 'done');
+  // If the change was undone, a later change has made the current members, even if they match its target.
+  const isAsLeft = record.configIndex === current.configIndex || (!undone && hasTargetOf(record, now, later));
+  if (isAsLeft || sameSets(now, before)) return { ...target, ifConfigIndex: current.configIndex };
   const leaving = memberIds(now).filter((id) => !ids.includes(id));
   throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${record.id}`, {
     facts: [
@@ -260,22 +261,19 @@ export function reversal(
   });
 }
 
-/** Whether the members are as a change left them. @param later the changes after it, newest first */
-function isAsLeft(record: ChangeRecord, current: ListMembersResponse, later: readonly ChangeRecord[]): boolean {
-  if (record.configIndex === current.configIndex) return true;
-  // If the change was undone, a later change has made the current members, even if they match its target.
-  if (resultNames[record.result] !== 'done' || revertsOf(record, later, 'done').length > 0) return false;
-  // Ignore the learners that failed reverts have added, unless another change came after those reverts.
-  const failed = revertsOf(record, later, 'failed');
-  const latest = failed.filter((revert, at) => revert === later[at]);
-  const returning = latest.flatMap(({ addedLearners }) => addedLearners);
-  const { voters, learners } = settledSets(current.confState);
+/**
+ * Whether the members are the target of a successful change. Learners that failed reverts have added do not count,
+ * unless another change came after those reverts.
+ * @param later the changes after it, newest first
+ */
+function hasTargetOf(record: ChangeRecord, { voters, learners }: TargetSets, later: readonly ChangeRecord[]): boolean {
+  if (resultNames[record.result] !== 'done') return false;
+  const returning: number[] = [];
+  for (const { result, to, addedLearners } of later) {
+    if (resultNames[result] !== 'failed' || !sameSets(settledSets(to), settledSets(record.from))) break;
+    returning.push(...addedLearners);
+  }
   return sameSets({ voters, learners: learners.filter((id) => !returning.includes(id)) }, settledSets(record.to));
-}
-
-/** The later changes that lead back to a change's old members, and have this result. */
-function revertsOf({ from }: ChangeRecord, later: readonly ChangeRecord[], result: 'running' | 'done' | 'failed') {
-  return later.filter((it) => resultNames[it.result] === result && sameSets(settledSets(it.to), settledSets(from)));
 }
 
 function refuseRunningOrUpdate(record: ChangeRecord): void {
