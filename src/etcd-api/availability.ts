@@ -5,6 +5,7 @@ import { RenewedMap } from '../base/renewed-map.js';
 import type { Call } from '../control/server/call.js';
 import type { Effect } from '../control/server/handler.js';
 import { type Absence, absentError } from '../node/health/absence.js';
+import { electionTimeoutMs } from '../node/options.js';
 import type { EtcdContext } from './context.js';
 import { etcdError } from './errors.js';
 
@@ -62,7 +63,7 @@ export class Availability {
     this.#lacksQuorum = node.lacksQuorum();
     if (hadQuorum && this.#lacksQuorum) this.#endLeaderless();
     if (node.leader() === undefined) {
-      const patienceMs = leaderlessElections * config.electionTicks * config.tickMs;
+      const patienceMs = leaderlessElections * electionTimeoutMs(config);
       this.#timer ??= setTimeout(() => this.#cutOff(), patienceMs).unref();
       return;
     }

@@ -13,6 +13,7 @@ import {
   type TxnRequest,
 } from '../gen/etcdserverpb/etcd.js';
 import { LeaseClockServiceService } from '../gen/raftctl/v1/lease.js';
+import { electionTimeoutMs } from '../node/options.js';
 import { authService, clusterService, maintenanceService } from './admin-services.js';
 import { Availability, type Need } from './availability.js';
 import type { EtcdContext } from './context.js';
@@ -60,7 +61,7 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): E
   add(kvDefinition, kvService(context));
 
   const watches = new WatchHub(context.node, context.logger);
-  const leases = new LeaseClock(context.node, context.logger, context.config.electionTicks * context.config.tickMs);
+  const leases = new LeaseClock(context.node, context.logger, electionTimeoutMs(context.config));
   const router = new LeaseRouter(context, leases);
   add(watchDefinition, watchService(context, watches));
   add(LeaseService, leaseService(context, router));

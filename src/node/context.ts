@@ -17,7 +17,7 @@ import { RunningCalls, Workload } from './health/workload.js';
 import { AppendBatcher } from './loop/append-batcher.js';
 import { Conditions, type WaitLimits } from './loop/conditions.js';
 import { newCore } from './loop/core.js';
-import type { NodeOptions, Timing } from './options.js';
+import { electionTimeoutMs, type NodeOptions, type Timing } from './options.js';
 import type { AppliedMark, LinkStatus } from './ports.js';
 import { ReplicatedState } from './state/replicated-state.js';
 import { SESSIONS_MAX } from './state/sessions.js';
@@ -158,7 +158,7 @@ export class NodeContext {
   }
 
   get electionTimeoutMs(): number {
-    return this.options.config.electionTicks * this.options.config.tickMs;
+    return electionTimeoutMs(this.options.config);
   }
 
   /** Whether `id` is an incoming or outgoing voter. */

@@ -25,7 +25,7 @@ import { answersOfFreshNode, Joining } from './members/joining.js';
 import { KnownPeers } from './members/known-peers.js';
 import { Roster } from './members/roster.js';
 import { MemberUpdates } from './members/updates.js';
-import type { NodeOptions } from './options.js';
+import { electionTimeoutMs, type NodeOptions } from './options.js';
 import type { StateView } from './ports.js';
 import { nodeStatus } from './report.js';
 import { Snapshots } from './snapshots.js';
@@ -221,8 +221,8 @@ export class NodeParts {
 
   /** During a rolling change of the timing, the usual heartbeats may be too rare for peers with a shorter timeout. */
   private pingImpatientPeers(): void {
-    const { peerTimings, electionTimeoutMs, core } = this.context;
-    if (peerTimings.some(({ tickMs, electionTicks }) => tickMs * electionTicks < electionTimeoutMs)) core.ping();
+    const { peerTimings, core, options } = this.context;
+    if (peerTimings.some((peer) => electionTimeoutMs(peer) < electionTimeoutMs(options.config))) core.ping();
   }
 
   private onSoftState(state: SoftState): void {

@@ -94,6 +94,11 @@ export interface NodeConfig {
 /** The settings that make up the election timeout. */
 export type Timing = Pick<NodeConfig, 'electionTicks' | 'tickMs'>;
 
+/** The shortest time without a leader after which a node campaigns. */
+export function electionTimeoutMs({ electionTicks, tickMs }: Timing): number {
+  return electionTicks * tickMs;
+}
+
 /** A larger proposal would not fit into a peer message, and would block all later entries. */
 export const PROPOSAL_BYTES_LIMIT = (4 * 1024 - 128) * 1024;
 

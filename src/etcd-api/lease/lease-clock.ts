@@ -90,7 +90,8 @@ export class LeaseClock {
     if (!node.isLeader()) throw notLeader();
     const term = node.term();
     // Renewing first keeps a lease from expiring while a slow quorum answers.
-    for (const { id, renew } of checks) if (renew) this.#countdowns()?.find(node.machineView(), id, true);
+    const before = this.#countdowns();
+    for (const { id, renew } of checks) if (renew) before?.find(node.machineView(), id, true);
     const wait = { sinceMs: this.clock() };
     this.#waiting.add(wait);
     await node.query(barrier, Consistency.LINEARIZABLE, call).finally(() => this.#waiting.delete(wait));

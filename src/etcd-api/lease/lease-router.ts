@@ -2,6 +2,7 @@ import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promi
 import { type LeaderHint, messageOf, RaftctlError } from '../../base/errors.js';
 import type { Call } from '../../control/server/call.js';
 import type { LeaseCheck, LeaseTime } from '../../gen/raftctl/v1/lease.js';
+import { electionTimeoutMs } from '../../node/options.js';
 import type { EtcdContext, LeaseLine } from '../context.js';
 import type { LeaseClock } from './lease-clock.js';
 
@@ -110,8 +111,7 @@ export class LeaseRouter {
   }
 
   #limitMs({ elections, msMin }: typeof anyLeaderWait): number {
-    const { electionTicks, tickMs } = this.context.config;
-    return Math.max(msMin, elections * electionTicks * tickMs);
+    return Math.max(msMin, elections * electionTimeoutMs(this.context.config));
   }
 
   #line(): LeaseLine {

@@ -5,6 +5,7 @@ import { serveRequests } from '../../control/server/request-stream.js';
 import { requireMember } from '../../control/services/propose-stream.js';
 import { LeaseKeepAliveRequest, type LeaseService } from '../../gen/etcdserverpb/etcd.js';
 import type { LeaseClockServiceService } from '../../gen/raftctl/v1/lease.js';
+import { electionTimeoutMs } from '../../node/options.js';
 import type { EtcdContext } from '../context.js';
 import type { LeaseClock } from './lease-clock.js';
 import { checksMax, type LeaseRouter } from './lease-router.js';
@@ -15,7 +16,7 @@ const ttlElectionsMin = 1.5;
 /** etcd's Lease service. Grants and revocations go through the log. The leader answers for the time. */
 export function leaseService(context: EtcdContext, router: LeaseRouter): Handlers<LeaseService> {
   const { store, config } = context;
-  const ttlSecondsMin = Math.ceil((ttlElectionsMin * config.electionTicks * config.tickMs) / 1000);
+  const ttlSecondsMin = Math.ceil((ttlElectionsMin * electionTimeoutMs(config)) / 1000);
   return {
     leaseGrant: unary('changes', async (request, call) => {
       const ID = request.ID === '0' ? randomId() : request.ID;

@@ -1,4 +1,4 @@
-import type { NodeOptions } from '../options.js';
+import { electionTimeoutMs, type NodeOptions } from '../options.js';
 
 /** Election timeouts without progress after which a disk, a peer or this node counts as stalled. */
 export const stalledElections = 5;
@@ -26,7 +26,7 @@ export class StallWatch {
   get isDiskSlow(): boolean {
     if (this.#slow === undefined) return false;
     const { fromMs, toMs } = this.#slow;
-    const electionMs = this.#electionMs;
+    const electionMs = electionTimeoutMs(this.options.config);
     return toMs - fromMs >= slowRunElections * electionMs && this.options.clock() - toMs < slowElections * electionMs;
   }
 
@@ -44,9 +44,10 @@ export class StallWatch {
   onFlushed(elapsedMs: number): void {
     const toMs = this.options.clock();
     const startedMs = toMs - elapsedMs;
-    const isInRun = this.#slow !== undefined && startedMs - this.#slow.toMs < stalledElections * this.#electionMs;
+    const electionMs = electionTimeoutMs(this.options.config);
+    const isInRun = this.#slow !== undefined && startedMs - this.#slow.toMs < stalledElections * electionMs;
     const fromMs = this.#slow && (isInRun || this.isDiskSlow) ? this.#slow.fromMs : toMs;
-    this.#slow = elapsedMs < this.#electionMs ? undefined : { fromMs, toMs };
+    this.#slow = elapsedMs < electionMs ? undefined : { fromMs, toMs };
   }
 
   /** @param flushTicks since a write in flight last completed */
@@ -61,9 +62,5 @@ export class StallWatch {
     if (clusterCommit > 0) this.#firstCommit ??= clusterCommit;
     const isStill = applied === this.#applied.index && applied < clusterCommit;
     this.#applied = { index: applied, stillTicks: isStill ? this.#applied.stillTicks + 1 : 0 };
-  }
-
-  get #electionMs(): number {
-    return this.options.config.electionTicks * this.options.config.tickMs;
   }
 }
