@@ -7,21 +7,16 @@ import type { LeaseCheck } from '../../src/gen/raftctl/v1/lease.js';
 
 const leader = { id: 1, address: '10.0.0.1:7400', term: 2 };
 const renewed = { ttlSeconds: 10, remainingMs: 10_000, expiring: false };
-const ended = { ttlSeconds: 0, remainingMs: 0, expiring: false };
 
-/**
- * The router of node 2, with an election timeout of 1 s. The test sets its time, its leader and its line.
- * Only lease 1 can be renewed.
- */
+/** The router of node 2, with an election timeout of 1 s. The test sets its time, its leader and its line. */
 function follower() {
-  const world = { nowMs: 0, leader: undefined as LeaderHint | undefined, isLineUp: true, isExpiring: true };
+  const world = { nowMs: 0, leader: undefined as LeaderHint | undefined, isLineUp: true };
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => world.nowMs);
   onTestFinished(() => clock.mockRestore());
   const onStatusChange = vi.fn<(listener: () => void) => void>();
   const onLeaderSilent = vi.fn();
-  const timeOf = ({ id }: LeaseCheck) => (id === '1' ? renewed : { ...ended, expiring: world.isExpiring });
   const check = async (checks: LeaseCheck[]) =>
-    world.isLineUp ? checks.map(timeOf) : Promise.reject(new Error('no answer'));
+    world.isLineUp ? checks.map(() => renewed) : Promise.reject(new Error('no answer'));
   const context: object = {
     node: { id: 2, leader: () => world.leader, onStatusChange },
     config: { electionTicks: 10, tickMs: 100 },
@@ -34,7 +29,7 @@ function follower() {
     onStatusChange.mock.lastCall?.[0]();
   };
   follow(leader);
-  const renew = (id = '1') => router.check({ id, renew: true }, { isFinished: false });
+  const renew = () => router.check({ id: '1', renew: true }, { isFinished: false });
   return { world, follow, onLeaderSilent, renew };
 }
 
@@ -56,15 +51,4 @@ test('a renewal outlasts a gap without a leader, even if the same leader returns
   Object.assign(world, { nowMs: 4000, isLineUp: true });
   follow(leader);
   expect(await renewal).toEqual(renewed);
-});
-
-test('a late renewal waits for the expiry of its lease, and other renewals pass it', async () => {
-  const { world, renew, onLeaderSilent } = follower();
-  const late = renew('2');
-  expect(await renew()).toEqual(renewed);
-  world.nowMs = 15_000;
-  expect(await renew()).toEqual(renewed);
-  world.isExpiring = false;
-  expect(await late).toEqual(ended);
-  expect(onLeaderSilent).not.toHaveBeenCalled();
 });

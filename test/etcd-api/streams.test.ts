@@ -1,6 +1,7 @@
 import { on } from 'node:events';
 import { type ClientDuplexStream, Metadata } from '@grpc/grpc-js';
 import { expect, test, vi } from 'vitest';
+import { deferred } from '../../src/base/deferred.js';
 import { createClient } from '../../src/client/library/index.js';
 import { ReadTurns } from '../../src/control/server/read-turns.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
@@ -17,6 +18,8 @@ import {
   WatchClient,
   WatchCreateRequest,
 } from '../../src/gen/etcdserverpb/etcd.js';
+import { KvCommand } from '../../src/gen/raftctl/v1/kv.js';
+import { Proposing } from '../../src/node/calls/proposing.js';
 import { Reading } from '../../src/node/calls/reading.js';
 import { LmdbStore } from '../../src/storage/lmdb-store.js';
 import { afterThisTest } from '../clean-up.js';
@@ -94,6 +97,31 @@ test('a follower renews, reports and watches a lease through a change of the lea
   expect(await unary(leases, LeaseService.leaseTimeToLive, { ID, keys: true })).toMatchObject({ TTL: -1 });
   stream.end({ ID });
   expect(await next()).toMatchObject({ ID, TTL: 0 });
+});
+
+test('late renewals wait for the expiry of their lease, and do not block another lease on their stream', async () => {
+  const { daemons, leader } = await start([1]);
+  const leases = daemons.clientOf(LeaseClient, leader);
+  await unary(leases, LeaseService.leaseGrant, { ID: '1', TTL: '600' });
+  await unary(leases, LeaseService.leaseGrant, { ID: '2', TTL: '1' });
+  const { proposeOne } = Proposing.prototype;
+  const [proposed, released] = [deferred<void>(), deferred<void>()];
+  const spy = vi.spyOn(Proposing.prototype, 'proposeOne').mockImplementation(function (this: Proposing, proposal) {
+    if (KvCommand.decode(proposal.payload).op?.$case !== 'revoke') return proposeOne.call(this, proposal);
+    proposed.resolve();
+    return released.promise.then(() => proposeOne.call(this, proposal));
+  });
+  afterThisTest(() => spy.mockRestore());
+  await proposed.promise;
+
+  const stream = leases.leaseKeepAlive();
+  const next = reader(stream);
+  const repeats = 3000;
+  for (let sent = 0; sent < repeats; sent++) stream.write({ ID: '2' });
+  stream.end({ ID: '1' });
+  expect(await next()).toMatchObject({ ID: '1', TTL: 600 });
+  released.resolve();
+  for (let read = 0; read < repeats; read++) expect(await next()).toMatchObject({ ID: '2', TTL: 0 });
 });
 
 test('one connection carries 300 watch streams and a write, and a stop tells each to go elsewhere', async () => {

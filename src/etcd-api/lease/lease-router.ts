@@ -46,26 +46,8 @@ export class LeaseRouter {
     });
   }
 
-  /**
-   * Checks resolve in order, except that a late renewal waits until the expiry of its lease is decided.
-   * @throws RaftctlError E_CONN_TIMEOUT, E_OVERLOADED
-   */
-  async check(check: LeaseCheck, call: Waiting['call']): Promise<LeaseTime> {
-    let time = await this.#enqueue(check, call);
-    while (time.expiring && !call.isFinished) {
-      await pause(retryMs);
-      time = await this.#enqueue(check, call);
-    }
-    return time;
-  }
-
-  /** Fails the attempt in flight. */
-  disconnect(): void {
-    this.#route?.line.close();
-    this.#route = undefined;
-  }
-
-  #enqueue({ id, renew }: LeaseCheck, call: Waiting['call']): Promise<LeaseTime> {
+  /** Checks resolve in order. @throws RaftctlError E_CONN_TIMEOUT, E_OVERLOADED */
+  check({ id, renew }: LeaseCheck, call: Waiting['call']): Promise<LeaseTime> {
     return new Promise((resolve, reject) => {
       if (this.#waiting.length >= waitingMax) {
         throw new RaftctlError('E_OVERLOADED', `${waitingMax} renewals are waiting already`, { retryable: true });
@@ -73,6 +55,12 @@ export class LeaseRouter {
       this.#waiting.push({ id, renew, call, sinceMs: performance.now(), resolve, reject });
       if (!this.#isRunning) void this.#run();
     });
+  }
+
+  /** Fails the attempt in flight. */
+  disconnect(): void {
+    this.#route?.line.close();
+    this.#route = undefined;
   }
 
   async #run(): Promise<void> {

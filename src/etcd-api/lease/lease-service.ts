@@ -1,9 +1,11 @@
 import { randomBytes } from 'node:crypto';
+import { setTimeout as pause } from 'node:timers/promises';
 import { usageError } from '../../base/errors.js';
+import type { Call } from '../../control/server/call.js';
 import { type Handlers, unary, watch } from '../../control/server/handler.js';
 import { serveRequests } from '../../control/server/request-stream.js';
 import { requireMember } from '../../control/services/propose-stream.js';
-import { LeaseKeepAliveRequest, type LeaseService } from '../../gen/etcdserverpb/etcd.js';
+import { LeaseKeepAliveRequest, type LeaseKeepAliveResponse, type LeaseService } from '../../gen/etcdserverpb/etcd.js';
 import type { LeaseClockServiceService } from '../../gen/raftctl/v1/lease.js';
 import { electionTimeoutMs } from '../../node/options.js';
 import type { EtcdContext } from '../context.js';
@@ -12,6 +14,8 @@ import { checksMax, type LeaseRouter } from './lease-router.js';
 
 /** The shortest TTL, in election timeouts, as in etcd. */
 const ttlElectionsMin = 1.5;
+/** How often a late renewal asks whether the expiry of its lease is decided. */
+const expiryPollMs = 200;
 
 /** etcd's Lease service. Grants and revocations go through the log. The leader answers for the time. */
 export function leaseService(context: EtcdContext, router: LeaseRouter): Handlers<LeaseService> {
@@ -24,12 +28,7 @@ export function leaseService(context: EtcdContext, router: LeaseRouter): Handler
       return { header: context.header(await store.grant(ID, TTL, call)), ID, TTL, error: '' };
     }),
     leaseRevoke: unary('changes', async ({ ID }, call) => ({ header: context.header(await store.revoke(ID, call)) })),
-    leaseKeepAlive: watch((_, call) =>
-      serveRequests(call, LeaseKeepAliveRequest.decode, async ({ ID }) => {
-        const { ttlSeconds } = await router.check({ id: ID, renew: true }, call);
-        await call.send({ header: context.header(), ID, TTL: ttlSeconds });
-      }),
-    ),
+    leaseKeepAlive: watch((_, call) => keepAlive(context, router, call)),
     leaseTimeToLive: unary('reads', async ({ ID, keys: wantsKeys }, call) => {
       // The keys are read first: a lease that ends meanwhile is then reported as ended, and not as empty.
       await store.sync(call);
@@ -44,6 +43,28 @@ export function leaseService(context: EtcdContext, router: LeaseRouter): Handler
       return { header: context.header(), leases };
     }),
   };
+}
+
+/**
+ * Answers the renewals of one stream, in order. Only a late renewal is passed by others, because it waits until the
+ * expiry of its lease is decided. Clients repeat it meanwhile. Those repeats are only counted, or they would fill the
+ * stream and block the renewals of other leases.
+ */
+function keepAlive(context: EtcdContext, router: LeaseRouter, call: Call<LeaseKeepAliveResponse>): Promise<void> {
+  const lateCounts = new Map<string, number>();
+  return serveRequests(call, LeaseKeepAliveRequest.decode, async ({ ID }) => {
+    const renew = () => router.check({ id: ID, renew: true }, call);
+    const answer = (TTL: number) => call.send({ header: context.header(), ID, TTL });
+    let time = await renew();
+    if (!time.expiring) return answer(time.ttlSeconds);
+    const earlier = lateCounts.get(ID) ?? 0;
+    lateCounts.set(ID, earlier + 1);
+    if (earlier > 0) return;
+    while (time.expiring && !call.isFinished) time = await pause(expiryPollMs).then(renew);
+    const count = lateCounts.get(ID)!;
+    lateCounts.delete(ID);
+    for (let sent = 0; sent < count; sent++) await answer(time.ttlSeconds);
+  });
 }
 
 /** The leader's side of `LeaseRouter`. */
