@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
+import { RaftctlError } from '../../src/base/errors.js';
 import { silentLogger } from '../../src/base/logger.js';
 import { LeaseClock } from '../../src/etcd-api/lease/lease-clock.js';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
@@ -152,6 +153,17 @@ test('the time of leases starts when a new leader has committed its first entry'
   cluster.network.heal();
   await cluster.until(() => node.isReadyLeader() || undefined);
   expect([await leasesAt(70), await leasesAt(79), await leasesAt(80)]).toEqual([1, 1, 0]);
+});
+
+test('a leader that refuses expiries tries one in each tick, until it takes them again', async () => {
+  const { node, grant, leasesAt } = await leaderWithLease();
+  await Promise.all(['2', '3', '4'].map(grant));
+  await leasesAt(0);
+  const propose = vi.spyOn(node, 'propose').mockRejectedValue(new RaftctlError('E_NO_SPACE', 'the disk is full'));
+  expect([await leasesAt(10), await leasesAt(11), await leasesAt(12)]).toEqual([4, 4, 4]);
+  expect(propose).toHaveBeenCalledTimes(4 + 1 + 1);
+  propose.mockRestore();
+  expect([await leasesAt(13), await leasesAt(14)]).toEqual([3, 0]);
 });
 
 test('many leases expire in portions', async () => {
