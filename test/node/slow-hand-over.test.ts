@@ -70,7 +70,11 @@ test.each([
   delay(MessageType.APPEND, 20, 3);
   const write = put(cluster.at(1), 'a');
   await leaderAfter(0.2);
-  const failure = expect(node(1).transferLeader(3, 10)).rejects.toMatchObject({ code: 'E_TRANSFER_TIMEOUT' });
+  const failure = expect(node(1).transferLeader(3, 10)).rejects.toMatchObject({
+    code: 'E_TRANSFER_TIMEOUT',
+    message: expect.stringContaining('outcome checked: node 1 is still leader'),
+    changed: 'no',
+  });
   await leaderAfter(elections);
   expect(node(1).status().transferee).toBe(0);
   await Promise.all([failure, write]);

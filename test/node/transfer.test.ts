@@ -165,8 +165,8 @@ describe('a transfer of the leadership is refused', () => {
     });
     expect(await first).toMatchObject({
       code: 'E_TRANSFER_TIMEOUT',
-      changed: 'no',
-      message: expect.stringMatching(`outcome checked: node ${leader.id} is still leader, in term ${term}$`),
+      changed: 'unknown',
+      message: expect.stringMatching(`node ${others[0]} was asked to campaign, and may still cause an election$`),
       facts: [
         `leader: node ${leader.id}, term ${term}; before: node ${leader.id}, term ${term}`,
         `node ${others[0]}: connected`,

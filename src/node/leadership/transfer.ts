@@ -48,8 +48,8 @@ export async function transferLeadership(
   core.ping();
   core.transferLeader(target);
   context.wake();
-  const isExpired = transferTimer(context, target);
-  const failure = () => timeoutError(context, target, startedMs, oldTerm);
+  const { isExpired, wasAsked } = transferTimer(context, target);
+  const failure = () => timeoutError(context, { target, startedMs, oldTerm, wasAsked: wasAsked() });
   const probe = () => {
     const { leaderId, leadTransferee, term } = core.raft;
     if (leaderId === target && term > oldTerm) return resultOf(context, startedMs);
@@ -68,7 +68,7 @@ export async function transferLeadership(
  * - When the target has the whole log, and so is asked to campaign. If writes resumed during its campaign, it would
  *   depose this leader and then lose.
  */
-function transferTimer(context: NodeContext, target: number): () => boolean {
+function transferTimer(context: NodeContext, target: number): Record<'isExpired' | 'wasAsked', () => boolean> {
   const { raft, knobs } = context.core;
   const hasWholeLog = () => context.matchOf(target) === raft.raftLog.lastIndex();
   const isBacklogOverdue = context.electionTimer(backlogElections);
@@ -76,7 +76,7 @@ function transferTimer(context: NodeContext, target: number): () => boolean {
   let backlogTicks = 0;
   let isAsked = hasWholeLog();
   let isExpired = context.electionTimer(patienceElections);
-  return () => {
+  const poll = () => {
     if (isAsked || raft.leadTransferee !== target) return isExpired();
     isAsked = hasWholeLog();
     const ticks = context.ticks - startTick;
@@ -87,6 +87,7 @@ function transferTimer(context: NodeContext, target: number): () => boolean {
     }
     return isExpired();
   };
+  return { isExpired: poll, wasAsked: () => isAsked };
 }
 
 function makesProgress({ core: { raft } }: NodeContext, target: number): boolean {
@@ -341,16 +342,28 @@ function noSuccessorError(context: NodeContext, failures: readonly string[]): Ra
   return new RaftctlError('E_REFUSED', message, { facts: [...failures, ...others, ...backlogFacts(context)], hint });
 }
 
-function timeoutError(context: NodeContext, target: number, startedMs: number, oldTerm: number): RaftctlError {
+interface Attempt {
+  readonly target: number;
+  readonly startedMs: number;
+  readonly oldTerm: number;
+  /** Whether the target was asked to campaign. */
+  readonly wasAsked: boolean;
+}
+
+function timeoutError(context: NodeContext, { target, startedMs, oldTerm, wasAsked }: Attempt): RaftctlError {
   const { from, to, term, elapsedMs } = resultOf(context, startedMs);
   const elapsed = formatDuration(elapsedMs);
   const outcome = to === 0 ? 'no leader is known' : `node ${to} is ${to === from ? 'still leader' : 'leader now'}`;
   const link = context.linkTo(target);
   // The caller's deadline does not end the transfer.
   const isRunning = context.core.raft.leadTransferee === target;
-  const state = isRunning
-    ? `still runs after ${elapsed}`
-    : `ended after ${elapsed} — outcome checked: ${outcome}, in term ${term}`;
+  const isSame = to === from && term === oldTerm;
+  // A frozen or cut-off target gets the request to campaign later.
+  const mayCampaign = isSame && wasAsked;
+  const ending = mayCampaign
+    ? `, but node ${target} was asked to campaign, and may still cause an election`
+    : ` — outcome checked: ${outcome}, in term ${term}`;
+  const state = isRunning ? `still runs after ${elapsed}` : `ended after ${elapsed}${ending}`;
   return new RaftctlError('E_TRANSFER_TIMEOUT', `leadership transfer to node ${target} ${state}`, {
     facts: [
       `leader: ${to === 0 ? 'none known' : `node ${to}`}, term ${term}; before: node ${from}, term ${oldTerm}`,
@@ -358,7 +371,7 @@ function timeoutError(context: NodeContext, target: number, startedMs: number, o
       ...backlogFacts(context),
       ...(isRunning ? ['to wait for the result next time, raise --timeout'] : []),
     ],
-    changed: to === 0 || isRunning ? 'unknown' : to === from && term === oldTerm ? 'no' : 'yes',
+    changed: to === 0 || isRunning || mayCampaign ? 'unknown' : isSame ? 'no' : 'yes',
     hint: retryHint(target),
   });
 }
