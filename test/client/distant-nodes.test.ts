@@ -183,6 +183,28 @@ describe.concurrent('distant nodes', () => {
     expect(nodes[1].requests('get')).toHaveLength(1);
   });
 
+  test('after a slow local read, the next one is not sent to a second node as soon', async (story) => {
+    const { nodes, client, reader, directory, expect } = await start(story);
+    const value = GetResponse.fromPartial({ pair: { value: 'large' } });
+    const copied = deferred<GetResponse>();
+    nodes[1].on('get', () => copied.promise);
+    for (const other of [nodes[0], nodes[2]]) {
+      other.on('get', () => {
+        copied.resolve(value);
+        return never();
+      });
+    }
+    const copies = () => nodes[0].requests('get').length + nodes[2].requests('get').length;
+    expect([await reader(), copies()]).toEqual(['large', 1]);
+
+    // The margin must hold on a busy machine too.
+    directory.slowestRead.elapsedMs *= 100;
+    // A write that waits for the leader polls the others after more than the usual silence.
+    nodes[0].on('put', () => askedTwice(nodes[2]).then(() => written));
+    nodes[1].on('get', () => client.kv.put('key', '1').then(() => value));
+    expect([await reader(), copies()]).toEqual(['large', 1]);
+  });
+
   const lagging = [PeerProgress.fromPartial({ id: 2, match: 1, farBehind: true })];
   test.for([
     ['is cut off from the leader', (nodes: FakeNode[]) => withoutLeader(nodes.slice(1, 2))],

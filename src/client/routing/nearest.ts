@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import { Role } from '../../gen/raftctl/v1/cluster.js';
 import type { ClientContext } from './context.js';
-import type { NearestNode } from './directory.js';
+import type { Directory, NearestNode } from './directory.js';
 import { silenceMs } from './lookout.js';
 import { isUnavailable } from './no-leader.js';
 import { type Answer, answersOf, electionPollMs, newestFirst, type Probe, sharedSurvey, survey } from './survey.js';
@@ -12,6 +12,8 @@ const reviewMs = 5000;
 const expiryMs = 30_000;
 /** Another node is nearer only if it saves half of the round trip and this much. A move can show older data. */
 const gainMinMs = 2;
+/** For this long after a slow read, a node has twice the time of that read before it counts as silent. */
+const slowReadMemoryMs = 30_000;
 
 /** A read that any node can serve. */
 interface LocalRead<Result> {
@@ -34,28 +36,40 @@ export async function readNearest<Result>(context: ClientContext, read: LocalRea
     known = directory.nearest;
   }
   const node = known;
-  const first = read.send(node.address).then((result) => {
-    node.answeredMs = performance.now();
-    return { result, by: node };
-  });
-  if (await succeeds(first, node)) return (await first).result;
+  const readFrom = async (by: NearestNode) => {
+    const startMs = performance.now();
+    const result = await read.send(by.address);
+    by.answeredMs = performance.now();
+    return { result, by, elapsedMs: by.answeredMs - startMs };
+  };
+  const first = readFrom(node);
+  let answer = first;
+  // A large response on a slow line looks like silence. A second copy would only slow the line further.
+  const patienceMs = Math.max(silenceMs, 2 * slowestReadMs(directory));
+  if (!(await succeeds(first, node, patienceMs))) {
+    answer = Promise.any([first, find(context, read, node.address).then(readFrom)]).catch(() => first);
+    const winner = await answer.catch(() => undefined);
+    if (directory.nearest === node) directory.nearest = winner?.by;
+  }
+  const { result, elapsedMs } = await answer;
+  if (elapsedMs > slowestReadMs(directory)) directory.slowestRead = { elapsedMs, endedMs: performance.now() };
+  return result;
+}
 
-  const second = find(context, read, node.address).then(async (by) => ({ result: await read.send(by.address), by }));
-  const winner = await Promise.any([first, second]).catch(() => undefined);
-  if (directory.nearest === node) directory.nearest = winner?.by;
-  return (winner ?? (await first)).result;
+function slowestReadMs({ slowestRead }: Directory): number {
+  return performance.now() - slowestRead.endedMs < slowReadMemoryMs ? slowestRead.elapsedMs : 0;
 }
 
 /** Resolves to false if the node is unavailable or silent. Rejects if another node would refuse the read too. */
-function succeeds(read: Promise<unknown>, node: NearestNode): Promise<boolean> {
+function succeeds(read: Promise<unknown>, node: NearestNode, patienceMs: number): Promise<boolean> {
   let timer: NodeJS.Timeout;
   return new Promise<boolean>((resolve, reject) => {
     const check = () => {
-      const leftMs = node.answeredMs + silenceMs - performance.now();
+      const leftMs = node.answeredMs + patienceMs - performance.now();
       if (leftMs > 0) timer = setTimeout(check, leftMs);
       else resolve(false);
     };
-    timer = setTimeout(check, silenceMs);
+    timer = setTimeout(check, patienceMs);
     read.then(
       () => resolve(true),
       (thrown) => (thrown instanceof RaftctlError && isNodeFault(thrown) ? resolve(false) : reject(thrown)),
