@@ -155,7 +155,7 @@ test('the time of leases starts when a new leader has committed its first entry'
   expect([await leasesAt(70), await leasesAt(79), await leasesAt(80)]).toEqual([1, 1, 0]);
 });
 
-test('a leader that refuses expiries tries one in each tick, until it takes them again', async () => {
+test('with full disks, a leader tries one expiry in each tick until there is space again', async () => {
   const { node, grant, leasesAt } = await leaderWithLease();
   await Promise.all(['2', '3', '4'].map(grant));
   await leasesAt(0);
@@ -164,6 +164,16 @@ test('a leader that refuses expiries tries one in each tick, until it takes them
   expect(propose).toHaveBeenCalledTimes(4 + 1 + 1);
   propose.mockRestore();
   expect([await leasesAt(13), await leasesAt(14)]).toEqual([3, 0]);
+});
+
+test('an overloaded leader tries all due expiries again in the next tick', async () => {
+  const { node, grant, leasesAt } = await leaderWithLease();
+  await Promise.all(['2', '3', '4'].map(grant));
+  await leasesAt(0);
+  const propose = vi.spyOn(node, 'propose').mockRejectedValue(new RaftctlError('E_OVERLOADED', 'the inbox is full'));
+  expect(await leasesAt(10)).toBe(4);
+  propose.mockRestore();
+  expect(await leasesAt(11)).toBe(0);
 });
 
 test('many leases expire in portions', async () => {

@@ -58,8 +58,8 @@ export class LeaseClock {
   readonly #inFlight = { expiries: 0, keys: 0 };
   /** The checks that wait for their barrier, oldest first. */
   readonly #waiting = new Set<{ readonly sinceMs: number }>();
-  /** Whether the node has refused an expiry since the last tick, as it does with a full disk. */
-  #wasRefused = false;
+  /** Whether a full disk has refused an expiry since the last tick. */
+  #lacksSpace = false;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(
@@ -117,9 +117,9 @@ export class LeaseClock {
     // No lease may end because this leader cannot acknowledge its renewal.
     if (this.node.awaitsQuorum()) countdowns.extendAll();
     else if (this.#isStuck()) countdowns.extendAll(graceElections * this.electionTimeoutMs);
-    // After a refusal, one expiry is enough to test whether the node takes proposals again.
-    const countMax = this.#wasRefused ? 1 : expiriesMax;
-    this.#wasRefused = false;
+    // One expiry is enough to test whether the disks have space again.
+    const countMax = this.#lacksSpace ? 1 : expiriesMax;
+    this.#lacksSpace = false;
     for (const due of countdowns.due(countMax)) {
       if (this.#inFlight.expiries >= expiriesMax || this.#inFlight.keys >= expiringKeysMax) return;
       const lease = countdowns.verify(view, due);
@@ -156,9 +156,8 @@ export class LeaseClock {
       due.expiry = 'sent';
       this.expired++;
     } catch (thrown) {
-      const isRefused = thrown instanceof RaftctlError && thrown.changed === 'no';
-      due.expiry = isRefused ? before : 'sent';
-      this.#wasRefused ||= isRefused;
+      due.expiry = thrown instanceof RaftctlError && thrown.changed === 'no' ? before : 'sent';
+      this.#lacksSpace ||= thrown instanceof RaftctlError && thrown.code === 'E_NO_SPACE';
       this.logger.debug('the expiry of a lease is postponed', { lease: due.id, reason: messageOf(thrown) });
     } finally {
       this.#inFlight.expiries--;
