@@ -119,9 +119,8 @@ describe('a drain', () => {
     const { leader, others } = await three();
     cluster.network.lose(MessageType.TIMEOUT_NOW, ...others);
     await expect(leader.node.drain()).rejects.toMatchObject({
-      code: 'E_REFUSED',
-      exitCode: 9,
-      changed: 'no',
+      code: 'E_TRANSFER_TIMEOUT',
+      changed: 'unknown',
       message: `no other voter could take over from node ${leader.id}: it remains the leader`,
       facts: expect.arrayContaining(
         others.map((id) => expect.stringContaining(`leadership transfer to node ${id} ended`)),
@@ -248,7 +247,7 @@ describe('a node that declines leadership', () => {
     const { withdrawn, third } = await leftAloneWithTheLog(({ node }) => node.drain());
     cluster.network.lose(MessageType.TIMEOUT_NOW, third);
     await cluster.until(() => withdrawn.node.status().leader === withdrawn.id || undefined);
-    await expect(withdrawn.node.drain()).rejects.toMatchObject({ code: 'E_REFUSED' });
+    await expect(withdrawn.node.drain()).rejects.toMatchObject({ code: 'E_TRANSFER_TIMEOUT' });
     expect(withdrawn.node.status()).toMatchObject({ drained: true, leader: withdrawn.id });
   });
 
@@ -296,7 +295,7 @@ describe('a leader that steps down', () => {
   it('has no cooldown if no node took over', async () => {
     const { leader, others } = await three();
     cluster.network.lose(MessageType.TIMEOUT_NOW, ...others);
-    await expect(leader.node.stepDown(3600_000)).rejects.toMatchObject({ code: 'E_REFUSED' });
+    await expect(leader.node.stepDown(3600_000)).rejects.toMatchObject({ code: 'E_TRANSFER_TIMEOUT' });
     expect(leader.node.status()).toMatchObject({ cooldownMs: 0, leader: leader.id });
   });
 

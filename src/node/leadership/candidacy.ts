@@ -70,8 +70,8 @@ export class Candidacy {
 
   /**
    * Gives up leadership and waits for the calls in flight.
-   * @throws RaftctlError E_REFUSED, with nothing changed, if no other node takes over; E_PENDING if the caller stops
-   * waiting; E_CONFLICT if the node is undrained in the meantime
+   * @throws RaftctlError as `handOver` if no other node takes over, which undoes the drain; E_PENDING if the caller
+   * stops waiting; E_CONFLICT if the node is undrained in the meantime
    */
   async drain(call: CallOptions = {}): Promise<DrainResponse> {
     const { id, clock } = this.context.options;

@@ -99,7 +99,8 @@ function makesProgress({ core: { raft } }: NodeContext, target: number): boolean
  * Transfers the leadership to any voter that accepts it, best first. Waits for a transfer already in progress.
  * @param maxLag as for `transferLeadership`
  * @returns the new leader; `to` is 0 if the election is still running
- * @throws RaftctlError E_NOT_LEADER; E_REFUSED, with a fact per voter, if this node remains the leader
+ * @throws RaftctlError E_NOT_LEADER; E_REFUSED, with a fact per voter, if this node remains the leader;
+ * E_TRANSFER_TIMEOUT instead if a voter may still campaign
  */
 export async function handOver(context: NodeContext, call: CallOptions = {}, maxLag?: number): Promise<TransferResult> {
   const { core, options } = context;
@@ -109,7 +110,7 @@ export async function handOver(context: NodeContext, call: CallOptions = {}, max
   const stillLeads = () => context.isLeader && core.raft.term === term;
   const isOtherRunning = () => stillLeads() && core.raft.leadTransferee !== 0;
   await untilLinked(context);
-  const failures: string[] = [];
+  const failures: RaftctlError[] = [];
   for (const target of successors(context)) {
     // Another caller may start its next attempt before this one wakes.
     while (isOtherRunning()) await waitBriefly(context, () => !isOtherRunning(), call);
@@ -118,7 +119,7 @@ export async function handOver(context: NodeContext, call: CallOptions = {}, max
       return await transferLeadership(context, target, maxLag, call);
     } catch (thrown) {
       if (!(thrown instanceof RaftctlError) || call.signal?.aborted) throw thrown;
-      failures.push(thrown.message);
+      failures.push(thrown);
     }
     // Without a quorum, this node would not hear that the target has won. So it waits until it steps down.
     // A shutdown does not wait, because the peers may be stopping too.
@@ -323,7 +324,7 @@ function resultOf({ core, options }: NodeContext, startedMs: number): TransferRe
   return { from: options.id, to, term, elapsedMs: Math.round(options.clock() - startedMs), unchanged: false };
 }
 
-function noSuccessorError(context: NodeContext, failures: readonly string[]): RaftctlError {
+function noSuccessorError(context: NodeContext, failures: readonly RaftctlError[]): RaftctlError {
   const { options, applied } = context;
   const voters = options.transport.links().filter(({ id }) => applied.confState.voters.includes(id));
   const others = voters.flatMap(({ id, connected, error, declinesLeadership }) => {
@@ -339,7 +340,10 @@ function noSuccessorError(context: NodeContext, failures: readonly string[]): Ra
     failures.length === 0
       ? `there is no other voter that node ${options.id} could hand over to: it remains the leader`
       : `no other voter could take over from node ${options.id}: it remains the leader`;
-  return new RaftctlError('E_REFUSED', message, { facts: [...failures, ...others, ...backlogFacts(context)], hint });
+  const facts = [...failures.map((failure) => failure.message), ...others, ...backlogFacts(context)];
+  return failures.some(({ changed }) => changed === 'unknown')
+    ? new RaftctlError('E_TRANSFER_TIMEOUT', message, { facts, hint, changed: 'unknown' })
+    : new RaftctlError('E_REFUSED', message, { facts, hint });
 }
 
 interface Attempt {
