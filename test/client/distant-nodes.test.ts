@@ -53,6 +53,20 @@ function askedTwice(node: FakeNode): Promise<void> {
   return asked.promise;
 }
 
+/** Node 2 answers a read only after another node has got it too. The other nodes never answer. */
+function answerAfterCopy([first, second, third]: readonly [FakeNode, FakeNode, FakeNode], bytes: number) {
+  const value = GetResponse.fromPartial({ pair: { value: 'x'.repeat(bytes) } });
+  const copied = deferred<GetResponse>();
+  second.on('get', () => copied.promise);
+  for (const other of [first, third]) {
+    other.on('get', () => {
+      copied.resolve(value);
+      return never();
+    });
+  }
+  return { value, copies: () => first.requests('get').length + third.requests('get').length };
+}
+
 test('a node that waits for its first snapshot is joining, not removed', ({ expect }) => {
   const roleAfterRemovalOf = (id: number) =>
     roleName(NodeStatus.fromPartial({ id: 4, role: Role.NONE, removed: [{ member: { id } }] }));
@@ -183,26 +197,36 @@ describe.concurrent('distant nodes', () => {
     expect(nodes[1].requests('get')).toHaveLength(1);
   });
 
-  test('after a slow local read, the next one is not sent to a second node as soon', async (story) => {
+  test('after a slow download, the next local read is not sent to a second node as soon', async (story) => {
     const { nodes, client, reader, directory, expect } = await start(story);
-    const value = GetResponse.fromPartial({ pair: { value: 'large' } });
-    const copied = deferred<GetResponse>();
-    nodes[1].on('get', () => copied.promise);
-    for (const other of [nodes[0], nodes[2]]) {
-      other.on('get', () => {
-        copied.resolve(value);
-        return never();
-      });
-    }
-    const copies = () => nodes[0].requests('get').length + nodes[2].requests('get').length;
-    expect([await reader(), copies()]).toEqual(['large', 1]);
+    const { value, copies } = answerAfterCopy(nodes, 500_000);
+    await reader();
+    expect(copies()).toBe(1);
 
     // The margin must hold on a busy machine too.
-    directory.slowestRead.elapsedMs *= 100;
+    directory.slowestRead.downloadMs *= 100;
     // A write that waits for the leader polls the others after more than the usual silence.
     nodes[0].on('put', () => askedTwice(nodes[2]).then(() => written));
     nodes[1].on('get', () => client.kv.put('key', '1').then(() => value));
-    expect([await reader(), copies()]).toEqual(['large', 1]);
+    await reader();
+    expect(copies()).toBe(1);
+  });
+
+  test('a slow local read of a small value is not taken for a slow download', async (story) => {
+    const { nodes, reader, directory, expect } = await start(story);
+    answerAfterCopy(nodes, 1);
+    await reader();
+    expect(directory.slowestRead.downloadMs).toBeLessThan(500);
+  });
+
+  test('a slow download leaves half of the timeout for a second node', async (story) => {
+    const { nodes, expect } = await start(story);
+    const context = new ClientContext(toSettings({ endpoints: [nodes[1].address], timeoutMs: 10_000 }));
+    const client = new Client(context);
+    story.onTestFinished(() => client.close());
+    context.directory.slowestRead = { downloadMs: 60_000, endedMs: performance.now() };
+    nodes[1].on('get', never);
+    expect((await client.kv.get('key', 'local')).pair?.value).toMatch(/n[13]/);
   });
 
   const lagging = [PeerProgress.fromPartial({ id: 2, match: 1, farBehind: true })];

@@ -59,6 +59,8 @@ interface Cancellable {
 
 /** The gRPC channel to one node. Converts every failure to a `RaftctlError`. */
 export class Connection {
+  /** The total size of the responses to unary calls. */
+  receivedBytes = 0;
   #client: Client;
   #security: Security;
   /** Whether the channel was created with earlier credentials. */
@@ -165,9 +167,15 @@ export class Connection {
     signal?: AbortSignal,
   ): Promise<Response> {
     const options = { deadline: toWallClock(deadlineMs) };
+    const deserialize = (bytes: Buffer) => {
+      this.receivedBytes += bytes.length;
+      return method.responseDeserialize(bytes);
+    };
     return new Promise((resolve, reject) => {
       const call = this.#current().makeUnaryRequest(
-        ...codecOf(method),
+        method.path,
+        method.requestSerialize,
+        deserialize,
         request,
         this.#headers,
         options,

@@ -34,8 +34,8 @@ export class Directory {
   /** The latest term that is known to have had a leader. */
   ledTerm = 0;
   nearest: NearestNode | undefined;
-  /** The slowest recent local read, from any node. `endedMs` is on the clock of `performance.now()`. */
-  slowestRead = { elapsedMs: 0, endedMs: 0 };
+  /** The recent local read with the longest download. `endedMs` is on the clock of `performance.now()`. */
+  slowestRead = { downloadMs: 0, endedMs: 0 };
   /** When a node was last asked for the members, on the clock of `performance.now()`. */
   askedMs = 0;
   /** The configured addresses, in canonical form. */

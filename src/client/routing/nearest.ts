@@ -12,8 +12,10 @@ const reviewMs = 5000;
 const expiryMs = 30_000;
 /** Another node is nearer only if it saves half of the round trip and this much. A move can show older data. */
 const gainMinMs = 2;
-/** For this long after a slow read, a node has twice the time of that read before it counts as silent. */
-const slowReadMemoryMs = 30_000;
+/** How long the slowest download is remembered. */
+const downloadMemoryMs = 30_000;
+/** 1 Mbit/s. A read that is slower than this has waited for something else, such as a pause of the client. */
+const slowLineBytesPerMs = 125;
 
 /** A read that any node can serve. */
 interface LocalRead<Result> {
@@ -36,28 +38,39 @@ export async function readNearest<Result>(context: ClientContext, read: LocalRea
     known = directory.nearest;
   }
   const node = known;
-  const readFrom = async (by: NearestNode) => {
-    const startMs = performance.now();
-    const result = await read.send(by.address);
-    by.answeredMs = performance.now();
-    return { result, by, elapsedMs: by.answeredMs - startMs };
-  };
-  const first = readFrom(node);
+  const first = readFrom(context, read, node);
   let answer = first;
-  // A large response on a slow line looks like silence. A second copy would only slow the line further.
-  const patienceMs = Math.max(silenceMs, 2 * slowestReadMs(directory));
-  if (!(await succeeds(first, node, patienceMs))) {
-    answer = Promise.any([first, find(context, read, node.address).then(readFrom)]).catch(() => first);
+  if (!(await succeeds(first, node, patienceMsOf(directory, read)))) {
+    const second = find(context, read, node.address).then((next) => readFrom(context, read, next));
+    answer = Promise.any([first, second]).catch(() => first);
     const winner = await answer.catch(() => undefined);
     if (directory.nearest === node) directory.nearest = winner?.by;
   }
-  const { result, elapsedMs } = await answer;
-  if (elapsedMs > slowestReadMs(directory)) directory.slowestRead = { elapsedMs, endedMs: performance.now() };
+  const { result, downloadMs } = await answer;
+  if (downloadMs > recentDownloadMs(directory)) directory.slowestRead = { downloadMs, endedMs: performance.now() };
   return result;
 }
 
-function slowestReadMs({ slowestRead }: Directory): number {
-  return performance.now() - slowestRead.endedMs < slowReadMemoryMs ? slowestRead.elapsedMs : 0;
+/** `downloadMs` is the time of the read, as far as the bytes received meanwhile could explain it. */
+async function readFrom<Result>(context: ClientContext, read: LocalRead<Result>, by: NearestNode) {
+  const connection = context.connect(by.address);
+  const [startMs, bytesBefore] = [performance.now(), connection.receivedBytes];
+  const result = await read.send(by.address);
+  by.answeredMs = performance.now();
+  const explainedMs = (connection.receivedBytes - bytesBefore) / slowLineBytesPerMs;
+  return { result, by, downloadMs: Math.min(by.answeredMs - startMs, explainedMs) };
+}
+
+/**
+ * How long a node may be silent. A large response on a slow line looks like silence, and a second copy would slow the
+ * line further. So a node gets twice the time of a recent download, if that leaves half of the time for the next node.
+ */
+function patienceMsOf(directory: Directory, { deadlineMs }: LocalRead<unknown>): number {
+  return Math.max(silenceMs, Math.min(2 * recentDownloadMs(directory), (deadlineMs - performance.now()) / 2));
+}
+
+function recentDownloadMs({ slowestRead }: Directory): number {
+  return performance.now() - slowestRead.endedMs < downloadMemoryMs ? slowestRead.downloadMs : 0;
 }
 
 /** Resolves to false if the node is unavailable or silent. Rejects if another node would refuse the read too. */
