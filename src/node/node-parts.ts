@@ -221,8 +221,8 @@ export class NodeParts {
 
   /** During a rolling change of the timing, the usual heartbeats may be too rare for peers with a shorter timeout. */
   private pingImpatientPeers(): void {
-    const { peerTimings, core, options } = this.context;
-    if (peerTimings.some((peer) => electionTimeoutMs(peer) < electionTimeoutMs(options.config))) core.ping();
+    const { peerTimings, electionTimeoutMs: ownMs, core } = this.context;
+    if (peerTimings.some((peer) => electionTimeoutMs(peer) < ownMs)) core.ping();
   }
 
   private onSoftState(state: SoftState): void {

@@ -197,7 +197,7 @@ describe.concurrent('distant nodes', () => {
     expect(nodes[1].requests('get')).toHaveLength(1);
   });
 
-  test('after a slow download, the next local read is not sent to a second node as soon', async (story) => {
+  test('after a slow download, the next local read waits longer for its node', async (story) => {
     const { nodes, client, reader, directory, expect } = await start(story);
     const { value, copies } = answerAfterCopy(nodes, 500_000);
     await reader();

@@ -15,7 +15,7 @@ const gainMinMs = 2;
 /** How long the slowest download is remembered. */
 const downloadMemoryMs = 30_000;
 /** 1 Mbit/s. A read that is slower than this has waited for something else, such as a pause of the client. */
-const slowLineBytesPerMs = 125;
+const downloadBytesPerMsMin = 125;
 
 /** A read that any node can serve. */
 interface LocalRead<Result> {
@@ -51,19 +51,19 @@ export async function readNearest<Result>(context: ClientContext, read: LocalRea
   return result;
 }
 
-/** `downloadMs` is the time of the read, as far as the bytes received meanwhile could explain it. */
+/** `downloadMs` is the time of the read, but at most the time that the received bytes need at the lowest rate. */
 async function readFrom<Result>(context: ClientContext, read: LocalRead<Result>, by: NearestNode) {
   const connection = context.connect(by.address);
   const [startMs, bytesBefore] = [performance.now(), connection.receivedBytes];
   const result = await read.send(by.address);
   by.answeredMs = performance.now();
-  const explainedMs = (connection.receivedBytes - bytesBefore) / slowLineBytesPerMs;
+  const explainedMs = (connection.receivedBytes - bytesBefore) / downloadBytesPerMsMin;
   return { result, by, downloadMs: Math.min(by.answeredMs - startMs, explainedMs) };
 }
 
 /**
  * How long a node may be silent. A large response on a slow line looks like silence, and a second copy would slow the
- * line further. So a node gets twice the time of a recent download, if that leaves half of the time for the next node.
+ * line further. So a node gets twice the time of a recent download, but at most half of the call's remaining time.
  */
 function patienceMsOf(directory: Directory, { deadlineMs }: LocalRead<unknown>): number {
   return Math.max(silenceMs, Math.min(2 * recentDownloadMs(directory), (deadlineMs - performance.now()) / 2));

@@ -46,9 +46,9 @@ export function leaseService(context: EtcdContext, router: LeaseRouter): Handler
 }
 
 /**
- * Answers the renewals of one stream, in order. Only a late renewal is passed by others, because it waits until the
- * expiry of its lease is decided. Clients repeat it meanwhile. Those repeats are only counted, or they would fill the
- * stream and block the renewals of other leases.
+ * Answers the renewals of one stream in order, except late ones. A late renewal waits until the expiry of its lease is
+ * decided, and clients repeat it meanwhile. If the repeats waited too, they would fill the stream and block other
+ * leases. So they are counted, and the first late renewal sends their responses.
  */
 function keepAlive(context: EtcdContext, router: LeaseRouter, call: Call<LeaseKeepAliveResponse>): Promise<void> {
   const lateCounts = new Map<string, number>();
