@@ -24,13 +24,8 @@ import {
 import { nodeName } from '../../membership/words.js';
 import { EMPTY } from '../../raft/messages.js';
 import type { NodeContext } from '../context.js';
-import {
-  bestSuccessor,
-  requireCaughtUp,
-  successionOf,
-  successors,
-  transferLeadership,
-} from '../leadership/transfer.js';
+import { bestSuccessor, requireCaughtUp, successionOf, successors } from '../leadership/successors.js';
+import { transferLeadership } from '../leadership/transfer.js';
 import { dropReason } from '../loop/core.js';
 import { encodeCommands } from '../loop/proposals.js';
 import { unrecordedInstance } from '../members/updates.js';

@@ -24,7 +24,7 @@ import {
 import type { Configuration } from '../api.js';
 import type { NodeContext } from '../context.js';
 import { knownMatch } from '../health/peer-progress.js';
-import { successionOf } from '../leadership/transfer.js';
+import { successionOf } from '../leadership/successors.js';
 import type { Announcements } from '../members/roster.js';
 import { selfAbilities } from '../options.js';
 import { isRunning } from '../state/change-records.js';

@@ -15,7 +15,7 @@ import { brokenLinksOf, type ElectionObstacle, isBeyondAbort, isSplit } from '..
 import { toleratedFailures } from '../../membership/what-if.js';
 import { braces } from '../../membership/words.js';
 import type { NodeContext } from '../context.js';
-import { successionOf } from '../leadership/transfer.js';
+import { successionOf } from '../leadership/successors.js';
 import { isRunning } from '../state/change-records.js';
 import type { CatchUpWatch } from './catch-up.js';
 

@@ -8,7 +8,8 @@ import { except } from '../../membership/target.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { LinkStatus, NodeSettings, NodeSwitches } from '../ports.js';
-import { blockingDisks, handOver, successionOf, whyDeclines } from './transfer.js';
+import { blockingDisks, successionOf, whyDeclines } from './successors.js';
+import { handOver } from './transfer.js';
 
 /** Election timeouts without a leader after which an unwilling node campaigns anyway. */
 const patienceElections = 4;

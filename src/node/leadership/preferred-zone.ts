@@ -5,15 +5,8 @@ import { countCutOff, dialFailures, idsIn, isDialUntested, isTooFarToWin } from 
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { Control } from '../state/keyspace.js';
-import {
-  bestSuccessor,
-  checkTarget,
-  requireCaughtUp,
-  successionOf,
-  transferLeadership,
-  transferToAny,
-  untilLinked,
-} from './transfer.js';
+import { bestSuccessor, checkTarget, requireCaughtUp, successionOf, untilLinked } from './successors.js';
+import { transferLeadership, transferToAny } from './transfer.js';
 
 /** Election timeouts for which a voter must be healthy before the leadership returns to it. */
 const healthyElections = 10;
