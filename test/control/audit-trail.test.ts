@@ -233,6 +233,19 @@ describe('every change but those of the state machine leaves a record', () => {
     expect(records[0]?.audit?.result).toBe('E_PENDING');
   });
 
+  test.each([
+    ['unknown', 'E_OUTCOME_UNKNOWN'],
+    ['no', 'E_TRANSFER_TIMEOUT'],
+  ] as const)('as failed only if the outcome of a hand-over is known: changed is %s', async (changed, result) => {
+    const fail = () => Promise.reject(new RaftctlError('E_TRANSFER_TIMEOUT', 'node 2 has not taken over', { changed }));
+    Object.assign(node, { transferLeader: fail, drain: fail });
+    const leader = control.client(LeaderServiceClient);
+    await failure(unary(leader, LeaderServiceService.transferLeader, { target: 2, maxLag: undefined }));
+    await failure(unary(control.client(NodeServiceClient), NodeServiceService.drain, { nodeId: 1 }));
+    await waitUntil(() => records.length === 2);
+    expect(records.map(({ audit }) => audit?.result)).toEqual([result, result]);
+  });
+
   test('with the change that it began, also if the node stops', async () => {
     node.listChanges = () => [ChangeRecord.fromPartial({ id: 'c1', from: { voters: [1] }, to: { voters: [1, 2] } })];
     node.changeMembers = async function* () {

@@ -2,7 +2,7 @@ import type { Readable, Writable } from 'node:stream';
 import type { ServerDuplexStream, sendUnaryData } from '@grpc/grpc-js';
 import { deferred } from '../../base/deferred.js';
 import type { ErrorCode } from '../../base/error-codes.js';
-import { RaftctlError } from '../../base/errors.js';
+import { type Changed, RaftctlError } from '../../base/errors.js';
 import { TIMEOUT_MS_MAX } from '../../base/limits.js';
 import type { ReadPermits } from '../../node/api.js';
 import type { Caller, IncomingCall } from '../callers/callers.js';
@@ -63,7 +63,7 @@ export class Call<Response = never> {
   readonly deadlineMs: number;
   /** The time from the start of the handler until the call is aborted; undefined if there is no limit. */
   timeoutMs: number | undefined;
-  /** Called once, just before the status is sent. */
+  /** Called once, just before the status is sent. A failure that may still take effect is E_OUTCOME_UNKNOWN. */
   onFinish: ((result: 'ok' | ErrorCode) => void) | undefined;
   /** How long `send` waits for a caller that does not read. */
   stallMs = 0;
@@ -142,20 +142,20 @@ export class Call<Response = never> {
 
   fail(error: RaftctlError): void {
     for (const reject of this.#writes ?? []) reject(error);
-    this.refuse(this.statusOf(error, this.caller), error.code);
+    this.refuse(this.statusOf(error, this.caller), error.code, error.changed);
   }
 
-  refuse(status: Status, code: ErrorCode = 'E_USAGE'): void {
-    if (!this.#finish(code)) return;
+  refuse(status: Status, code: ErrorCode = 'E_USAGE', changed?: Changed): void {
+    if (!this.#finish(code, changed)) return;
     if (this.respond === undefined) this.stream.emit('error', status);
     else this.respond(status);
   }
 
-  #finish(result: 'ok' | ErrorCode): boolean {
+  #finish(result: 'ok' | ErrorCode, changed?: Changed): boolean {
     if (this.isFinished) return false;
     this.enter('finished');
     clearTimeout(this.#timer);
-    this.onFinish?.(result);
+    this.onFinish?.(changed === 'unknown' ? 'E_OUTCOME_UNKNOWN' : result);
     this.observe?.(
       result === 'ok' ? 'OK' : this.stream.cancelled ? 'CANCELLED' : result,
       this.phaseSinceMs - this.#startedMs,
