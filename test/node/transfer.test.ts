@@ -65,6 +65,7 @@ describe('a transfer of the leadership is refused', () => {
     await expect(leader.node.transferLeader(others[0], undefined)).rejects.toMatchObject({
       code: 'E_REFUSED',
       message: expect.stringMatching(/is not reachable: cut/),
+      hint: 'raftctl doctor',
     });
   });
 

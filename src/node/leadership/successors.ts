@@ -84,7 +84,7 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
   if (!link?.connected) {
     const address = link?.address || context.memberById(target)?.address || 'an unknown address';
     const message = `node ${target} at ${address} is not reachable: ${link?.error || 'not connected'}`;
-    throw new RaftctlError('E_REFUSED', message, { hint: `raftctl node show ${target}` });
+    throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl doctor' });
   }
   if (link.declinesLeadership) {
     const { reason, hint } = whyDeclines(context, target);
