@@ -5,6 +5,7 @@ import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import { PendingReads } from '../../src/node/calls/reading.js';
 import { defaultNodeConfig } from '../../src/node/options.js';
 import { afterThisTest } from '../clean-up.js';
+import { put } from './calls.js';
 import { tickMs } from './cluster-clock.js';
 import { MemoryCluster } from './memory-cluster.js';
 
@@ -26,6 +27,38 @@ function recordingCore() {
   const contexts: Uint8Array[] = [];
   return { contexts, readIndex: (context: Uint8Array) => contexts.push(context) };
 }
+
+describe('a backup, which has no deadline,', () => {
+  async function three() {
+    const cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    afterThisTest(() => cluster.close());
+    const leader = await cluster.leader();
+    const followers = [1, 2, 3].filter((id) => id !== leader.id);
+    for (const id of followers) await cluster.untilCaughtUp(leader, id);
+    return { cluster, leader, followers };
+  }
+
+  it('fails if the quorum is lost while it waits', async () => {
+    const { cluster, leader, followers } = await three();
+    const saving = leader.node.saveSnapshot(false);
+    for (const id of followers) cluster.network.cut(leader.id, id);
+    await expect(saving).rejects.toMatchObject({ code: 'E_NO_QUORUM' });
+  });
+
+  it('fails if the leader never confirms it', async () => {
+    const { cluster, leader, followers } = await three();
+    cluster.network.lose(MessageType.READ_INDEX, leader.id);
+    await expect(cluster.at(followers[0]!).node.saveSnapshot(false)).rejects.toMatchObject({ code: 'E_NO_LEADER' });
+  });
+
+  it('waits for a slow follower, and has the writes that the follower lacked', async () => {
+    const { cluster, leader, followers } = await three();
+    cluster.network.delay(MessageType.APPEND, 15 * defaultNodeConfig.electionTicks * tickMs, followers[0]!);
+    const { index } = await put(leader, 'a');
+    const saved = await cluster.at(followers[0]!).node.saveSnapshot(false);
+    expect(saved.info.index).toBeGreaterThanOrEqual(index);
+  });
+});
 
 describe('linearizable reads', () => {
   it('that arrive in one turn share one round', () => {

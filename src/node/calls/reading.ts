@@ -14,7 +14,7 @@ import { KeyspacePrefix, readU64, scopedView, u64Bytes } from '../state/keyspace
 const earlyTicksMax = 3;
 /** Election timeouts for which a read waits for a leader, and for the first links of a node that has just started. */
 const patienceElections = 2;
-/** Election timeouts for which a call waits until this node has a committed entry. */
+/** Election timeouts for which a call waits until this node has a committed entry, or a backup for its round. */
 const appliedElections = 10;
 /** Safety margin for clock drift. */
 const leaseShare = 0.9;
@@ -81,8 +81,12 @@ export class Reading {
   async untilFlushed(call: CallOptions = {}): Promise<void> {
     this.context.requireRunning();
     if (!this.context.isBootstrapped) throw this.context.notLeaderError();
-    await this.waitUntilFresh(Consistency.LINEARIZABLE, call);
-    const { applied, conditions, options } = this.context;
+    const { conditions, options, quorum } = this.context;
+    // A backup has no deadline, so it would otherwise wait for the end of an outage.
+    const isExpired = this.context.electionTimer(appliedElections);
+    const isHopeless = ({ index }: ReadRound) => !quorum.isReachable || (index === undefined && isExpired());
+    await this.waitUntilFresh(Consistency.LINEARIZABLE, call, isHopeless);
+    const { applied } = this.context;
     await conditions.until(() => options.store.flushedApplied >= applied.index, {
       signal: call.signal,
       onAbort: () => new RaftctlError('E_CONN_TIMEOUT', 'the state was not flushed in time', { retryable: true }),
@@ -123,7 +127,11 @@ export class Reading {
     this.context.wake();
   }
 
-  private async waitUntilFresh(consistency: Consistency, call: CallOptions): Promise<void> {
+  private async waitUntilFresh(
+    consistency: Consistency,
+    call: CallOptions,
+    isHopeless?: (round: ReadRound) => boolean,
+  ): Promise<void> {
     const { context } = this;
     // Reading `call.signal` may create it, which is costly. So it is read only if there is a wait.
     const waitUntil = async (isMet: () => boolean) => {
@@ -152,7 +160,8 @@ export class Reading {
     const lastTick = context.ticks + 2;
     round.sharedWait ??= context.conditions.until(() => isFresh() || context.ticks >= lastTick);
     await round.sharedWait;
-    await waitUntil(isFresh);
+    await waitUntil(() => isFresh() || isHopeless?.(round) === true);
+    if (!isFresh()) throw this.lateError();
   }
 
   /**
