@@ -50,10 +50,12 @@ const textOfCode: Partial<Record<ErrorCode, EtcdText>> = {
   E_STOPPED: 'server stopped',
 };
 
-/** After UNAVAILABLE, etcd's clients try another endpoint. */
 const statusOfCode: Partial<Record<ErrorCode, status>> = {
   E_WRONG_STATE_MACHINE: status.UNIMPLEMENTED,
+  // After this status, etcd's clients try another endpoint.
   E_NOT_BOOTSTRAPPED: status.UNAVAILABLE,
+  // As in etcd. After DEADLINE_EXCEEDED, its Go client would repeat the transfer and report only the last error.
+  E_TRANSFER_TIMEOUT: status.UNKNOWN,
 };
 
 /** One of etcd's errors. @param code for metrics, and for raftctl's own client */

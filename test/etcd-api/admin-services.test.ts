@@ -1,4 +1,8 @@
+import { status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { RaftctlError } from '../../src/base/errors.js';
+import type { Caller } from '../../src/control/callers/callers.js';
+import { toEtcdStatus } from '../../src/etcd-api/errors.js';
 import { RunningDaemons } from '../daemon/running-daemons.js';
 import { JsonClient } from './json-client.js';
 
@@ -31,6 +35,14 @@ test('a client lists the members, compares their hashes, and moves the leader, w
   expect(await ask(leader, 'maintenance/status')).toMatchObject({ leader: `${follower}`, version: '3.6.0' });
   const record = { verb: 'leader transfer', target: `leader ${leader} -> ${follower}`, result: 'ok' };
   expect(info).toHaveBeenCalledWith('audit', expect.objectContaining(record));
+});
+
+test("a transfer that timed out has etcd's status, after which the Go client does not repeat it", () => {
+  const error = new RaftctlError('E_TRANSFER_TIMEOUT', 'node 2 may still cause an election', { changed: 'unknown' });
+  expect(toEtcdStatus(error, { role: 'admin' } as Caller)).toMatchObject({
+    code: status.UNKNOWN,
+    details: 'raftctl: node 2 may still cause an election',
+  });
 });
 
 test('a node without disk space has an alarm that no client can clear', async () => {
