@@ -12,8 +12,9 @@ import { probe } from '../../src/client/routing/survey.js';
 import { roleName } from '../../src/client/wire-names.js';
 import { NodeStatus, PeerProgress, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { GetResponse } from '../../src/gen/raftctl/v1/kv.js';
-import { TransferLeaderResponse } from '../../src/gen/raftctl/v1/leader.js';
+import { StepDownResponse, TransferLeaderResponse } from '../../src/gen/raftctl/v1/leader.js';
 import { ChangeMembersResponse, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
+import { DrainResponse } from '../../src/gen/raftctl/v1/node.js';
 import { CommandKind, ProposeStreamResponse } from '../../src/gen/raftctl/v1/proposal.js';
 import { type FakeNode, startTrio, withoutLeader } from './fake-node.js';
 
@@ -166,6 +167,23 @@ describe.concurrent('distant nodes', () => {
       return TransferLeaderResponse.create();
     });
     await expect(client.transferLeader(3)).resolves.toBeDefined();
+  });
+
+  test.for([
+    ['transfer', (client: Client) => client.transferLeader(3)],
+    ['drain', (client: Client) => client.drain(1)],
+  ] as const)('after its own %s, the client sends nothing more to the old leader', async ([, handOver], story) => {
+    const { nodes, client, expect } = await start(story);
+    nodes[0].on('put', () => written);
+    await client.kv.put('key', '1');
+    nodes[0].on('transferLeader', () => TransferLeaderResponse.create());
+    nodes[0].on('drain', () => DrainResponse.create());
+    await handOver(client);
+
+    void electThird(nodes);
+    nodes[0].on('getStatus', never);
+    for (const node of nodes) node.on('stepDown', () => StepDownResponse.fromPartial({ from: node.status.id }));
+    expect(await client.stepDown()).toMatchObject({ from: 3 });
   });
 
   test('local reads go to the first node that answers, without further surveys', async (story) => {
