@@ -180,33 +180,37 @@ export class Client {
   }
 
   /** Transfers the leadership, by default to the best voter. */
-  transferLeader(target?: number, maxLag?: number): Promise<leader.TransferLeaderResponse> {
+  async transferLeader(target?: number, maxLag?: number): Promise<leader.TransferLeaderResponse> {
     const attempt = unary(leader.LeaderServiceService.transferLeader, { target: target ?? 0, maxLag });
-    return callLeader(this.#context, attempt, { idempotent: false, movesLeader: true, hint: 'raftctl leader show' });
+    const response = await callLeader(this.#context, attempt, { idempotent: false, hint: 'raftctl leader show' });
+    this.#context.directory.learnHandOver(response.from, response.to);
+    return response;
   }
 
   /** Sets the zone to which the leadership returns. An empty zone ends the preference. */
-  preferZone(request: leader.PreferZoneRequest): Promise<leader.PreferZoneResponse> {
+  async preferZone(request: leader.PreferZoneRequest): Promise<leader.PreferZoneResponse> {
     const attempt = unary(leader.LeaderServiceService.preferZone, request);
     // The call itself changes the leader. A retry there would be audited twice, and report the wrong previous zone.
-    return callLeader(this.#context, attempt, { idempotent: false, movesLeader: true, hint: 'raftctl status' });
+    const response = await callLeader(this.#context, attempt, { idempotent: false, hint: 'raftctl status' });
+    this.#context.directory.learnHandOver(this.#context.directory.leader?.id, response.leader);
+    return response;
   }
 
   /** Makes the leader a follower, by a transfer if possible. It then does not campaign for `cooldownMs`. */
-  stepDown(cooldownMs?: number): Promise<leader.StepDownResponse> {
+  async stepDown(cooldownMs?: number): Promise<leader.StepDownResponse> {
     const attempt = unary(leader.LeaderServiceService.stepDown, { cooldownMs });
-    return callLeader(this.#context, attempt, { idempotent: false, movesLeader: true, hint: 'raftctl leader show' });
+    const response = await callLeader(this.#context, attempt, { idempotent: false, hint: 'raftctl leader show' });
+    this.#context.directory.learnHandOver(response.from, response.to);
+    return response;
   }
 
   /** Makes a node give up the leadership and stop campaigning. Resolves when it has no calls in flight. */
-  drain(id: number): Promise<nodes.DrainResponse> {
+  async drain(id: number): Promise<nodes.DrainResponse> {
     const attempt = unary(nodes.NodeServiceService.drain, { nodeId: id });
     // A retry may override a later undrain. That is the safe side, because the caller is about to stop the node.
-    return callNode(this.#context, id, attempt, {
-      idempotent: true,
-      movesLeader: true,
-      hint: `raftctl node drain ${id}`,
-    });
+    const response = await callNode(this.#context, id, attempt, { idempotent: true, hint: `raftctl node drain ${id}` });
+    this.#context.directory.learnHandOver(id, response.leader);
+    return response;
   }
 
   /** Returns a drained node to service. */
@@ -216,9 +220,11 @@ export class Client {
   }
 
   /** Pauses or resumes campaigning on a node. A leader transfers the leadership before it pauses. */
-  setElections(id: number, paused: boolean): Promise<nodes.SetElectionsResponse> {
+  async setElections(id: number, paused: boolean): Promise<nodes.SetElectionsResponse> {
     const attempt = unary(nodes.NodeServiceService.setElections, { nodeId: id, paused });
-    return callNode(this.#context, id, attempt, { idempotent: false, movesLeader: paused, hint: 'raftctl status' });
+    const response = await callNode(this.#context, id, attempt, { idempotent: false, hint: 'raftctl status' });
+    this.#context.directory.learnHandOver(id, response.leader);
+    return response;
   }
 
   /** The settings of one node, and the end of the log of its process. Needs the role operator, but no quorum. */

@@ -176,14 +176,20 @@ describe.concurrent('distant nodes', () => {
     const { nodes, client, expect } = await start(story);
     nodes[0].on('put', () => written);
     await client.kv.put('key', '1');
-    nodes[0].on('transferLeader', () => TransferLeaderResponse.create());
-    nodes[0].on('drain', () => DrainResponse.create());
+    nodes[0].on('transferLeader', () => TransferLeaderResponse.fromPartial({ from: 1, to: 3 }));
+    nodes[0].on('drain', () => DrainResponse.fromPartial({ leader: 3 }));
     await handOver(client);
 
-    void electThird(nodes);
-    nodes[0].on('getStatus', never);
+    // The other nodes are distant, and still name node 1.
     for (const node of nodes) node.on('stepDown', () => StepDownResponse.fromPartial({ from: node.status.id }));
     expect(await client.stepDown()).toMatchObject({ from: 3 });
+  });
+
+  test('a transfer to the leader itself costs no survey', async (story) => {
+    const { nodes, client, directory, expect } = await start(story);
+    nodes[0].on('transferLeader', () => TransferLeaderResponse.fromPartial({ from: 1, to: 1, unchanged: true }));
+    await client.transferLeader(1);
+    expect(directory.leader).toMatchObject({ id: 1 });
   });
 
   test('local reads go to the first node that answers, without further surveys', async (story) => {

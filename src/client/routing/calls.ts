@@ -34,8 +34,6 @@ export interface Write {
   /** The hint for E_OUTCOME_UNKNOWN. Default: retry with `requestId`. */
   readonly hint?: string;
   readonly requestId?: string | undefined;
-  /** Whether the call may end the leader's term. The next call then looks for the leader first. */
-  readonly movesLeader?: boolean;
 }
 
 /** The number of leader hints to follow before the next survey. */
@@ -125,10 +123,7 @@ class Call<Result> implements UnansweredChange {
 
   /** Runs rounds until one succeeds, or another one would be unsafe or useless. */
   retry(round: () => Promise<Result>): Promise<Result> {
-    return this.#runRounds(round).finally(() => {
-      this.context.unanswered.delete(this);
-      if (this.write?.movesLeader) this.context.directory.leader = undefined;
-    });
+    return this.#runRounds(round).finally(() => this.context.unanswered.delete(this));
   }
 
   async tryLeader(): Promise<Result> {

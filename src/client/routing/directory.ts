@@ -154,6 +154,14 @@ export class Directory {
     return hint;
   }
 
+  /** Follows a hand-over that node `from` has reported, if it is the known leader. @param to 0 if it knows no leader */
+  learnHandOver(from: number | undefined, to: number): void {
+    const { leader } = this;
+    if (leader === undefined || leader.id !== from || to === from) return;
+    const address = this.addressOf(to);
+    this.leader = address === undefined ? undefined : { id: to, address, term: leader.term + 1 };
+  }
+
   /** Allows the token for a new node, even if a member is still listed at its address. */
   expectJoiner(address: string, id: number): void {
     this.#joiners.set(address, id);
