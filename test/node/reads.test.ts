@@ -58,6 +58,15 @@ describe('a backup, which has no deadline,', () => {
     const saved = await cluster.at(followers[0]!).node.saveSnapshot(false);
     expect(saved.info.index).toBeGreaterThanOrEqual(index);
   });
+
+  it('outlasts a short cut', async () => {
+    const { cluster, leader, followers } = await three();
+    const saving = cluster.at(followers[0]!).node.saveSnapshot(false);
+    for (const id of [leader.id, followers[1]!]) cluster.network.cut(followers[0]!, id);
+    const healed = cluster.turns(leader.id, 3 * defaultNodeConfig.electionTicks).then(() => cluster.network.heal());
+    await expect(saving).resolves.toHaveProperty('info');
+    await healed;
+  });
 });
 
 describe('linearizable reads', () => {

@@ -118,6 +118,16 @@ describe('a cluster', () => {
     expect((await alarmsOf(leader.id)).at(0)).toBe('space-low');
   });
 
+  it('fails a backup from a follower whose full disk keeps it from catching up', async () => {
+    const { leader, others } = await three();
+    await setFree(others[0], full, FULL);
+    await put(leader, 'a', '"second"');
+    await expect(cluster.at(others[0]).node.saveSnapshot(false)).rejects.toMatchObject({
+      code: 'E_NO_SPACE',
+      hint: expect.stringContaining('--from ID'),
+    });
+  });
+
   it('replaces a leader whose disk hangs, once the others can elect without it', async () => {
     const { leader, others } = await three();
     await cluster.crash(others[0]);

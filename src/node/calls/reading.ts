@@ -14,7 +14,7 @@ import { KeyspacePrefix, readU64, scopedView, u64Bytes } from '../state/keyspace
 const earlyTicksMax = 3;
 /** Election timeouts for which a read waits for a leader, and for the first links of a node that has just started. */
 const patienceElections = 2;
-/** Election timeouts for which a call waits until this node has a committed entry, or a backup for its round. */
+/** Election timeouts for which a call waits until this node has a committed entry. */
 const appliedElections = 10;
 /** Safety margin for clock drift. */
 const leaseShare = 0.9;
@@ -77,16 +77,15 @@ export class Reading {
     if (!isApplied()) throw new RaftctlError('E_CONN_TIMEOUT', `this node did not get entry ${index} in time`);
   }
 
-  /** Waits until the flushed state has every write acknowledged before the call. Throws E_NO_LEADER, E_NO_QUORUM. */
+  /**
+   * Waits until the flushed state has every write acknowledged before the call.
+   * @throws RaftctlError E_NO_LEADER, E_NO_QUORUM, E_NO_SPACE
+   */
   async untilFlushed(call: CallOptions = {}): Promise<void> {
     this.context.requireRunning();
     if (!this.context.isBootstrapped) throw this.context.notLeaderError();
-    const { conditions, options, quorum } = this.context;
-    // A backup has no deadline, so it would otherwise wait for the end of an outage.
-    const isExpired = this.context.electionTimer(appliedElections);
-    const isHopeless = ({ index }: ReadRound) => !quorum.isReachable || (index === undefined && isExpired());
-    await this.waitUntilFresh(Consistency.LINEARIZABLE, call, isHopeless);
-    const { applied } = this.context;
+    await this.waitUntilFresh(Consistency.LINEARIZABLE, call, this.backupTimer());
+    const { applied, conditions, options } = this.context;
     await conditions.until(() => options.store.flushedApplied >= applied.index, {
       signal: call.signal,
       onAbort: () => new RaftctlError('E_CONN_TIMEOUT', 'the state was not flushed in time', { retryable: true }),
@@ -130,7 +129,7 @@ export class Reading {
   private async waitUntilFresh(
     consistency: Consistency,
     call: CallOptions,
-    isHopeless?: (round: ReadRound) => boolean,
+    checkRound?: (round: ReadRound) => void,
   ): Promise<void> {
     const { context } = this;
     // Reading `call.signal` may create it, which is costly. So it is read only if there is a wait.
@@ -160,8 +159,28 @@ export class Reading {
     const lastTick = context.ticks + 2;
     round.sharedWait ??= context.conditions.until(() => isFresh() || context.ticks >= lastTick);
     await round.sharedWait;
-    await waitUntil(() => isFresh() || isHopeless?.(round) === true);
-    if (!isFresh()) throw this.lateError();
+    await waitUntil(() => {
+      if (isFresh()) return true;
+      checkRound?.(round);
+      return false;
+    });
+  }
+
+  /**
+   * A backup has no deadline, and may wait for as long as this node catches up. The returned check throws after
+   * `appliedElections` without a confirmed round, a quorum or disk space.
+   */
+  private backupTimer(): (round: ReadRound) => void {
+    const { context } = this;
+    let isExpired = context.electionTimer(appliedElections);
+    return ({ index }) => {
+      const canCatchUp = index !== undefined && context.quorum.isReachable && !context.space.isFull;
+      if (canCatchUp) isExpired = context.electionTimer(appliedElections);
+      if (!isExpired()) return;
+      // A full disk has the more useful error.
+      context.space.requireForControl([]);
+      throw this.lateError();
+    };
   }
 
   /**
