@@ -52,7 +52,7 @@ const textOfCode: Partial<Record<ErrorCode, EtcdText>> = {
 
 const statusOfCode: Partial<Record<ErrorCode, status>> = {
   E_WRONG_STATE_MACHINE: status.UNIMPLEMENTED,
-  // After this status, etcd's clients try another endpoint.
+  // After UNAVAILABLE, etcd's clients try another endpoint.
   E_NOT_BOOTSTRAPPED: status.UNAVAILABLE,
   // As in etcd. After DEADLINE_EXCEEDED, its Go client would repeat the transfer and report only the last error.
   E_TRANSFER_TIMEOUT: status.UNKNOWN,

@@ -154,7 +154,10 @@ export class Directory {
     return hint;
   }
 
-  /** Follows a hand-over that node `from` has reported, if it is the known leader. @param to 0 if it knows no leader */
+  /**
+   * Records that node `from` has handed over. Does nothing unless `from` is the known leader.
+   * @param to the new leader; 0 if the election is still running
+   */
   learnHandOver(from: number | undefined, to: number): void {
     const { leader } = this;
     if (leader === undefined || leader.id !== from || to === from) return;

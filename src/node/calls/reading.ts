@@ -167,8 +167,8 @@ export class Reading {
   }
 
   /**
-   * A backup has no deadline, and may wait for as long as this node catches up. The returned check throws after
-   * `appliedElections` without a confirmed round, a quorum or disk space.
+   * Limits the wait of a backup, which has no deadline. The returned check throws if this node has been unable to catch
+   * up for `appliedElections` election timeouts.
    */
   private backupTimer(): (round: ReadRound) => void {
     const { context } = this;
@@ -177,7 +177,7 @@ export class Reading {
       const canCatchUp = index !== undefined && context.quorum.isReachable && !context.space.isFull;
       if (canCatchUp) isExpired = context.electionTimer(appliedElections);
       if (!isExpired()) return;
-      // A full disk has the more useful error.
+      // If the disk is full, report that as the cause.
       context.space.requireForControl([]);
       throw this.lateError();
     };

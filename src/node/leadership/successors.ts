@@ -186,7 +186,7 @@ export function whyDeclines(context: NodeContext, id: number): { reason: string;
   return { reason: 'it does not say why', hint: doctor };
 }
 
-/** The error if this node remains the leader, with a fact for each voter. @param failures of the transfers so far */
+/** The error if no voter has taken over. @param failures the errors of the attempted transfers */
 export function noSuccessorError(context: NodeContext, failures: readonly RaftctlError[]): RaftctlError {
   const { options, applied } = context;
   const voters = options.transport.links().filter(({ id }) => applied.confState.voters.includes(id));
