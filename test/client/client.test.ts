@@ -179,6 +179,12 @@ describe('a client of three nodes', () => {
     expect(await errorOf(brief.kv.put('key', '1'))).toMatchObject({ code: 'E_OUTCOME_UNKNOWN', changed: 'unknown' });
   });
 
+  test.each(['quorum', 'local'] as const)('says that a %s read without an answer changed nothing', async (kind) => {
+    for (const node of nodes) node.on('get', () => 'expired');
+    const error = await errorOf(connect({ timeoutMs: 600 }).kv.get('key', kind));
+    expect(error).toMatchObject({ code: 'E_CONN_TIMEOUT', changed: 'no' });
+  });
+
   test('keeps the outcome unknown if the retry of a lost write is refused', async () => {
     const denied = new RaftctlError('E_PERMISSION', 'the certificate has ended');
     let calls = 0;

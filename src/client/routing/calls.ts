@@ -276,9 +276,11 @@ class Call<Result> implements UnansweredChange {
     });
   }
 
-  /** Once a response is lost, the outcome stays unknown even if a later attempt is refused. */
+  /** Once the response to a write is lost, the outcome stays unknown even if a later attempt is refused. */
   #finalError(cause: RaftctlError): RaftctlError {
-    if (this.#lostAt === undefined || cause.code === 'E_INTERNAL') return cause;
+    if (cause.code === 'E_INTERNAL') return cause;
+    if (this.write === undefined) return cause.with({ changed: 'no' });
+    if (this.#lostAt === undefined) return cause;
     if (!cause.retryable && cause.changed !== 'unknown') {
       const facts = [...cause.facts, `an attempt before it was sent to ${this.#lostAt}, and its answer was lost`];
       return cause.changed === 'yes' ? cause : cause.with({ facts, changed: 'unknown', cause });
