@@ -6,14 +6,16 @@ import { roleName } from '../../src/client/wire-names.js';
 export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
   static override summary = 'take a node out of service';
   static override description =
-    'The node gives up leadership, and the command waits for its running calls. The node stays a member and keeps its data. It stays drained across restarts, until raftctl node undrain. The drain is refused if no other node can take over. A drained node leads again only if no other node can. Works without a quorum. Running it again is fine.';
+    'The node gives up leadership, and the command waits for its running reads and writes. It does not wait for watches or backups. The node stays a member and keeps its data. It stays drained across restarts, until raftctl node undrain. The drain is refused if no other node can take over. A drained node leads again only if no other node can. Works without a quorum. Running it again is fine.';
   static override examples = [
     'raftctl node ok-to-stop 2 && raftctl node drain 2 && ssh n2 systemctl restart raftnode',
     'raftctl node drain 2 --timeout 5m',
     "raftctl node drain 2 --json | jq '.data.leader'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override flags = { timeout: durationFlag({ description: 'timeout for running calls', default: 60_000 }) };
+  static override flags = {
+    timeout: durationFlag({ description: 'timeout for running reads and writes', default: 60_000 }),
+  };
   static override args = { id: idArg({ description: 'id or name of the node', required: true }) };
   static override kind = 'Drain';
   static override mutating = true;

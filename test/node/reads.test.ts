@@ -67,6 +67,20 @@ describe('a backup, which has no deadline,', () => {
     await expect(saving).resolves.toHaveProperty('info');
     await healed;
   });
+
+  it.each([
+    ['outlasts a short cut', 3, { info: expect.anything() }],
+    ['fails in a long cut', 12, { code: 'E_NO_QUORUM' }],
+  ])('%s that its node has already noticed', async (_, elections, outcome) => {
+    const { cluster, leader, followers } = await three();
+    const { node } = cluster.at(followers[0]!);
+    for (const id of [leader.id, followers[1]!]) cluster.network.cut(node.id, id);
+    await cluster.until(() => node.status().leader === 0 || undefined);
+    const saving = node.saveSnapshot(false).catch((thrown) => thrown);
+    await cluster.turns(leader.id, elections * defaultNodeConfig.electionTicks);
+    cluster.network.heal();
+    expect(await saving).toMatchObject(outcome);
+  });
 });
 
 describe('linearizable reads', () => {

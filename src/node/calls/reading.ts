@@ -84,6 +84,7 @@ export class Reading {
   async untilFlushed(call: CallOptions = {}): Promise<void> {
     this.context.requireRunning();
     if (!this.context.isBootstrapped) throw this.context.notLeaderError();
+    await this.untilLed(call);
     await this.waitUntilFresh(Consistency.LINEARIZABLE, call, this.backupTimer());
     const { applied, conditions, options } = this.context;
     await conditions.until(() => options.store.flushedApplied >= applied.index, {
@@ -164,6 +165,15 @@ export class Reading {
       checkRound?.(round);
       return false;
     });
+  }
+
+  /** A read fails at once without a quorum, and its client repeats it. A backup waits here, in case the cut is short. */
+  private async untilLed({ signal }: CallOptions): Promise<void> {
+    const { context } = this;
+    const isLed = () => context.quorum.isReachable && context.core.raft.leaderId !== 0;
+    const isExpired = context.electionTimer(appliedElections);
+    await context.conditions.untilOrAborted(() => isLed() || isExpired() || absenceOf(context) === 'removed', signal);
+    if (!isLed()) throw context.quorum.error();
   }
 
   /**
