@@ -115,6 +115,20 @@ describe('the history of a cluster', () => {
     ]);
   });
 
+  it('counts an outage from the last message of the peer, not from the end of its link', async () => {
+    const { leader, others } = await begun([1, 2, 3]);
+    const [lost = 0] = others;
+    cluster.network.lastSeenMs.set(lost, 30_000);
+    await cluster.crash(lost);
+    await cluster.until(() => events(leader, EventType.HEALTH).length === 1 || undefined);
+    await cluster.start(lost);
+    await cluster.until(() => events(leader, EventType.HEALTH).length === 2 || undefined);
+    expect(events(leader, EventType.HEALTH)).toMatchObject([
+      { text: expect.stringContaining('unreachable for 30.0s') },
+      { text: expect.stringMatching(/reachable again, after 3\d\.\ds$/) },
+    ]);
+  });
+
   it('does not repeat events under a new leader', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3, 4, 5]);
     const leader = await cluster.leader();

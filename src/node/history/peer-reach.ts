@@ -8,6 +8,13 @@ export interface ReachNews {
   readonly hidden: number;
 }
 
+interface Link {
+  readonly id: number;
+  readonly connected: boolean;
+  /** Ticks since the peer's last message. A link to a peer that is cut off stays open for some seconds. */
+  readonly silentTicks?: number;
+}
+
 interface Peer {
   connected: boolean;
   /** The tick at which `connected` last changed. */
@@ -35,9 +42,9 @@ export class PeerReach {
   ) {}
 
   /** Returns the events due at this tick. Forgets peers that are not in `links`. */
-  look(tick: number, links: readonly { readonly id: number; readonly connected: boolean }[]): ReachNews[] {
+  look(tick: number, links: readonly Link[]): ReachNews[] {
     const news: ReachNews[] = [];
-    for (const { id, connected } of links) {
+    for (const { id, connected, silentTicks = 0 } of links) {
       const peer = this.peers.get(id) ?? this.begin(id, connected, tick);
       if (peer.connected !== connected) {
         if (connected && peer.reportedReachable && tick - peer.since > this.ticks.election) peer.hidden++;
@@ -45,7 +52,7 @@ export class PeerReach {
         peer.since = tick;
       }
       if (!this.isDue(peer, tick)) continue;
-      const lostAt = connected ? peer.lostAt : peer.since;
+      const lostAt = connected ? peer.lostAt : Math.min(peer.since, tick - silentTicks);
       news.push({
         id,
         reachable: connected,
@@ -54,7 +61,7 @@ export class PeerReach {
       });
       peer.hidden = 0;
       peer.reportedReachable = connected;
-      peer.lostAt = connected ? undefined : peer.since;
+      peer.lostAt = connected ? undefined : lostAt;
     }
     const present = new Set(links.map(({ id }) => id));
     for (const id of this.peers.keys()) if (!present.has(id)) this.peers.delete(id);

@@ -96,9 +96,13 @@ export class HistoryRecording {
   private recordReach(reach: PeerReach): void {
     const { context } = this;
     const configured = configuredIds(context.applied.confState);
-    const links = context.options.transport.links().filter(({ id }) => configured.has(id));
+    const { tickMs } = context.options.config;
+    const links = context.options.transport
+      .links()
+      .filter(({ id }) => configured.has(id))
+      .map(({ id, connected, lastSeenMs = 0 }) => ({ id, connected, silentTicks: Math.round(lastSeenMs / tickMs) }));
     for (const { id, reachable, ticks, hidden } of reach.look(context.ticks, links)) {
-      const duration = ticks === undefined ? '' : formatDuration(ticks * context.options.config.tickMs);
+      const duration = ticks === undefined ? '' : formatDuration(ticks * tickMs);
       const error = context.linkTo(id)?.error;
       const earlier = hidden === 0 ? '' : `; it had ${counted(hidden, 'more outage')} since its last event`;
       const state = reachable
