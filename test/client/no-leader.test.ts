@@ -36,6 +36,16 @@ test('a voter of another cluster or incarnation is reported as up, with the reas
   });
 });
 
+test('a voter that does not answer the client is listed with the node that hears it', () => {
+  const first = answer(1, 'ours', 1);
+  Object.assign(first.status, { links: [PeerLink.create({ id: 2, connected: true })] });
+  const silent = members.slice(1).map(({ address }) => ({ address, error: timeoutError(address, 'no') }));
+  expect(explainAbsence([first, ...silent], true).facts.slice(1)).toEqual([
+    'n2  10.0.0.2:7400  no answer in time, but n1 hears it',
+    'n3  10.0.0.3:7400  no answer in time',
+  ]);
+});
+
 test('a second recovery is not suggested while a survivor has only missed the plan of the first', () => {
   const hintWith = (clusterId: string) => explainAbsence([answer(1, 'ours', 2), answer(2, clusterId, 1)], true).hint;
   expect(hintWith('ours')).toBe('enough voters run, but in different incarnations: raftctl doctor');

@@ -80,6 +80,17 @@ test.each([
   await Promise.all([failure, write]);
 });
 
+test('a transfer whose target falls silent in its campaign reports the silence and the new election', async () => {
+  cluster.network.lose(MessageType.REQUEST_VOTE_RESPONSE, 3);
+  cluster.network.lose(MessageType.REQUEST_PRE_VOTE_RESPONSE, 2, 3);
+  cluster.network.lastSeenMs.set(3, 1400);
+  await expect(node(1).transferLeader(3, 10)).rejects.toMatchObject({
+    message: expect.stringContaining('outcome checked: node 1 was elected again'),
+    facts: expect.arrayContaining(['node 3: connected, last heard 1.4s ago']),
+    changed: 'yes',
+  });
+});
+
 test('a drain that fails behind uncommitted writes names them', async () => {
   delay(MessageType.APPEND_RESPONSE, 25, 1);
   const write = put(cluster.at(1), 'a');

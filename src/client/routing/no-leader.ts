@@ -1,5 +1,6 @@
 import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
+import { hears } from '../../base/limits.js';
 import {
   destroyedHint,
   judgeShortage,
@@ -197,7 +198,9 @@ function voterFacts({ voters, votersOutgoing }: ConfState, known: NodeStatus, pr
     }
     if (answer !== undefined) return `${name}  ${answer.address}  up, ${stateText(answer.status)}`;
     const probe = probes.find((candidate) => candidate.address === address);
-    return `${name}  ${address}  ${probe === undefined ? 'not asked' : whyMissing(probe, known)}`;
+    const hearer = answersOf(probes).find(({ status }) => hears(status, id));
+    const heard = hearer === undefined ? '' : `, but ${memberOf(hearer.status.id, known).name} hears it`;
+    return `${name}  ${address}  ${probe === undefined ? 'not asked' : whyMissing(probe, known)}${heard}`;
   });
 }
 

@@ -2,6 +2,7 @@ import { RaftctlError } from '../../base/errors.js';
 import { formatDuration } from '../../base/words.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
+import type { LinkStatus } from '../ports.js';
 import { backlogFacts, checkTarget, noSuccessorError, retryHint, successors, untilLinked } from './successors.js';
 
 /** Election timeouts that a transfer may take: one for the core's attempt, the rest to learn who was elected. */
@@ -152,11 +153,11 @@ interface Attempt {
 function timeoutError(context: NodeContext, { target, startedMs, oldTerm, wasAsked }: Attempt): RaftctlError {
   const { from, to, term, elapsedMs } = resultOf(context, startedMs);
   const elapsed = formatDuration(elapsedMs);
-  const outcome = to === 0 ? 'no leader is known' : `node ${to} is ${to === from ? 'still leader' : 'leader now'}`;
-  const link = context.linkTo(target);
+  const isSame = to === from && term === oldTerm;
+  const role = isSame ? 'is still leader' : to === from ? 'was elected again' : 'is leader now';
+  const outcome = to === 0 ? 'no leader is known' : `node ${to} ${role}`;
   // The caller's deadline does not end the transfer.
   const isRunning = context.core.raft.leadTransferee === target;
-  const isSame = to === from && term === oldTerm;
   // A frozen or cut-off target gets the request to campaign later.
   const mayCampaign = isSame && wasAsked;
   const ending = mayCampaign
@@ -166,11 +167,17 @@ function timeoutError(context: NodeContext, { target, startedMs, oldTerm, wasAsk
   return new RaftctlError('E_TRANSFER_TIMEOUT', `leadership transfer to node ${target} ${state}`, {
     facts: [
       `leader: ${to === 0 ? 'none known' : `node ${to}`}, term ${term}; before: node ${from}, term ${oldTerm}`,
-      `node ${target}: ${link?.connected ? 'connected' : link?.error || 'not connected'}`,
+      `node ${target}: ${linkText(context.linkTo(target))}`,
       ...backlogFacts(context),
       ...(isRunning ? ['to wait for the result next time, raise --timeout'] : []),
     ],
     changed: to === 0 || isRunning || mayCampaign ? 'unknown' : isSame ? 'no' : 'yes',
     hint: retryHint(target),
   });
+}
+
+/** A link stays open for some seconds after a cut, so only the last message shows the silence. */
+function linkText(link: LinkStatus | undefined): string {
+  if (!link?.connected) return link?.error || 'not connected';
+  return link.lastSeenMs === undefined ? 'connected' : `connected, last heard ${formatDuration(link.lastSeenMs)} ago`;
 }
