@@ -4,7 +4,7 @@ import { KvServiceService as Kv } from '../gen/raftctl/v1/kv.js';
 import { Consistency, type Session } from '../gen/raftctl/v1/proposal.js';
 import type * as register from '../gen/raftctl/v1/register.js';
 import { RegisterServiceService as Register } from '../gen/raftctl/v1/register.js';
-import { type Attempt, callLeader, callNearest, unary } from './routing/calls.js';
+import { type Attempt, callLeader, callNearest, sessionWrite, unary } from './routing/calls.js';
 import type { Method } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
 
@@ -118,8 +118,7 @@ export async function proposeOnce<Fields, Response>(
   };
   let response: Response | undefined;
   try {
-    const write = { idempotent: true, requestId: sessions.requestId };
-    response = await callLeader(context, attempt, write);
+    response = await callLeader(context, attempt, sessionWrite(context, sessions));
     return response;
   } finally {
     sessions.done(session, response !== undefined);

@@ -11,7 +11,7 @@ import type {
   Session,
 } from '../gen/raftctl/v1/proposal.js';
 import { Command, type CommandKind, ProposalServiceService as Proposals } from '../gen/raftctl/v1/proposal.js';
-import { callLeader, isTransient, retryHint } from './routing/calls.js';
+import { callLeader, isTransient, sessionWrite } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
 import type { Sessions } from './routing/sessions.js';
@@ -47,14 +47,14 @@ export async function* proposeStream(
 ): AsyncGenerator<BatchOutcome> {
   const sessions = context.sessions.lend();
   const batch = new Batch(sessions);
-  const write = { idempotent: true, requestId: sessions.requestId };
+  const write = sessionWrite(context, sessions);
   const filled = batch.fill(items);
   // An error of the input is thrown below, after the outcomes of the earlier items.
   filled.catch(() => {});
   const close = () => batch.close();
   context.signal?.addEventListener('abort', close);
   // Lets Ctrl-C show the request id between two polls too.
-  const unfinished = { hint: retryHint(write.requestId) };
+  const unfinished = { hint: write.hint };
   try {
     while (await batch.hasWork()) {
       context.unanswered.add(unfinished);

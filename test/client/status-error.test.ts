@@ -49,6 +49,11 @@ test('a connection that the server ends with an HTTP/2 error is lost, so its cal
   expect(fromStatus(reset, call)).toMatchObject({ code: 'E_CONN_REFUSED', changed: 'unknown', retryable: true });
 });
 
+test('a call that still waited for a connection when its channel was replaced has timed out unsent', () => {
+  const closed = failure(status.UNAVAILABLE, 'Channel closed before call started');
+  expect(fromStatus(closed, call)).toMatchObject({ code: 'E_CONN_TIMEOUT', changed: 'no', retryable: true });
+});
+
 test('a 502 of a proxy leaves the outcome unknown', () => {
   const bad = failure(status.UNAVAILABLE, 'Received HTTP status code 502');
   expect(fromStatus(bad, call)).toMatchObject({ code: 'E_CONN_REFUSED', changed: 'unknown', retryable: true });

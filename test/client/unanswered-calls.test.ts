@@ -2,12 +2,17 @@ import { once } from 'node:events';
 import { constants, createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { createClient } from '../../src/client/index.js';
+import { createClient as createLibraryClient } from '../../src/client/library/index.js';
 import { Connection } from '../../src/client/routing/connection.js';
+import { ClientContext } from '../../src/client/routing/context.js';
 import { Directory } from '../../src/client/routing/directory.js';
 import { toSettings } from '../../src/client/routing/options.js';
+import { probe } from '../../src/client/routing/survey.js';
 import { EtcdConnection } from '../../src/etcd/connection.js';
 import { MaintenanceService } from '../../src/gen/etcdserverpb/etcd.js';
 import { HealthService } from '../../src/gen/grpc/health/v1/health.js';
+import { errorOf, startTrio } from './fake-node.js';
 
 /** The real timer of grpc-js never fires with this timeout. The tests advance a fake clock instead. */
 const timeoutMs = 600_000;
@@ -67,6 +72,40 @@ test("a reset at the deadline is also a timeout for raftctl's own calls and stre
   await expect(call).rejects.toMatchObject(timedOut);
   const stream = node.serverStream(HealthService.watch, { service: '' }, performance.now() + timeoutMs);
   await expect(stream.next()).rejects.toMatchObject(timedOut);
+});
+
+test('a probe that loses its connection asks again, so that a silent node does not seem to hang up', async () => {
+  let calls = 0;
+  const address = await serve((stream) => (++calls === 1 ? stream.session?.destroy() : resetAfter(timeoutMs)(stream)));
+  const context = new ClientContext(toSettings({ endpoints: [address], dialTimeoutMs: timeoutMs }));
+  onTestFinished(() => context.close());
+  expect(await probe(context, address, context.dialDeadline())).toMatchObject({ error: timedOut });
+});
+
+/** Starts a cluster whose leader drops the connection after a long wait, so that two attempts use up a call's time. */
+async function droppingLate(method: 'get' | 'put') {
+  const nodes = await startTrio();
+  onTestFinished(() => nodes.forEach((node) => void node.stop()));
+  nodes[0].on(method, () => {
+    vi.advanceTimersByTime(0.6 * timeoutMs);
+    return 'lost';
+  });
+  return { endpoints: [nodes[0].address], timeoutMs };
+}
+
+test('a read whose connection breaks after a long wait names the timeout for pings', async () => {
+  const client = createClient(await droppingLate('get'));
+  onTestFinished(() => client.close());
+  expect((await errorOf(client.kv.get('key'))).hint).toContain('--dial-timeout');
+});
+
+test('the library does not promise that a write without an answer can be repeated', async () => {
+  const client = createLibraryClient(await droppingLate('put'));
+  onTestFinished(() => client.close());
+  expect(await errorOf(client.kv.put('key', '1'))).toMatchObject({
+    code: 'E_OUTCOME_UNKNOWN',
+    hint: 'a new call is a new write: read before you repeat it',
+  });
 });
 
 test.each([

@@ -55,7 +55,8 @@ export function createClient(options: ClientOptions): Client {
   if (options.token !== undefined && !/^[!-~]+$/.test(options.token)) {
     throw usageError('options.token must be ASCII text without spaces or line ends');
   }
-  return new Client(new Runner(new ClientContext(toSettings(options))));
+  const settings = toSettings(options, 'a new call is a new write: read before you repeat it');
+  return new Client(new Runner(new ClientContext(settings)));
 }
 
 /**
@@ -262,8 +263,8 @@ export class Client {
   }
 
   /**
-   * Closes all connections. Watches end, and other calls fail with E_STOPPED. Only an unanswered TCP or TLS handshake
-   * can then delay the exit of the process, because grpc-js cannot cancel it.
+   * Closes all connections. Watches end, and other calls fail with E_STOPPED. Only a handshake or unsent data
+   * for a silent machine can then delay the exit of the process, because grpc-js cannot cancel them.
    */
   close(): void {
     this.#runner.close();

@@ -1,12 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { mayBeOutdated } from '../../base/lost-quorum.js';
-import type { Connection, Method } from './connection.js';
+import { type Connection, type Method, pingTimeoutMs } from './connection.js';
 import type { ClientContext, UnansweredChange } from './context.js';
 import type { KnownLeader } from './directory.js';
 import { awaitLeader } from './lookout.js';
 import { readNearest } from './nearest.js';
 import { explainAbsence, isUnavailable, isUnconnected, unreachableLeader } from './no-leader.js';
+import type { Sessions } from './sessions.js';
+import { isDisconnect, seemsDown } from './status-error.js';
 import {
   errorAt,
   hasCluster,
@@ -32,7 +34,7 @@ export interface Write {
   /** Whether a retry is safe even if an earlier attempt was applied, and another caller has undone it since. */
   readonly idempotent: boolean;
   /** The hint for E_OUTCOME_UNKNOWN. Default: retry with `requestId`. */
-  readonly hint?: string;
+  readonly hint?: string | undefined;
   readonly requestId?: string | undefined;
 }
 
@@ -46,6 +48,7 @@ const roundMinMs = 100;
 const memberWaitMs = 1000;
 const backOffMinMs = 50;
 const backOffMaxMs = 800;
+const slowLineHint = 'for a large response on a slow line, raise --dial-timeout; otherwise: raftctl status';
 
 export function unary<Request, Response>(method: Method<Request, Response>, request: Request): Attempt<Response> {
   return (node, deadlineMs, signal) => node.unary(method, request, deadlineMs, signal);
@@ -95,8 +98,13 @@ export function isTransient({ retryable, code }: RaftctlError): boolean {
   return retryable || code === 'E_NOT_LEADER' || code === 'E_OUTCOME_UNKNOWN';
 }
 
+/** Describes a write with a session, which the cluster applies at most once. */
+export function sessionWrite({ settings }: ClientContext, { requestId }: Sessions): Write {
+  return { idempotent: true, requestId, hint: settings.unknownOutcomeHint ?? retryHint(requestId) };
+}
+
 /** How to repeat a write safely, if it has a request id. */
-export function retryHint(requestId: string | undefined): string | undefined {
+function retryHint(requestId: string | undefined): string | undefined {
   return requestId && `re-run the same command with --request-id ${requestId} (it is not applied twice)`;
 }
 
@@ -111,6 +119,8 @@ class Call<Result> implements UnansweredChange {
   #hasSuccessor = false;
   /** The last node that may have applied the write without responding. */
   #lostAt: string | undefined;
+  /** Whether a connection broke so late that a ping may have timed out behind the response. */
+  #brokeLate = false;
 
   constructor(
     private readonly context: ClientContext,
@@ -251,9 +261,11 @@ class Call<Result> implements UnansweredChange {
     context.signal?.throwIfAborted();
     if (write) context.unanswered.add(this);
     if (write?.idempotent === false) this.boundTo = address;
+    const sentMs = performance.now();
     try {
       return await this.attempt(connection, this.#deadlineMs, context.signal);
     } catch (thrown) {
+      this.#brokeLate ||= isDisconnect(thrown) && performance.now() - sentMs >= pingTimeoutMs;
       if (write && thrown instanceof RaftctlError && thrown.changed === 'unknown') this.#lostAt = address;
       if (this.#lostAt === undefined) context.unanswered.delete(this);
       throw thrown;
@@ -279,7 +291,9 @@ class Call<Result> implements UnansweredChange {
   /** Once the response to a write is lost, the outcome stays unknown even if a later attempt is refused. */
   #finalError(cause: RaftctlError): RaftctlError {
     if (cause.code === 'E_INTERNAL') return cause;
-    if (this.write === undefined) return cause.with({ changed: 'no' });
+    if (this.write === undefined) {
+      return cause.with({ changed: 'no', hint: this.#brokeLate && seemsDown(cause) ? slowLineHint : cause.hint });
+    }
     if (this.#lostAt === undefined) return cause;
     if (!cause.retryable && cause.changed !== 'unknown') {
       const facts = [...cause.facts, `an attempt before it was sent to ${this.#lostAt}, and its answer was lost`];

@@ -29,7 +29,7 @@ export interface Method<Request, Response> {
 const messageBytesMax = 16 * 1024 * 1024;
 
 /** A ping has this long for its response, or two dial timeouts if that is longer. */
-const pingTimeoutMs = 4000;
+export const pingTimeoutMs = 4000;
 
 /** Reconnects within 0.5 s after a node restarts, and detects a hung node within 6 s. */
 export const channelOptions: ChannelOptions = {

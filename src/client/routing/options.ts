@@ -53,9 +53,12 @@ const defaultDialTimeoutMs = 2000;
 
 export type Settings = ReturnType<typeof toSettings>;
 
-/** Fills in the defaults. */
-export function toSettings(options: ClientOptions) {
+/**
+ * Fills in the defaults.
+ * @param unknownOutcomeHint replaces the advice to repeat a command with its request id
+ */
+export function toSettings(options: ClientOptions, unknownOutcomeHint?: string) {
   const dialTimeoutMs = options.dialTimeoutMs ?? defaultDialTimeoutMs;
   const { timeoutMs = defaultTimeoutMs, discover = true } = options;
-  return { ...options, timeoutMs, dialTimeoutMs, discover };
+  return { ...options, timeoutMs, dialTimeoutMs, discover, unknownOutcomeHint };
 }

@@ -67,6 +67,11 @@ export function disconnectError(message: string): RaftctlError {
   return new RaftctlError('E_CONN_REFUSED', message, { changed: 'unknown', retryable: true });
 }
 
+/** Whether this is a `disconnectError`. */
+export function isDisconnect(thrown: unknown): boolean {
+  return thrown instanceof RaftctlError && thrown.code === 'E_CONN_REFUSED' && thrown.changed === 'unknown';
+}
+
 function truncate(text: string): string {
   return text.length <= textCharsMax ? text : `${text.slice(0, textCharsMax)}…`;
 }
@@ -111,6 +116,8 @@ function fromBareStatus(code: status, details: string, call: FailedCall): Raftct
   if (code === status.UNAVAILABLE && /No connection established|Name resolution failed/.test(details)) {
     return connectError(details, address, secured);
   }
+  // `Connection` closes a channel that has not connected for a while.
+  if (details === 'Channel closed before call started') return timeoutError(address, 'no');
   // grpc-js reports INTERNAL if the server closes the connection with an HTTP/2 error.
   if (code === status.UNAVAILABLE || code === status.CANCELLED || details.startsWith('Received RST_STREAM')) {
     return disconnectError(`the connection to ${address} was lost`);
@@ -184,8 +191,8 @@ export function seemsDown({ code }: RaftctlError): boolean {
 }
 
 /** Whether a program took the connection and closed it. A node does that if it does not trust the certificate. */
-export function hasHungUp({ code, message, changed }: RaftctlError): boolean {
-  return code === 'E_CONN_REFUSED' && (changed === 'unknown' || message.includes(hungUp));
+export function hasHungUp(error: RaftctlError): boolean {
+  return isDisconnect(error) || (error.code === 'E_CONN_REFUSED' && error.message.includes(hungUp));
 }
 
 /** Whether this error may come from a running node that refuses the certificate of this client. */

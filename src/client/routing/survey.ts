@@ -9,6 +9,7 @@ import type { Member } from '../../gen/raftctl/v1/member.js';
 import type { Connection } from './connection.js';
 import type { ClientContext } from './context.js';
 import type { Directory, KnownLeader } from './directory.js';
+import { isDisconnect } from './status-error.js';
 
 /** The result of asking one address for its status. */
 export type Probe = Answer | { readonly address: string; readonly error: RaftctlError };
@@ -121,8 +122,22 @@ export function lookForLeader(context: ClientContext, deadlineMs: number): Promi
   return sharedSurvey(context, deadlineMs, 'leader', (seen) => locatesLeader(seen, context.directory));
 }
 
-/** Asks one address for its status, and updates the directory. */
+/**
+ * Asks one address for its status, and updates the directory. It asks again if the connection breaks, because the client
+ * itself drops a silent connection. That would look like a node that hangs up.
+ */
 export async function probe(
+  context: ClientContext,
+  address: string,
+  deadlineMs: number,
+  signal?: AbortSignal,
+): Promise<Probe> {
+  const first = await probeOnce(context, address, deadlineMs, signal);
+  const isFinal = isAnswer(first) || !isDisconnect(first.error) || signal?.aborted;
+  return isFinal ? first : probeOnce(context, address, deadlineMs, signal);
+}
+
+async function probeOnce(
   context: ClientContext,
   address: string,
   deadlineMs: number,
