@@ -124,7 +124,7 @@ describe('the history of a cluster', () => {
     await cluster.start(lost);
     await cluster.until(() => events(leader, EventType.HEALTH).length === 2 || undefined);
     expect(events(leader, EventType.HEALTH)).toMatchObject([
-      { text: expect.stringContaining('unreachable for 30.0s') },
+      { text: expect.stringMatching(/unreachable for 3\d\.\ds/) },
       { text: expect.stringMatching(/reachable again, after 3\d\.\ds$/) },
     ]);
   });

@@ -21,6 +21,13 @@ describe('a peer of the leader', () => {
     ]);
   });
 
+  it('is not blamed for a link that broke before this node led', () => {
+    const reach = new PeerReach(times, new Set());
+    const broken = [{ id: 2, connected: false, silentTicks: 5000 }];
+    reach.look(0, broken);
+    expect(reach.look(10, broken)).toMatchObject([{ reachable: false, ticks: 10 }]);
+  });
+
   it('causes no event for a shorter outage', () => {
     expect(watch((tick) => tick % 20 < 11, 1000)).toEqual([]);
   });

@@ -19,6 +19,8 @@ interface Peer {
   connected: boolean;
   /** The tick at which `connected` last changed. */
   since: number;
+  /** The tick of the last message before that change. Before any change, the tick at which this leader first looked. */
+  heardAt: number;
   reportedReachable: boolean;
   /** Start of the reported outage; undefined if an earlier leader reported it. */
   lostAt: number | undefined;
@@ -50,9 +52,10 @@ export class PeerReach {
         if (connected && peer.reportedReachable && tick - peer.since > this.ticks.election) peer.hidden++;
         peer.connected = connected;
         peer.since = tick;
+        peer.heardAt = tick - silentTicks;
       }
       if (!this.isDue(peer, tick)) continue;
-      const lostAt = connected ? peer.lostAt : Math.min(peer.since, tick - silentTicks);
+      const lostAt = connected ? peer.lostAt : peer.heardAt;
       news.push({
         id,
         reachable: connected,
@@ -75,7 +78,8 @@ export class PeerReach {
 
   private begin(id: number, connected: boolean, tick: number): Peer {
     const rate = new EventRate(this.ticks.minute);
-    const peer = { connected, since: tick, reportedReachable: !this.lost.has(id), lostAt: undefined, hidden: 0, rate };
+    const reportedReachable = !this.lost.has(id);
+    const peer = { connected, since: tick, heardAt: tick, reportedReachable, lostAt: undefined, hidden: 0, rate };
     this.peers.set(id, peer);
     return peer;
   }
