@@ -96,7 +96,7 @@ async function droppingLate(method: 'get' | 'put') {
 test('a read whose connection breaks after a long wait names the timeout for pings', async () => {
   const client = createClient(await droppingLate('get'));
   onTestFinished(() => client.close());
-  expect((await errorOf(client.kv.get('key'))).hint).toContain('--dial-timeout');
+  expect((await errorOf(client.kv.get('key'))).facts.join()).toContain('needs a longer dial timeout');
 });
 
 test('the library does not promise that a write without an answer can be repeated', async () => {

@@ -48,7 +48,9 @@ const roundMinMs = 100;
 const memberWaitMs = 1000;
 const backOffMinMs = 50;
 const backOffMaxMs = 800;
-const slowLineHint = 'for a large response on a slow line, raise --dial-timeout; otherwise: raftctl status';
+/** Not a hint, because a cut breaks a connection in the same way. */
+const lateBreakFact =
+  'a connection broke after a long wait; a large response on a slow line needs a longer dial timeout';
 
 export function unary<Request, Response>(method: Method<Request, Response>, request: Request): Attempt<Response> {
   return (node, deadlineMs, signal) => node.unary(method, request, deadlineMs, signal);
@@ -119,7 +121,7 @@ class Call<Result> implements UnansweredChange {
   #hasSuccessor = false;
   /** The last node that may have applied the write without responding. */
   #lostAt: string | undefined;
-  /** Whether a connection broke so late that a ping may have timed out behind the response. */
+  /** Whether a connection broke so late that a ping may have timed out during a long response. */
   #brokeLate = false;
 
   constructor(
@@ -292,7 +294,8 @@ class Call<Result> implements UnansweredChange {
   #finalError(cause: RaftctlError): RaftctlError {
     if (cause.code === 'E_INTERNAL') return cause;
     if (this.write === undefined) {
-      return cause.with({ changed: 'no', hint: this.#brokeLate && seemsDown(cause) ? slowLineHint : cause.hint });
+      const facts = this.#brokeLate && seemsDown(cause) ? [...cause.facts, lateBreakFact] : cause.facts;
+      return cause.with({ facts, changed: 'no' });
     }
     if (this.#lostAt === undefined) return cause;
     if (!cause.retryable && cause.changed !== 'unknown') {
