@@ -82,7 +82,7 @@ test('a probe that loses its connection asks again, so that a silent node does n
   expect(await probe(context, address, context.dialDeadline())).toMatchObject({ error: timedOut });
 });
 
-/** Starts a cluster whose leader drops the connection after a long wait, so that two attempts use up a call's time. */
+/** Starts a cluster whose leader drops each call after a long wait. Two attempts use up the timeout. */
 async function droppingLate(method: 'get' | 'put') {
   const nodes = await startTrio();
   onTestFinished(() => nodes.forEach((node) => void node.stop()));
@@ -93,7 +93,7 @@ async function droppingLate(method: 'get' | 'put') {
   return { endpoints: [nodes[0].address], timeoutMs };
 }
 
-test('a read whose connection breaks after a long wait names the timeout for pings', async () => {
+test('a read whose connection breaks after a long wait names the dial timeout', async () => {
   const client = createClient(await droppingLate('get'));
   onTestFinished(() => client.close());
   expect((await errorOf(client.kv.get('key'))).facts.join()).toContain('needs a longer dial timeout');

@@ -48,7 +48,7 @@ const roundMinMs = 100;
 const memberWaitMs = 1000;
 const backOffMinMs = 50;
 const backOffMaxMs = 800;
-/** Not a hint, because a cut breaks a connection in the same way. */
+/** A cut causes a late break too, so this must not replace the error's hint. */
 const lateBreakFact =
   'a connection broke after a long wait; a large response on a slow line needs a longer dial timeout';
 
@@ -121,7 +121,7 @@ class Call<Result> implements UnansweredChange {
   #hasSuccessor = false;
   /** The last node that may have applied the write without responding. */
   #lostAt: string | undefined;
-  /** Whether a connection broke so late that a ping may have timed out during a long response. */
+  /** Whether an attempt lost its connection after it had waited for at least the ping timeout. */
   #brokeLate = false;
 
   constructor(

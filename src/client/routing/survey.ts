@@ -123,8 +123,8 @@ export function lookForLeader(context: ClientContext, deadlineMs: number): Promi
 }
 
 /**
- * Asks one address for its status, and updates the directory. It asks again if the connection breaks, because the client
- * itself drops a silent connection. That would look like a node that hangs up.
+ * Asks one address for its status, and updates the directory. Asks once more if the connection breaks. Otherwise a
+ * silent node would seem to hang up when the client's own ping times out.
  */
 export async function probe(
   context: ClientContext,

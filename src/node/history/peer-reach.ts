@@ -19,7 +19,7 @@ interface Peer {
   connected: boolean;
   /** The tick at which `connected` last changed. */
   since: number;
-  /** The tick of the last message before that change. Before any change, the tick at which this leader first looked. */
+  /** The tick of the last message before that change. It starts at the first look, so earlier silence is ignored. */
   heardAt: number;
   reportedReachable: boolean;
   /** Start of the reported outage; undefined if an earlier leader reported it. */
