@@ -9,8 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 
-const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-if (major < 20 || (major === 20 && minor < 19)) stop(`raftctl needs Node 20.19 or newer; this is ${process.version}`);
+if (Number.parseInt(process.versions.node, 10) < 26) stop(`raftctl needs Node 26 or newer; this is ${process.version}`);
 
 const lock = digest(readFileSync('package-lock.json'), process.version);
 once('installing packages', 'node_modules/.raftctl-installed', lock, () => {

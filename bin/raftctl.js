@@ -5,6 +5,14 @@ const { enableCompileCache } = require('node:module');
 const { userInfo } = require('node:os');
 const { dirname, join } = require('node:path');
 
+// npm only warns about the version. On an older Node, a node could start and then fail while it serves.
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  process.stderr.write(
+    `error: raftctl needs Node 26 or newer; this is Node ${process.versions.node}\n` +
+      `hint: install Node 26, and put it before ${process.execPath} in PATH\n`,
+  );
+  process.exit(1);
+}
 // Without a listener, this signal opens Node's debugger to every user of the machine.
 process.on('SIGUSR1', () => {});
 // PID 1, as in a container, gets these signals only if it handles them. Any other handler takes precedence.
@@ -29,12 +37,12 @@ if (!existsSync(join(root, 'dist/bundle/src/cli/program.cjs'))) {
   process.stderr.write(`error: raftctl is not built yet\nhint: run "npm run build" in ${root}\n`);
   process.exit(1);
 }
-if (enableCompileCache !== undefined) keepCompiledCode();
+keepCompiledCode();
 void require('../dist/bundle/src/cli/program.cjs').runProgram(root);
 
 /**
- * Node 22.1 and later can cache compiled code between runs. The cache is in the home from the passwd entry, because
- * under sudo HOME may belong to another user. If there is no safe folder, the program runs without a cache.
+ * Caches compiled code between runs. The cache is in the home from the passwd entry, because under sudo HOME may
+ * belong to another user. If there is no safe folder, the program runs without a cache.
  */
 function keepCompiledCode() {
   try {

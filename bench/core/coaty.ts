@@ -121,7 +121,7 @@ class CoatyCluster {
   }
 
   #settle(): void {
-    for (let busy = true; busy; ) {
+    for (let busy = true; busy;) {
       busy = false;
       const sent: CoatyMessage[] = [];
       for (const { node, storage } of this.#members.values()) {

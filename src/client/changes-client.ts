@@ -165,7 +165,7 @@ export function isMissingAddress(thrown: unknown): thrown is RaftctlError {
 
 /** Polls with dry runs, which leave no audit records. Returns whether the addresses have arrived. */
 async function awaitAddresses(context: ClientContext, request: member.ChangeMembersRequest, signal?: AbortSignal) {
-  for (const untilMs = performance.now() + announcementWaitMs; performance.now() < untilMs; ) {
+  for (const untilMs = performance.now() + announcementWaitMs; performance.now() < untilMs;) {
     await sleep(announcementPollMs);
     const isMissing = await planChange(context, { ...request, dryRun: true })
       .next()

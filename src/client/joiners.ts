@@ -105,7 +105,7 @@ async function checkSeeds(context: ClientContext, first: NodeStatus, clusterId: 
   const { timeoutMs } = context.settings;
   const limitMs = timeoutMs < defaultTimeoutMs ? timeoutMs : Infinity;
   const startMs = performance.now();
-  for (let status = first; status.seeds.length > 0 && status.seedClusterId !== clusterId; ) {
+  for (let status = first; status.seeds.length > 0 && status.seedClusterId !== clusterId;) {
     const hasTried = (status.seedClusterId ?? status.joinError) !== undefined;
     if (performance.now() - startMs > Math.min(limitMs, hasTried ? announcementWaitMs : silentSeedsWaitMs)) {
       throw seedError({ ...status, address }, await viewCluster(context));

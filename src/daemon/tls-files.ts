@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
-import { Duplex, PassThrough } from 'node:stream';
+import { duplexPair } from 'node:stream';
 import {
   checkServerIdentity,
   connect,
@@ -80,7 +80,7 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
  * OpenSSL judge key usages, path lengths and extensions.
  */
 export async function handshakeProblem({ ca, cert, key, dialContext }: TlsMaterial): Promise<string | undefined> {
-  const [up, down] = [new PassThrough(), new PassThrough()];
+  const [accepted, socket] = duplexPair();
   const server = createServer({ ca, cert, key, requestCert: true, rejectUnauthorized: false });
   const asClient = new Promise<string | undefined>((resolve) => {
     server.on('tlsClientError', ({ message }) => resolve(`as a client: ${message}`));
@@ -88,8 +88,7 @@ export async function handshakeProblem({ ca, cert, key, dialContext }: TlsMateri
       resolve(authorized ? undefined : `as a client: ${authorizationError}`),
     );
   });
-  server.emit('connection', Duplex.from({ readable: up, writable: down }));
-  const socket = Duplex.from({ readable: down, writable: up });
+  server.emit('connection', accepted);
   const client = connect({ socket, secureContext: dialContext, checkServerIdentity: () => undefined });
   const asServer = new Promise<string | undefined>((resolve) => {
     client.on('error', ({ message }) => resolve(`as a server: ${message}`));

@@ -174,7 +174,7 @@ export class RaftLog {
   ): void {
     const { failure } = this;
     try {
-      for (let next = low; next < high; ) {
+      for (let next = low; next < high;) {
         const page = this.slice(next, high, pageBytes, context);
         if (!visit(page)) return;
         next += page.length;

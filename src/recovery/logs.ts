@@ -25,7 +25,7 @@ export function holdsCommitted(node: CollectedNode, other: CollectedNode): boole
 
 /** The end of `log` from its first entry that `base` lacks or has with another term, or null. */
 export function droppedEntries(log: LogFacts, base: LogFacts): EntryRange | null {
-  for (let index = Math.max(log.truncatedIndex, base.truncatedIndex) + 1; index <= log.last; ) {
+  for (let index = Math.max(log.truncatedIndex, base.truncatedIndex) + 1; index <= log.last;) {
     const own = log.ranges.find(({ first, last }) => index >= first && index <= last);
     const theirs = base.ranges.find(({ first, last }) => index >= first && index <= last);
     if (own === undefined) return null;

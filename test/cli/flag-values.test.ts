@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   parseAddressList,
@@ -24,8 +24,8 @@ function thrownBy(call: () => unknown): unknown {
 }
 
 describe('a set of ids', () => {
-  test('is read as written, in ascending order', () => {
-    fc.assert(
+  test('is read as written, in ascending order', async () => {
+    await fc.assert(
       fc.property(ids, (set) => {
         expect(parseIdSet(set.join(','))).toEqual([...set].sort((a, b) => a - b));
       }),
@@ -73,9 +73,9 @@ describe('a set of ids', () => {
     expect(thrownBy(() => parseIdSet(text))).toEqual(usage);
   });
 
-  test('is refused with any extra character', () => {
+  test('is refused with any extra character', async () => {
     const foreign = fc.string({ minLength: 1, maxLength: 1 }).filter((letter) => !/[0-9]/.test(letter));
-    fc.assert(
+    await fc.assert(
       fc.property(ids, foreign, fc.nat(), (set, letter, place) => {
         const text = set.join(',');
         const at = place % (text.length + 1);
@@ -87,8 +87,8 @@ describe('a set of ids', () => {
     );
   });
 
-  test('is refused if an id is listed twice', () => {
-    fc.assert(
+  test('is refused if an id is listed twice', async () => {
+    await fc.assert(
       fc.property(ids, fc.nat(), (set, pick) => {
         const twice = [...set, set[pick % set.length]];
         expect(thrownBy(() => parseIdSet(twice.join(',')))).toEqual(usage);

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createSecureServer } from 'node:http2';
+import { createSecureServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { describe, expect, test } from 'vitest';
@@ -24,7 +24,7 @@ async function listen(host: string) {
       done(null);
     },
   });
-  server.on('stream', (stream) => {
+  server.on('stream', (stream: ServerHttp2Stream) => {
     seen.calls++;
     stream.on('error', () => undefined).respond({ ':status': 404 }, { endStream: true });
   });

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createSecureServer } from 'node:http2';
+import { createSecureServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { expect, test } from 'vitest';
 import type { CertificateIdentity } from '../../src/base/certificate-identity.js';
@@ -17,7 +17,7 @@ const nodeOf = (clusterId: string): CertificateIdentity => ({ kind: 'node', clus
 async function startThief(identity: CertificateIdentity | undefined) {
   const tokens: unknown[] = [];
   const server = createSecureServer(authority.certify(identity));
-  server.on('stream', (stream, headers) => {
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
     tokens.push(headers.authorization);
     stream.on('error', () => undefined).respond({ ':status': 404 }, { endStream: true });
   });

@@ -1,5 +1,5 @@
 import { status } from '@grpc/grpc-js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type ErrorCode, ExitCode, errorCodes } from '../../src/base/error-codes.js';
 import { RaftctlError } from '../../src/base/errors.js';
@@ -63,8 +63,8 @@ describe('an error on the wire', () => {
     expect(exitsOf[sent(new RaftctlError(code, 'x')).code]).toContain(errorCodes[code].exit);
   });
 
-  test('stays well-formed and small, whatever the text', () => {
-    fc.assert(
+  test('stays well-formed and small, whatever the text', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: 'binary', maxLength: 3000 }),
         fc.array(fc.string({ unit: 'binary', maxLength: 1500 }), { maxLength: 20 }),

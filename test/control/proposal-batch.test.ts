@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { commandsMax, decodeProposalBatch } from '../../src/control/services/proposal-batch.js';
@@ -22,8 +22,8 @@ function only(bytes: readonly number[]) {
 }
 
 describe('proposals of a stream', () => {
-  it('decode to what the client encoded', () => {
-    fc.assert(
+  it('decode to what the client encoded', async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.array(proposal, { maxLength: 5 }), (firstTag, commands) => {
         const batch = decodeProposalBatch(ProposeStreamRequest.encode({ firstTag, commands }).finish());
         expect(batch.firstTag).toBe(firstTag);
@@ -32,7 +32,7 @@ describe('proposals of a stream', () => {
     );
   });
 
-  it('match the generated decoder after another command of the same client', () => {
+  it('match the generated decoder after another command of the same client', async () => {
     const first = Command.encode({
       kind: CommandKind.RAW,
       payload: Buffer.of(1),
@@ -43,7 +43,7 @@ describe('proposals of a stream', () => {
       byte: fc.nat({ max: 255 }),
       cut: fc.nat({ max: 3 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(mutated, ({ at, byte, cut }) => {
         const second = first.slice(0, first.length - cut);
         second[at] = byte;
@@ -90,8 +90,8 @@ describe('proposals of a stream', () => {
     );
   });
 
-  it('match the generated decoder for any bytes', () => {
-    fc.assert(
+  it('match the generated decoder for any bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const command = only([...bytes]);
         if (command === undefined || command instanceof RaftctlError) return;

@@ -1,6 +1,6 @@
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
 import { DATA_FORMAT } from '../../src/base/peer-facts.js';
@@ -127,7 +127,7 @@ describe('comparing two snapshot files', () => {
 
   test('agrees with a comparison in memory', async () => {
     const state = fc.dictionary(fc.stringMatching(/^[a-f]{1,2}$/), fc.constantFrom('1', '2'), { maxKeys: 20 });
-    const property = fc.asyncProperty(state, state, async (before, after) => {
+    const property = fc.property(state, state, async (before, after) => {
       const expected = [...new Set([...Object.keys(before), ...Object.keys(after)])].sort().flatMap((key) => {
         const isSameVersion = Object.keys(before).indexOf(key) === Object.keys(after).indexOf(key);
         if (before[key] === after[key] && isSameVersion) return [];

@@ -8,7 +8,7 @@ const folder = temporaryFolder();
 afterAll(() => folder.remove());
 
 /**
- * Runs a command as a user with this home. Stubs the compile cache, which older versions of Node lack.
+ * Runs a command as a user with this home. Stubs the compile cache, to see its folder.
  * @returns the folder that the cache was enabled with; undefined if it was not enabled
  */
 function cacheFolder(home: string): string | undefined {

@@ -71,7 +71,7 @@ export async function localPairs(address: string): Promise<Map<string, KvPair>> 
   const client = new PlainClient(address);
   const pairs = new Map<string, KvPair>();
   try {
-    for (let after = '', more = true; more; ) {
+    for (let after = '', more = true; more;) {
       const request = { prefix: '', after, consistency: 'CONSISTENCY_LOCAL' };
       const page = await client.call<{ pairs: KvPair[]; more: boolean }>('raftctl.v1.KvService', 'List', request);
       for (const pair of page.pairs) pairs.set(pair.key, pair);

@@ -41,7 +41,7 @@ async function start(ids: number[], options: Partial<DaemonOptions> = {}) {
 function reader<Request, Response>(stream: ClientDuplexStream<Request, Response>): () => Promise<Response> {
   const responses = on(stream, 'data');
   afterThisTest(() => stream.on('error', () => {}).cancel());
-  return async () => (await responses.next()).value[0];
+  return async () => (await responses.next()).value?.[0];
 }
 
 async function watch(client: WatchClient, key: string) {

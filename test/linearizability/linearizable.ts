@@ -62,7 +62,7 @@ class Search {
     const stack: { readonly end: End; readonly state: RegisterState }[] = [];
     let state = ABSENT;
     let next = this.#head.after;
-    for (let trials = 0; this.#left > 0; ) {
+    for (let trials = 0; this.#left > 0;) {
       if (next === undefined) return 'no';
       if (next.isCall) {
         if (++trials > trialsMax) return 'unknown';

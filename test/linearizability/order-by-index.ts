@@ -77,7 +77,7 @@ class OrderByIndex {
     const { call, answer } = this.#answered[at] as Operation;
     let end = at + 1;
     if (call.f === 'read') return end;
-    for (let next = this.#answered[end]; next?.answer?.index === answer?.index && next?.call.f !== 'read'; )
+    for (let next = this.#answered[end]; next?.answer?.index === answer?.index && next?.call.f !== 'read';)
       next = this.#answered[++end];
     return end;
   }

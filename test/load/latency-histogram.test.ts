@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LatencyHistogram } from '../../src/load/index.js';
 
@@ -9,8 +9,8 @@ const histogramOf = (latenciesMs: readonly number[]) => {
 };
 const latencies = fc.array(fc.double({ min: 0.001, max: 1e6, noNaN: true }), { minLength: 1, maxLength: 200 });
 
-test('every percentile is within 1 % of what sorting would give', () => {
-  fc.assert(
+test('every percentile is within 1 % of what sorting would give', async () => {
+  await fc.assert(
     fc.property(latencies, fc.double({ min: 0, max: 1, noNaN: true }), (latenciesMs, share) => {
       const sorted = [...latenciesMs].sort((a, b) => a - b);
       const exact = sorted[Math.max(1, Math.ceil(share * sorted.length)) - 1] ?? 0;
@@ -20,8 +20,8 @@ test('every percentile is within 1 % of what sorting would give', () => {
   );
 });
 
-test('merging and a JSON round trip lose nothing', () => {
-  fc.assert(
+test('merging and a JSON round trip lose nothing', async () => {
+  await fc.assert(
     fc.property(latencies, latencies, (first, second) => {
       const merged = histogramOf(first);
       merged.merge(LatencyHistogram.fromJSON(JSON.parse(JSON.stringify(histogramOf(second)))));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ConfChangeV2, ConfState } from '../../src/gen/raft/v1/raft.js';
 import { ChangePhase, ChangeRecord, ChangeResult, PromoteWhen } from '../../src/gen/raftctl/v1/member.js';
@@ -220,8 +220,8 @@ describe('steps from any configuration to any other', () => {
       learners: everybody.filter((id) => all[id - 1] === 'learner'),
     }));
 
-  it('end at the target; an abort ends at the start, or at the target if it is too late', () => {
-    fc.assert(
+  it('end at the target; an abort ends at the start, or at the target if it is too late', async () => {
+    await fc.assert(
       fc.property(places, places, fc.nat(12), fc.boolean(), (now, target, abortAfter, staysJoint) => {
         fc.pre(JSON.stringify(now) !== JSON.stringify(target));
         const peers = everybody.filter((id) => ![...now.voters, ...now.learners].includes(id));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { majority } from '../../src/base/majority.js';
 import { minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets, voterSets } from '../../src/membership/index.js';
@@ -126,7 +126,7 @@ describe('compared with brute force', () => {
     expect(compared).toBe(6914);
   });
 
-  it('joint configurations of up to 7 nodes, named at random', () => {
+  it('joint configurations of up to 7 nodes, named at random', async () => {
     const half = fc.integer({ min: 1, max: 127 });
     const property = fc.property(half, half, fc.integer({ min: 0, max: 127 }), (outgoing, incoming, live) => {
       agrees([outgoing, incoming], live);
@@ -134,12 +134,12 @@ describe('compared with brute force', () => {
         tolerance([idsOf(outgoing), idsOf(incoming)], new Set(idsOf(live))) !== STOPPED,
       );
     });
-    fc.assert(property, { numRuns: 5000 });
+    await fc.assert(property, { numRuns: 5000 });
   });
 
-  it('losing a minimal cut stops writes, and losing all but one of its nodes does not', () => {
+  it('losing a minimal cut stops writes, and losing all but one of its nodes does not', async () => {
     const half = fc.integer({ min: 1, max: 127 });
-    fc.assert(
+    await fc.assert(
       fc.property(half, half, (outgoing, incoming) => {
         for (const cut of minimalCuts([idsOf(outgoing), idsOf(incoming)], new Set(idsOf(127)))) {
           expect(writes([outgoing, incoming], 127 & ~bitsOf(cut))).toBe(false);

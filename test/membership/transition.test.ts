@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ConfChangeTransition, type ConfChangeV2, type ConfState } from '../../src/gen/raft/v1/raft.js';
 import type { PlannedChange } from '../../src/membership/index.js';
@@ -141,10 +141,10 @@ describe('carried out by the core', () => {
     expect(carriedOut).toBe(65 * 65);
   });
 
-  it('so do plans of up to 7 nodes drawn at random, and those that stay joint', () => {
+  it('so do plans of up to 7 nodes drawn at random, and those that stay joint', async () => {
     const place = fc.constantFrom('voter' as const, 'learner' as const, 'nowhere' as const);
     const places = fc.array(place, { minLength: 7, maxLength: 7 }).filter(hasVoter);
-    fc.assert(
+    await fc.assert(
       fc.property(places, places, fc.boolean(), (from, to, explicitLeave) => {
         fc.pre(!explicitLeave || JSON.stringify(from) !== JSON.stringify(to));
         carryOut(from, to, explicitLeave);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { RaftctlError } from '../../src/base/errors.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
@@ -107,14 +107,14 @@ describe('proposals that share an entry', () => {
     expect(log.describe([raw('a', 4), raw('a', 5), raw('a', 6)])).toBe('raw a#4, and 2 more (client "a" #4 to #6)');
   });
 
-  it('are applied once each, however their client groups them when it sends them again', () => {
+  it('are applied once each, however their client groups them when it sends them again', async () => {
     const attempt = fc.record({
       client: fc.constantFrom('a', 'b'),
       from: fc.integer({ min: 1, max: 20 }),
       count: fc.integer({ min: 1, max: 8 }),
       lowestPending: fc.integer({ min: 0, max: 20 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(attempt, { maxLength: 60 }), (attempts) => {
         const log = new Log();
         const answers = new Map<string, ProposalResult>();
@@ -166,9 +166,9 @@ describe('proposals that share an entry', () => {
     expect(log.keyspace.size).toBe(fresh.keyspace.size);
   });
 
-  it('are forgotten like the single proposals between them, in whatever order they came', () => {
+  it('are forgotten like the single proposals between them, in whatever order they came', async () => {
     const runs = fc.array(fc.record({ from: fc.integer({ min: 1, max: 120 }), count: fc.integer({ min: 1, max: 5 }) }));
-    fc.assert(
+    await fc.assert(
       fc.property(runs, fc.integer({ min: 1, max: 130 }), (proposed, lowest) => {
         const log = new Log();
         log.propose([raw('a', 1)]);

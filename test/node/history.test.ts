@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { ControlCommand, ControlResult } from '../../src/gen/raftctl/v1/control.js';
@@ -78,11 +78,11 @@ describe('the history of a cluster', () => {
     expect(kept).toEqual([' unreachable', 'ops member remove', 'eve snapshot save']);
   }, 30_000);
 
-  it('is a function of the log: numbers ascend, are unique, and none is below its entry', () => {
+  it('is a function of the log: numbers ascend, are unique, and none is below its entry', async () => {
     const entries = fc.array(
       fc.record({ gap: fc.integer({ min: 1, max: 5 }), events: fc.integer({ max: 4, min: 0 }) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(entries, (log) => {
         const [left, right] = [new MemoryKeyspace(), new MemoryKeyspace()];
         const given: number[] = [];

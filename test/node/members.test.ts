@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
@@ -176,8 +176,8 @@ describe('every replica', () => {
   const ids = fc.subarray([1, 2, 3, 4, 5]);
   const change = fc.record({ voters: ids, votersOutgoing: ids, learners: ids, named: ids, atMs: fc.nat(9) });
 
-  it('has the same members and tombstones, also after installing a snapshot', () => {
-    fc.assert(
+  it('has the same members and tombstones, also after installing a snapshot', async () => {
+    await fc.assert(
       fc.property(fc.array(change, { minLength: 1, maxLength: 12 }), fc.nat(11), (changes, cut) => {
         const carry = (table: Table, from: number, to: number) => {
           for (const [at, { voters, votersOutgoing, learners, named, atMs }] of changes.entries()) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { EventRate, PeerReach, type ReachNews } from '../../src/node/history/peer-reach.js';
 
@@ -50,8 +50,8 @@ describe('a peer of the leader', () => {
     ]);
   });
 
-  it('has every outage reported or counted within the rate limit, whatever the link does', () => {
-    fc.assert(
+  it('has every outage reported or counted within the rate limit, whatever the link does', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 80 }), { minLength: 1, maxLength: 200 }), (spans) => {
         const links = spans.flatMap((span, i) => Array.from({ length: span }, () => i % 2 === 0));
         const told = watch((tick) => links[tick] ?? true, links.length + times.minute + 1);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
@@ -62,8 +62,8 @@ describe('proposals that wait for their entry', () => {
     expect(told).toEqual([reason]);
   });
 
-  it('know their own contexts for all node ids', () => {
-    fc.assert(
+  it('know their own contexts for all node ids', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), fc.nat(), (nodeId, nonce) => {
         const pending = new PendingProposals(nodeId, nonce);
         const contexts = [pending.add([queued()]), pending.add([queued()])];

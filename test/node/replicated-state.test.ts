@@ -1,5 +1,5 @@
 import { BinaryWriter } from '@bufbuild/protobuf/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
@@ -102,8 +102,8 @@ describe('replicated state', () => {
     expect(state.describe(data)).not.toBe('');
   });
 
-  it('throws only for entries of a newer version, and describes any bytes', () => {
-    fc.assert(
+  it('throws only for entries of a newer version, and describes any bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (data) => {
         try {
           const outcome = state.apply(new MemoryKeyspace(), at(5, 1), data).outcomes[0];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CLIENT_ID_BYTES_MAX } from '../../src/base/limits.js';
 import type { Session } from '../../src/gen/raftctl/v1/proposal.js';
@@ -169,8 +169,8 @@ describe('however clients retry', () => {
     lowestPending: fc.integer({ min: 0, max: 12 }),
   });
 
-  it('each sequence is applied at most once, and always returns the same result', () => {
-    fc.assert(
+  it('each sequence is applied at most once, and always returns the same result', async () => {
+    await fc.assert(
       fc.property(fc.array(attempt, { maxLength: 120 }), (attempts) => {
         const log = new Log();
         const answers = new Map<string, { index: number; result: Uint8Array }>();
@@ -189,11 +189,11 @@ describe('however clients retry', () => {
     );
   });
 
-  it('a client that still waits for all of its answers has every proposal applied exactly once', () => {
+  it('a client that still waits for all of its answers has every proposal applied exactly once', async () => {
     const sequences = [1, 2, 3, 4, 5, 6, 7, 8];
     const deliveries = [...sequences, ...sequences, ...sequences];
     const order = fc.shuffledSubarray(deliveries, { minLength: deliveries.length });
-    fc.assert(
+    await fc.assert(
       fc.property(order, (order) => {
         const log = new Log();
         for (const sequence of order) log.propose('a', sequence, 1);
@@ -202,8 +202,8 @@ describe('however clients retry', () => {
     );
   });
 
-  it('equal logs make equal tables, and the table never grows past its limits', () => {
-    fc.assert(
+  it('equal logs make equal tables, and the table never grows past its limits', async () => {
+    await fc.assert(
       fc.property(fc.array(attempt, { maxLength: 80 }), fc.integer({ min: 1, max: 3 }), (attempts, sessionsMax) => {
         const [left, right] = [new Log(sessionsMax), new Log(sessionsMax)];
         for (const { client, sequence, lowestPending } of attempts) {

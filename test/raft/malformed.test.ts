@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { EntryType, type Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
@@ -186,8 +186,8 @@ function committedEntries({ node: { raft } }: Peer): (string | undefined)[] {
 describe('arbitrary messages', () => {
   test.each(['follower', 'leader', 'candidate'])(
     'a %s takes it, ignores it or refuses it, and its invariants hold',
-    (role) => {
-      fc.assert(
+    async (role) => {
+      await fc.assert(
         fc.property(fc.array(aMessage, { maxLength: 12 }), (messages) => {
           const network = Network.ofVoters(3, { piggybackCommit: true, checkQuorum: role === 'leader' });
           network.campaign(role === 'leader' ? 2 : 1);

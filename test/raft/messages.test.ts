@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Entry, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
@@ -21,8 +21,8 @@ const anEntry = fc.record({
   context: fc.uint8Array({ maxLength: 20 }),
 });
 
-test('the size of an entry is known without encoding it', () => {
-  fc.assert(fc.property(anEntry, (entry) => entrySize(entry) === Entry.encode(entry).finish().length));
+test('the size of an entry is known without encoding it', async () => {
+  await fc.assert(fc.property(anEntry, (entry) => entrySize(entry) === Entry.encode(entry).finish().length));
 });
 
 test('the size is right for every varint length', () => {
@@ -43,8 +43,8 @@ test('a snapshot without metadata is empty', () => {
   expect([snapshotIndex(none), snapshotTerm(none)]).toEqual([0, 0]);
 });
 
-test('limitSize keeps the longest prefix that fits, and at least one entry', () => {
-  fc.assert(
+test('limitSize keeps the longest prefix that fits, and at least one entry', async () => {
+  await fc.assert(
     fc.property(fc.array(anEntry, { maxLength: 10 }), fc.nat(1000), (entries, maxBytes) => {
       const kept = limitSize(entries, maxBytes);
       expect(kept).toEqual(entries.slice(0, kept.length));
@@ -57,8 +57,8 @@ test('limitSize keeps the longest prefix that fits, and at least one entry', () 
   );
 });
 
-test('without a limit nothing is copied', () => {
-  fc.assert(fc.property(fc.array(anEntry), (entries) => limitSize(entries, NO_LIMIT) === entries));
+test('without a limit nothing is copied', async () => {
+  await fc.assert(fc.property(fc.array(anEntry), (entries) => limitSize(entries, NO_LIMIT) === entries));
 });
 
 test('message types are classified as local or as responses', () => {

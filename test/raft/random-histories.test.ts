@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ConfChangeTransition, type ConfChangeV2 } from '../../src/gen/raft/v1/raft.js';
 import { newConfChangeSingle } from '../../src/raft/conf-change.js';
@@ -111,9 +111,9 @@ const FOR_LEADERS: ReadonlySet<string> = new Set(['propose', 'change members', '
 
 test(
   'every invariant holds in random histories',
-  () => {
+  async () => {
     const reached: Reached = { terms: 0, committed: 0, joint: 0, snapshots: 0, reads: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(
         options,
         fc.boolean(),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type Entry, type Message, MessageType, type Snapshot } from '../../src/gen/raft/v1/raft.js';
 import { CompactedError, FatalRaftError } from '../../src/raft/errors.js';
@@ -146,11 +146,11 @@ describe('storage whose reads fail', () => {
     expect(node.ready().committedEntries.length).toBe(3);
   });
 
-  test('no Ready contains effects of a call in which a read failed', () => {
+  test('no Ready contains effects of a call in which a read failed', async () => {
     const reads = fc.constantFrom<Read>('firstIndex', 'term', 'entries', 'snapshot');
     const calls = fc.constantFrom('heartbeat answer', 'propose', 'transfer', 'tick', 'append');
     let failed = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(reads, calls, fc.boolean(), fc.nat(3), (read, call, compacted, readsBefore) => {
         const { network, storage } = leaderOnFailingStorage();
         if (compacted) network.peer(1).compact();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   ConfChangeTransition,
@@ -69,9 +69,9 @@ const step = fc.record({
   delivered: fc.boolean(),
 });
 
-test('a failed call leaves the node unchanged, in any state', () => {
+test('a failed call leaves the node unchanged, in any state', async () => {
   const failed = new Map<RaftErrorKind, number>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 5, maxLength: 60 }), (steps) => {
       const network = Network.of(
         { voters: [1, 2, 3] },

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Entry, Snapshot } from '../../src/gen/raft/v1/raft.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
@@ -91,12 +91,12 @@ describe('the unstable tail of the log', () => {
     expect(unstable.offset).toBe(10);
   });
 
-  test('behaves like an array of entries for any sequence of calls', () => {
+  test('behaves like an array of entries for any sequence of calls', async () => {
     const step = fc.oneof(
       fc.record({ kind: fc.constant('append' as const), back: fc.nat(6), count: fc.integer({ min: 1, max: 600 }) }),
       fc.record({ kind: fc.constant('stable' as const), part: fc.double({ min: 0, max: 1, noNaN: true }) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const unstable = new Unstable(10);
         let model: Entry[] = [];

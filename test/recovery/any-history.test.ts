@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { planRecovery } from '../../src/recovery/index.js';
@@ -128,9 +128,9 @@ function lastTerm({ terms }: ModelNode): number {
 }
 
 describe('after any history', () => {
-  test('the base holds every entry that a survivor knows to be committed', () => {
+  test('the base holds every entry that a survivor knows to be committed', async () => {
     let furthestWasWrong = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(3, 4, 5, 6, 7), history, fc.nat(127), (size, events, kept) => {
         const model = new Model(size);
         for (const event of events) model.happens(event);
@@ -182,9 +182,9 @@ describe('whether a quorum is left', () => {
     }
   });
 
-  test('and for joint ones', () => {
+  test('and for joint ones', async () => {
     const mask = fc.integer({ min: 1, max: 127 });
-    fc.assert(
+    await fc.assert(
       fc.property(mask, mask, mask, (incoming, outgoing, alive) => {
         const [into, out, left] = [idsOf(incoming), idsOf(outgoing), idsOf(alive)];
         expect(isRefused(into, out, left)).toBe(majorityIn(into, left) && majorityIn(out, left));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { contentDigest, planRecovery, type RecoveryRequest } from '../../src/recovery/index.js';
@@ -277,8 +277,8 @@ describe('the incarnation that a plan leads to', () => {
     );
   });
 
-  test('always grows, and fits the wire for 65535 recoveries', () => {
-    fc.assert(
+  test('always grows, and fits the wire for 65535 recoveries', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 2 ** 32 - 1 - 2 ** 16 }), (before) => {
         const plan = planRecovery([survivor(1, before)], request([2, 3, 4, 5]));
         expect(plan.incarnation.before).toBe(before);

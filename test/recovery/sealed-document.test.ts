@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { openDocument, planRecovery, sealDocument } from '../../src/recovery/index.js';
@@ -13,8 +13,8 @@ test('a sealed document is read back, whatever its white space', () => {
   expect(sha256).toMatch(/^[0-9a-f]{64}$/);
 });
 
-test('a file that was changed in any place is refused', () => {
-  fc.assert(
+test('a file that was changed in any place is refused', async () => {
+  await fc.assert(
     fc.property(fc.nat(text.length - 1), fc.constantFrom('0', 'x', '"', ' ', ''), (at, piece) => {
       const changed = text.slice(0, at) + piece + text.slice(at + 1);
       const meansTheSame = (() => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { KeyValue, ResponseOp } from '../../src/gen/etcdserverpb/etcd.js';
 import { readEvents } from '../../src/state-machine/index.js';
@@ -105,7 +105,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.constant('revoke' as const) },
 );
 
-it('has the history of a store that copies itself at each revision, and leaves nothing after a compaction', () => {
+it('has the history of a store that copies itself at each revision, and leaves nothing after a compaction', async () => {
   const property = fc.property(fc.array(step, { minLength: 15, maxLength: 40 }), (steps) => {
     const [kv, model] = [new Replica(), new Model()];
     const grant = () => kv.command({ $case: 'grant', value: { id: leaseId, ttlSeconds: 5 } });
@@ -132,5 +132,5 @@ it('has the history of a store that copies itself at each revision, and leaves n
     // The counters, and the last key with its change.
     expect(kv.keyspace.size).toBe(3);
   });
-  fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
 });

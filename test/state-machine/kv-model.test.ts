@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { KvExpectation } from '../../src/gen/raftctl/v1/kv.js';
 import { Kv } from './kv-client.js';
@@ -56,8 +56,8 @@ const operation = fc.oneof(
   }),
 );
 
-it('behaves like a map with numbered writes', () => {
-  fc.assert(
+it('behaves like a map with numbered writes', async () => {
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
       const kv = new Kv();
       const model = new Model();
@@ -90,7 +90,7 @@ it('behaves like a map with numbered writes', () => {
   );
 });
 
-it('is the same on every replica, whatever bytes are in the log', () => {
+it('is the same on every replica, whatever bytes are in the log', async () => {
   const entry = fc.record({
     kind: fc.constantFrom('machine' as const, 'raw' as const),
     payload: fc.oneof(
@@ -98,7 +98,7 @@ it('is the same on every replica, whatever bytes are in the log', () => {
       fc.tuple(key, value).map(([k, v]) => new Kv().putCommand(k, `${v}`)),
     ),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(entry, { maxLength: 30 }), (entries) => {
       const replicas = [new Kv(), new Kv()].map((kv) => {
         const results = entries.map((fields, position) =>

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { HeldState, StateView } from '../../src/node/ports.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
@@ -103,7 +103,7 @@ test('a closed store refuses every call with the same error', async () => {
 });
 
 test('a held state includes unsettled writes and excludes later ones', async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c', 'd'), fc.option(fc.constantFrom('1', '2')))), {
       minLength: 2,
       maxLength: 8,

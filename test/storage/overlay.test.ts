@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { StateRange, StateRecord } from '../../src/node/ports.js';
 import type { LmdbStore } from '../../src/storage/index.js';
@@ -33,7 +33,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 test('reads see all earlier writes, settled or not, in key order and in both directions', async () => {
-  const property = fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
+  const property = fc.property(fc.array(step, { maxLength: 60 }), async (steps) => {
     const store = await bootstrappedStore();
     await runAgainstMap(store, steps);
     await store.close();

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSy
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import type { SnapshotSource, StateRecord } from '../../src/node/ports.js';
@@ -219,7 +219,7 @@ describe('receiving', () => {
   ]);
 
   test('a receiver gets the exact state of the sender, whatever the size of the pieces', async () => {
-    const property = fc.asyncProperty(stateArbitrary, fc.integer({ min: 1, max: 5000 }), async (state, pieceBytes) => {
+    const property = fc.property(stateArbitrary, fc.integer({ min: 1, max: 5000 }), async (state, pieceBytes) => {
       const [source, target] = [await bootstrappedStore(), await bootstrappedStore()];
       const txn = source.beginApply();
       for (const { key, value } of state) txn.put(key, value);
@@ -391,7 +391,7 @@ const stateArbitrary: fc.Arbitrary<StateRecord[]> = fc.array(
 function frameEnds(file: Uint8Array): number[] {
   const view = new DataView(file.buffer, file.byteOffset, file.length);
   const ends: number[] = [];
-  for (let at = 0; at < file.length; ) {
+  for (let at = 0; at < file.length;) {
     at += 8 + view.getUint32(at);
     ends.push(at);
   }

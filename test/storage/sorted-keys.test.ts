@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SortedKeys } from '../../src/storage/state/overlay.js';
 
 const aKey = fc.nat({ max: 3000 }).map((number) => String(number).padStart(4, '0'));
 
 describe('sorted keys', () => {
-  it('find the same neighbours as a sorted array, for initial and added keys', () => {
-    fc.assert(
+  it('find the same neighbours as a sorted array, for initial and added keys', async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(aKey, { minLength: 200, maxLength: 1500 }),
         fc.nat({ max: 1500 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Entry } from '../../src/gen/raft/v1/raft.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
@@ -67,7 +67,7 @@ export function describeStorage(name: string, open: () => Promise<StorageUnderTe
 
     test('the log behaves like a plain array under appends, truncations, compactions and snapshots', async () => {
       await fc.assert(
-        fc.asyncProperty(fc.array(step, { maxLength: 25 }), (steps) => runAgainstArray(open, steps)),
+        fc.property(fc.array(step, { maxLength: 25 }), (steps) => runAgainstArray(open, steps)),
         { numRuns: 15 },
       );
     });

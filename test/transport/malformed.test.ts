@@ -9,7 +9,7 @@ import {
   type StatusObject,
   status,
 } from '@grpc/grpc-js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import { type Message, MessageType, Snapshot } from '../../src/gen/raft/v1/raft.js';
 import {
@@ -191,7 +191,7 @@ describe('a peer that violates the protocol', () => {
   it('and sends random bytes gets an error status', async () => {
     const { node, undisturbed } = await busyNode();
     await fc.assert(
-      fc.asyncProperty(fc.boolean(), fc.uint8Array({ maxLength: 64 }), async (introduced, bytes) => {
+      fc.property(fc.boolean(), fc.uint8Array({ maxLength: 64 }), async (introduced, bytes) => {
         const peer = new RawPeer(node);
         if (introduced) peer.hello();
         // Random bytes may happen to be valid, so invalid bytes follow.

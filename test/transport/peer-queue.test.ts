@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Message, Message as MessageCodec, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { PROPOSAL_BYTES_LIMIT } from '../../src/node/options.js';
@@ -46,8 +46,8 @@ const anyStep = fc.oneof(
 );
 
 describe('the queue of a peer', () => {
-  it('behaves like two plain arrays while the peer responds', () => {
-    fc.assert(
+  it('behaves like two plain arrays while the peer responds', async () => {
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 200 }), (steps) => {
         const queue = new PeerQueue(limits);
         let model = new Model();
@@ -67,7 +67,7 @@ describe('the queue of a peer', () => {
     );
   });
 
-  it('never underestimates the encoded size of a message', () => {
+  it('never underestimates the encoded size of a message', async () => {
     const u64 = fc.maxSafeNat();
     const bytes = fc.uint8Array({ maxLength: 300 });
     const entry = fc.record({
@@ -94,7 +94,7 @@ describe('the queue of a peer', () => {
       commitTerm: u64,
       priority: fc.integer(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fields, (some) => {
         const one = MessageCodec.fromPartial(some);
         expect(MessageCodec.encode(one).finish().length).toBeLessThanOrEqual(messageBytes(one));

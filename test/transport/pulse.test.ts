@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
 import { Pulse, Silences } from '../../src/transport/pulse.js';
@@ -117,8 +117,8 @@ describe('the other wall clock', () => {
 });
 
 describe('redial delays', () => {
-  it('stay within their bounds, and at most double', () => {
-    fc.assert(
+  it('stay within their bounds, and at most double', async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const backOff = new BackOff(100, 500, seededRandom(seed));
         for (let failure = 1; failure <= 10; failure++) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sameJson } from '../../src/upgrade/old-json.js';
 
@@ -43,23 +43,23 @@ describe('two JSON texts are the same', () => {
     expect(sameJson(`0e${long}`, '0')).toBe(true);
   });
 
-  it('whatever the order of the keys and the white space', () => {
+  it('whatever the order of the keys and the white space', async () => {
     const reordered = (value: unknown): unknown => {
       if (Array.isArray(value)) return value.map(reordered);
       if (typeof value !== 'object' || value === null) return value;
       const entries = Object.entries(value).map(([key, inner]) => [key, reordered(inner)] as const);
       return Object.fromEntries(entries.toReversed());
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.jsonValue({ maxDepth: 5 }), (value) => {
         expect(sameJson(JSON.stringify(value), JSON.stringify(reordered(value), null, 2))).toBe(true);
       }),
     );
   });
 
-  it('exactly if their parsed values are equal, for numbers that fit a double', () => {
+  it('exactly if their parsed values are equal, for numbers that fit a double', async () => {
     const small = fc.jsonValue({ maxDepth: 2 });
-    fc.assert(
+    await fc.assert(
       fc.property(small, small, (left, right) => {
         const normal = (value: unknown) => JSON.parse(JSON.stringify(value));
         const [leftText, rightText] = [JSON.stringify(left), JSON.stringify(right)];

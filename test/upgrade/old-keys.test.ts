@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ApplyTxn } from '../../src/storage/state/apply-txn.js';
 import { Overlay } from '../../src/storage/state/overlay.js';
@@ -10,7 +10,7 @@ function emptyStore() {
   return { keys: new OldKeys(txn), records: () => [...txn.range({ start: new Uint8Array() })] };
 }
 
-test('an old value is read back exactly as it was written', () => {
+test('an old value is read back exactly as it was written', async () => {
   const strings = fc.constantFrom('"1"', ' "a" ', '"\\u0061"', '"\\ud800"', '"\ufeffa"', '""');
   const property = fc.property(fc.oneof(fc.json(), strings), (value) => {
     const { keys } = emptyStore();
@@ -18,10 +18,10 @@ test('an old value is read back exactly as it was written', () => {
     keys.add(Buffer.from('key'), record);
     expect(keys.get(Buffer.from('key'))).toEqual(record);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
-test('keys with the same version and hash give the same records, in whatever order they came and went', () => {
+test('keys with the same version and hash give the same records, in whatever order they came and went', async () => {
   const twins = ['plumless', 'buckeroo'];
   const names = twins.flatMap((first) => twins.map((second) => first + second));
   const record = { value: '1', version: 1, modifiedIndex: 2 };
@@ -38,7 +38,7 @@ test('keys with the same version and hash give the same records, in whatever ord
     expect(replayed.records()).toEqual(converted.records());
     expect(replayed.records()).toHaveLength(2 * present.size);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test('old values were nested at most 128 deep, not counting brackets in strings', () => {

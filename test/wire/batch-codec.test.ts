@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Entry, Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { PeerBatch } from '../../src/gen/raftctl/v1/transport.js';
@@ -28,8 +28,8 @@ const inOneBuffer = (messages: readonly Message[]) => joined(encodeBatch(message
 const plain = (messages: readonly Message[]) =>
   messages.map((each) => Buffer.from(Message.encode(each).finish()).toString('hex'));
 
-test('encoding and decoding agree with the generated code', () => {
-  fc.assert(
+test('encoding and decoding agree with the generated code', async () => {
+  await fc.assert(
     fc.property(fc.array(message, { maxLength: 4 }), (messages) => {
       expect(plain(PeerBatch.decode(inOneBuffer(messages)).messages)).toEqual(plain(messages));
       expect(plain(decodeBatch(PeerBatch.encode({ messages }).finish()))).toEqual(plain(messages));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MessageReader, messagePrefixBytes, writeMessagePrefix } from '../../src/wire/index.js';
 
@@ -9,9 +9,9 @@ function prefixed(content: Uint8Array): Buffer {
   return bytes;
 }
 
-test('messages are reassembled from chunks of any size', () => {
+test('messages are reassembled from chunks of any size', async () => {
   const contents = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(contents, fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1 }), (sent, cuts) => {
       const stream = Buffer.concat(sent.map(prefixed));
       const reader = new MessageReader(() => {});

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { BinaryWriter } from '@bufbuild/protobuf/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Entry } from '../../src/gen/raft/v1/raft.js';
 import {
@@ -16,7 +16,7 @@ import {
 } from '../../src/wire/index.js';
 import { SHARED_BYTES_MIN } from '../../src/wire/pieces.js';
 
-test('pieces have the length, the bytes and the checksum of the whole, even if some are empty', () => {
+test('pieces have the length, the bytes and the checksum of the whole, even if some are empty', async () => {
   const property = fc.property(fc.array(fc.uint8Array()), (buffers) => {
     const [pieces, whole] = [new Pieces(buffers), Buffer.concat([Buffer.of(7), ...buffers])];
     const target = Buffer.alloc(1 + pieces.length, 7);
@@ -25,7 +25,7 @@ test('pieces have the length, the bytes and the checksum of the whole, even if s
     expect(joined(pieces)).toEqual(whole.subarray(1));
     expect(crc32Of(pieces, crc32(Buffer.of(7)))).toBe(crc32(whole));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test.each([

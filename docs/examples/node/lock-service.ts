@@ -5,8 +5,7 @@ import { json } from 'node:stream/consumers';
 import { type StateMachine, startNode } from 'raftctl/node';
 
 type Command =
-  | { op: 'acquire'; name: string; owner: string; ttlMs: number }
-  | { op: 'release'; name: string; token: number };
+  { op: 'acquire'; name: string; owner: string; ttlMs: number } | { op: 'release'; name: string; token: number };
 type Lock = { owner: string; token: number; expiresMs: number };
 
 /** A command returns the lock that it acquired or released, or null. */

@@ -29,15 +29,7 @@ export const shutOut = ['W_UNREACHABLE', 'W_SILENT', 'W_LINK', 'W_LAG', 'W_NEEDS
 
 /** A check of `cluster health`. */
 export type CheckId =
-  | 'leader'
-  | 'quorum'
-  | 'members'
-  | 'replication'
-  | 'network'
-  | 'configuration'
-  | 'storage'
-  | 'versions'
-  | 'tolerance';
+  'leader' | 'quorum' | 'members' | 'replication' | 'network' | 'configuration' | 'storage' | 'versions' | 'tolerance';
 
 /** The input of the rules. */
 export interface Facts {

@@ -72,7 +72,7 @@ type Kv = Client['kv'];
 /** The names of the keys of all pages. With `-q`, a script would not notice that a list is cut. */
 export async function keyNames(kv: Kv, query: Parameters<Kv['list']>[0], limit = Infinity): Promise<string[]> {
   const names: string[] = [];
-  for (let page = query; ; ) {
+  for (let page = query; ;) {
     const { pairs, more } = await kv.list({ ...page, limit: Math.min(limit - names.length, KV_LIST_LIMIT_MAX) });
     names.push(...pairs.map((pair) => `key/${keyText(pair)}`));
     const last = pairs.at(-1);

@@ -4,14 +4,7 @@ import type { AppliedConfiguration } from './member-types.js';
 
 /** The part that a node plays. A `joining` node has not yet received a configuration that lists it. */
 export type Role =
-  | 'leader'
-  | 'follower'
-  | 'pre-candidate'
-  | 'candidate'
-  | 'learner'
-  | 'joining'
-  | 'removed'
-  | 'unknown';
+  'leader' | 'follower' | 'pre-candidate' | 'candidate' | 'learner' | 'joining' | 'removed' | 'unknown';
 
 /** A node's report about itself. */
 export interface NodeStatus {
@@ -67,16 +60,7 @@ export interface StepDownOptions extends CallOptions {
 
 /** The topic of an event. `unknown` comes only from a newer node. */
 export type EventType =
-  | 'leader'
-  | 'config'
-  | 'change'
-  | 'health'
-  | 'snapshot'
-  | 'member'
-  | 'recovery'
-  | 'alarm'
-  | 'audit'
-  | 'unknown';
+  'leader' | 'config' | 'change' | 'health' | 'snapshot' | 'member' | 'recovery' | 'alarm' | 'audit' | 'unknown';
 
 /** An event in the history of the cluster. */
 export interface ClusterEvent {

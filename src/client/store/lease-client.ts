@@ -55,7 +55,7 @@ export class LeaseClient {
   async keepAlive(granted: Confirmed, onOverdue: (reason: RaftctlError) => void): Promise<never> {
     const message = `lease ${granted.id} could not be renewed in time, and may have expired`;
     const reportOverdue = () => onOverdue(new RaftctlError('E_CONN_TIMEOUT', message));
-    for (let last = granted; ; ) {
+    for (let last = granted; ;) {
       const leftMs = Math.max(0, Math.min(last.sentMs + 1000 * last.ttlSeconds - performance.now(), TIMEOUT_MS_MAX));
       const overdue = setTimeout(reportOverdue, leftMs).unref();
       try {

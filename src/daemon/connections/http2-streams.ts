@@ -33,11 +33,12 @@ export function superviseStreams(server: Http2Server): void {
  */
 function skipUnusableStreams(server: Http2Server): void {
   const listeners = server.listeners('stream');
-  server.removeAllListeners('stream').on('stream', (stream, headers) => {
+  server.removeAllListeners('stream').on('stream', (announced, headers, flags, rawHeaders) => {
+    const stream = announced as ServerHttp2Stream;
     if (stream.closed || stream.destroyed) stream.on('error', () => {}).destroy();
     else if (headers[':method'] !== 'POST') reset(stream, 'the method is not POST');
     else if (hasEncoding(headers)) refuseEncoding(stream);
-    else for (const listener of listeners) listener(stream, headers);
+    else for (const listener of listeners) listener(stream, headers, flags, rawHeaders);
   });
 }
 

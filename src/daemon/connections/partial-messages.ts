@@ -20,7 +20,7 @@ export class PartialMessages {
     let bytesLeft = 0;
     let isOpen = true;
     stream.on('data', (chunk: Buffer) => {
-      for (let at = 0; at < chunk.length; ) {
+      for (let at = 0; at < chunk.length;) {
         if (prefixSeen < prefixBytes) {
           if (prefixSeen++ > 0) bytesLeft = bytesLeft * 256 + chunk.readUInt8(at);
           at++;

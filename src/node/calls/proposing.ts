@@ -79,7 +79,7 @@ export class Proposing {
     const { proposalBytesMax } = this.context.options.config;
     const timeMs = this.context.options.stateMachine.isStamped ? this.context.clusterTimeMs() : undefined;
     const entries: ProposedEntry[] = [];
-    for (let start = 0; start < proposals.length; ) {
+    for (let start = 0; start < proposals.length;) {
       const count = batchLength(proposals, start, proposalBytesMax);
       const together = proposals.slice(start, start + count);
       entries.push({ context: this.pending.add(together), data: encodeCommands(together, timeMs) });

@@ -100,7 +100,7 @@ export function* answerLeaseKeys(view: StateView, id: string): Sliced<{ keys: Ui
 export function* answerLeases(view: StateView): Sliced<{ leases: { ID: string }[] }> {
   const { leaseChanges } = readRevisions(view);
   const leases: { ID: string }[] = [];
-  for (let after = 0; ; ) {
+  for (let after = 0; ;) {
     const goal = leases.length + SLICE_WORK / RECORD_WORK;
     for (const { id, serial } of readLeases(view, after)) {
       after = serial;
@@ -235,7 +235,7 @@ class Answer {
 
   *#scan({ key: first, rangeEnd }: KeyRange, position: KvPosition, visit: (found: Found) => void): Sliced<void> {
     this.#requireHistory(position);
-    for (let from: Uint8Array | undefined = first; from !== undefined; ) {
+    for (let from: Uint8Array | undefined = first; from !== undefined;) {
       if (this.#work >= SLICE_WORK) yield* this.#pause(position);
       const keys = keysBefore(this.view, { key: from, rangeEnd }, position, (at) => this.#read(at));
       from = undefined;

@@ -82,7 +82,7 @@ export function recordAt(file: Buffer, start: number): JournalRecord | undefined
 
 /** Decodes the writes of a record. @param tables in the order of `Environment.tables` */
 export function* readWrites<T>({ payload }: JournalRecord, tables: readonly T[]) {
-  for (let at = 0; at < payload.length; ) {
+  for (let at = 0; at < payload.length;) {
     const table = tables[payload.readUInt8(at)];
     assert(table !== undefined, 'an intact journal record names an unknown table');
     const keyEnd = at + WRITE_HEADER_BYTES + payload.readUInt16BE(at + 1);

@@ -80,7 +80,7 @@ function missingJournal(dataDir: string, name: string): Error {
 
 /** Searches every page of a file, so that it also finds records after a gap. */
 function* unsettledIn(file: Buffer, { id, settled }: JournalMark): Generator<JournalRecord> {
-  for (let at = 0; at < file.length; ) {
+  for (let at = 0; at < file.length;) {
     const record = recordAt(file, at);
     const isUnsettled = record?.id === id && record.sequence >= settled;
     if (isUnsettled) yield record;

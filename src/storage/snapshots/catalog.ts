@@ -143,7 +143,7 @@ export class SnapshotCatalog {
       const read = (at: number) => readChunk(entry, at, buffers[(at / SNAPSHOT_CHUNK_BYTES) % 2] ?? newChunk());
       let checksum = 0;
       let next = read(0);
-      for (let at = 0; at < info.bytes; ) {
+      for (let at = 0; at < info.bytes;) {
         const chunk = await next.catch((thrown: unknown) => this.#reject(entry, thrown));
         at += chunk.length;
         if (at < info.bytes) next = read(at);

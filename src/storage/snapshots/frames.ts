@@ -80,7 +80,7 @@ export class FrameSplitter {
 
   /** Yields each frame once a byte after it arrives. The last frame of the stream therefore comes from `end`. */
   *push(bytes: Uint8Array): Generator<Buffer> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (this.#filled === this.#frame.length) yield this.end();
       const part = bytes.subarray(at, at + this.#frame.length - this.#filled);
       this.#frame.set(part, this.#filled);
@@ -114,7 +114,7 @@ export class FrameSplitter {
 
 /** Fills a buffer from a file offset, and returns it. @throws RaftctlError E_CORRUPT if the file ends too soon */
 export async function readInto(bytes: Buffer, handle: FileHandle, at: number): Promise<Buffer> {
-  for (let filled = 0; filled < bytes.length; ) {
+  for (let filled = 0; filled < bytes.length;) {
     const { bytesRead } = await handle.read(bytes, filled, bytes.length - filled, at + filled);
     if (bytesRead === 0) throw damagedSnapshot('it is cut short');
     filled += bytesRead;

@@ -98,7 +98,7 @@ const RECORD_OVERHEAD_BYTES = 20;
 
 /** Reads a whole keyspace in chunks that fit a snapshot frame. No cursor stays open between two chunks. */
 export function* chunksOf(view: StateView): Generator<CarriedRecord[]> {
-  for (let start: Uint8Array = new Uint8Array(); ; ) {
+  for (let start: Uint8Array = new Uint8Array(); ;) {
     const chunk: CarriedRecord[] = [];
     let bytes = 0;
     for (const record of view.range({ start })) {

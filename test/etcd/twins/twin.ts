@@ -77,7 +77,7 @@ export class Twin {
   /** The events of a watch up to one at `revision`. A server may group revisions as it likes, but must not split one. */
   async eventsUntil(id: string, revision: number): Promise<Event[]> {
     const all: Event[] = [];
-    for (let reached = 0; reached < revision; ) {
+    for (let reached = 0; reached < revision;) {
       const { events, header } = await this.nextOfWatch(id);
       expect(events[0]?.kv?.modRevision).toBeGreaterThan(reached);
       reached = events.at(-1)?.kv?.modRevision ?? 0;

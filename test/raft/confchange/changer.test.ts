@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { type ConfChangeSingle, ConfChangeTransition, ConfChangeType } from '../../../src/gen/raft/v1/raft.js';
 import { type ChangedConfiguration, Changer, restore } from '../../../src/raft/changer.js';
@@ -44,8 +44,8 @@ const anyConfiguration = fc
   .array(anyMove, { maxLength: 8 })
   .map((moves) => moves.reduce((conf, [name, changes]) => tryMove(conf, name, changes), configurationOf('v1 v2')));
 
-test('entering and leaving a joint change equals applying its steps one by one', () => {
-  fc.assert(
+test('entering and leaving a joint change equals applying its steps one by one', async () => {
+  await fc.assert(
     fc.property(anyConfiguration, anyChanges, (start, changes) => {
       fc.pre(!start.isJoint());
       let oneByOne = start;
@@ -62,8 +62,8 @@ test('entering and leaving a joint change equals applying its steps one by one',
   );
 });
 
-test('a rollback restores the old voters, and loses only the learners that the change removed', () => {
-  fc.assert(
+test('a rollback restores the old voters, and loses only the learners that the change removed', async () => {
+  await fc.assert(
     fc.property(anyConfiguration, anyChanges, (start, changes) => {
       fc.pre(!start.isJoint());
       const joint = tryMove(start, 'enter', changes);
@@ -77,8 +77,8 @@ test('a rollback restores the old voters, and loses only the learners that the c
   );
 });
 
-test('the invariants of a configuration hold after any sequence of changes', () => {
-  fc.assert(
+test('the invariants of a configuration hold after any sequence of changes', async () => {
+  await fc.assert(
     fc.property(anyConfiguration, (conf) => {
       const { incoming, outgoing } = conf.voters;
       expect(incoming.size).toBeGreaterThan(0);
@@ -89,8 +89,8 @@ test('the invariants of a configuration hold after any sequence of changes', () 
   );
 });
 
-test('the quorums of consecutive configurations overlap', () => {
-  fc.assert(
+test('the quorums of consecutive configurations overlap', async () => {
+  await fc.assert(
     fc.property(anyConfiguration, anyMove, (before, [name, changes]) => {
       const after = tryMove(before, name, changes);
       const ids = [...new Set([...before.voters.ids(), ...after.voters.ids()])];
@@ -103,8 +103,8 @@ test('the quorums of consecutive configurations overlap', () => {
   );
 });
 
-test('a refused change leaves the configuration unchanged', () => {
-  fc.assert(
+test('a refused change leaves the configuration unchanged', async () => {
+  await fc.assert(
     fc.property(anyConfiguration, anyMove, (conf, [name, changes]) => {
       const tracker = new ProgressTracker(8);
       restore(tracker, 5, conf.toConfState());
@@ -118,8 +118,8 @@ test('a refused change leaves the configuration unchanged', () => {
 });
 
 describe('restore', () => {
-  test('rebuilds any configuration from its ConfState', () => {
-    fc.assert(
+  test('rebuilds any configuration from its ConfState', async () => {
+    await fc.assert(
       fc.property(anyConfiguration, (conf) => {
         const tracker = new ProgressTracker(8);
         restore(tracker, 17, conf.toConfState());

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ConfChangeTransition, ConfChangeType, EntryType } from '../../../src/gen/raft/v1/raft.js';
 import {
@@ -44,8 +44,8 @@ describe('a change in an entry', () => {
     ).toBe(0);
   });
 
-  test('is decoded or refused, for any bytes', () => {
-    fc.assert(
+  test('is decoded or refused, for any bytes', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 40 }),
         fc.constantFrom(EntryType.CONF_CHANGE, EntryType.CONF_CHANGE_V2),

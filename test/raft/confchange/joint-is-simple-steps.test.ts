@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type ConfChangeSingle, ConfChangeType } from '../../../src/gen/raft/v1/raft.js';
 import { type ChangedConfiguration, Changer, restore } from '../../../src/raft/changer.js';
@@ -99,11 +99,11 @@ describe('entering and leaving a joint change equals its steps one by one', () =
     expect(compared).toBeGreaterThan(without);
   });
 
-  test('longer sequences in larger groups, drawn at random', () => {
+  test('longer sequences in larger groups, drawn at random', async () => {
     const roles = fc.array(fc.constantFrom('voter', 'learner', 'none'), { minLength: 7, maxLength: 7 });
     const change = fc.tuple(fc.integer({ min: 1, max: 9 }), fc.constantFrom(...TYPES));
     let compared = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(roles, fc.array(change, { maxLength: 12 }), fc.boolean(), (members, singles, autoLeave) => {
         const of = (role: string) => members.flatMap((one, at) => (one === role ? [at + 1] : []));
         const group = { voters: of('voter'), learners: of('learner') };
@@ -119,10 +119,10 @@ describe('entering and leaving a joint change equals its steps one by one', () =
     expect(compared).toBeGreaterThan(2000);
   });
 
-  test('any group of five nodes reaches any other, by one joint change or one simple change per difference', () => {
+  test('any group of five nodes reaches any other, by one joint change or one simple change per difference', async () => {
     const groups = everyGroup([1, 2, 3, 4, 5]).filter(({ voters }) => voters.length > 0);
     const way = fc.tuple(fc.constantFrom(...groups), fc.constantFrom(...groups));
-    fc.assert(
+    await fc.assert(
       fc.property(way, ([from, to]) => {
         const wanted = (id: number) =>
           to.voters.includes(id) ? ADD_NODE : to.learners.includes(id) ? ADD_LEARNER_NODE : REMOVE_NODE;

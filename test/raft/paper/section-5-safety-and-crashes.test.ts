@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Message } from '../../../src/gen/raft/v1/raft.js';
 import { EMPTY } from '../../../src/raft/messages.js';
@@ -44,8 +44,8 @@ function logOf(network: Network, id: number): Entries {
 const anyHistory = fc.array(anyEvent, { maxLength: 30 });
 
 describe('figure 3: "Raft guarantees that each of these properties is true at all times"', () => {
-  test('Election Safety: "at most one leader can be elected in a given term"', () => {
-    fc.assert(
+  test('Election Safety: "at most one leader can be elected in a given term"', async () => {
+    await fc.assert(
       fc.property(anyHistory, (events) => {
         const leaders = new Map<number, number>();
         play(events, (network) => {
@@ -59,8 +59,8 @@ describe('figure 3: "Raft guarantees that each of these properties is true at al
     );
   });
 
-  test('Log Matching: "if two logs contain an entry with the same index and term, then the logs are identical in all entries up through the given index"', () => {
-    fc.assert(
+  test('Log Matching: "if two logs contain an entry with the same index and term, then the logs are identical in all entries up through the given index"', async () => {
+    await fc.assert(
       fc.property(anyHistory, (events) => {
         play(events, (network) => {
           const [first, ...others] = [1, 2, 3].map((id) => logOf(network, id).terms);
@@ -73,8 +73,8 @@ describe('figure 3: "Raft guarantees that each of these properties is true at al
     );
   });
 
-  test('Leader Completeness: "if a log entry is committed in a given term, then that entry will be present in the logs of the leaders for all higher-numbered terms"', () => {
-    fc.assert(
+  test('Leader Completeness: "if a log entry is committed in a given term, then that entry will be present in the logs of the leaders for all higher-numbered terms"', async () => {
+    await fc.assert(
       fc.property(anyHistory, (events) => {
         let committed: (number | undefined)[] = [];
         play(events, (network) => {
@@ -94,8 +94,8 @@ describe('figure 3: "Raft guarantees that each of these properties is true at al
     );
   });
 
-  test('State Machine Safety: "if a server has applied a log entry at a given index to its state machine, no other server will ever apply a different log entry for the same index"', () => {
-    fc.assert(
+  test('State Machine Safety: "if a server has applied a log entry at a given index to its state machine, no other server will ever apply a different log entry for the same index"', async () => {
+    await fc.assert(
       fc.property(anyHistory, (events) => {
         const applied = new Map<number, string>();
         play(events, (network) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type GroupAckedIndexer, JointConfig, MajorityConfig, type Votes } from '../../../src/raft/quorum.js';
 
 /** Few enough voters for a test to try every subset. */

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { majority } from '../../../src/base/majority.js';
 import { NO_LIMIT } from '../../../src/raft/counts.js';
@@ -12,16 +12,16 @@ function committedByDefinition(ids: readonly number[], acked: AckedIndexer): num
 }
 
 describe('the committed index', () => {
-  test('is the highest that some majority has', () => {
-    fc.assert(
+  test('is the highest that some majority has', async () => {
+    await fc.assert(
       fc.property(anyVoters, anyAcked, (voters, acked) => {
         expect(voters.committedIndex(acked)).toBe(committedByDefinition(voters.ids, acked));
       }),
     );
   });
 
-  test('of a joint configuration is what both halves have committed', () => {
-    fc.assert(
+  test('of a joint configuration is what both halves have committed', async () => {
+    await fc.assert(
       fc.property(anyJoint, anyAcked, (joint, acked) => {
         const halves = [joint.incoming, joint.outgoing].map(({ ids }) => committedByDefinition(ids, acked));
         expect(joint.committedIndex(acked)).toBe(Math.min(...halves));
@@ -29,8 +29,8 @@ describe('the committed index', () => {
     );
   });
 
-  test('never falls when a voter acknowledges more', () => {
-    fc.assert(
+  test('never falls when a voter acknowledges more', async () => {
+    await fc.assert(
       fc.property(anyJoint, anyAcked, fc.integer({ min: 1, max: 7 }), fc.nat(9), (joint, acked, id, more) => {
         const ahead: AckedIndexer = {
           ackedIndex: (one) => (one === id ? (acked.ackedIndex(id) ?? 0) + more : acked.ackedIndex(one)),
@@ -40,8 +40,8 @@ describe('the committed index', () => {
     );
   });
 
-  test('survives any failure that leaves a majority of each half: some survivor has the entry', () => {
-    fc.assert(
+  test('survives any failure that leaves a majority of each half: some survivor has the entry', async () => {
+    await fc.assert(
       fc.property(anyJoint, anyAcked, (joint, acked) => {
         const index = joint.committedIndex(acked);
         const survivors = subsetsOf(joint.ids()).filter((alive) =>
@@ -82,16 +82,16 @@ function groupCommittedByDefinition(ids: readonly number[], acked: GroupAckedInd
 }
 
 describe('the committed index with commit groups', () => {
-  test('is held back to what two groups have', () => {
-    fc.assert(
+  test('is held back to what two groups have', async () => {
+    await fc.assert(
       fc.property(anyVoters, anyAcked, (voters, acked) => {
         expect(voters.groupCommittedIndex(acked).index).toBe(groupCommittedByDefinition(voters.ids, acked));
       }),
     );
   });
 
-  test('reports whether two groups have it', () => {
-    fc.assert(
+  test('reports whether two groups have it', async () => {
+    await fc.assert(
       fc.property(anyVoters, anyAcked, (voters, acked) => {
         const groups = new Set(voters.ids.map((id) => acked.commitGroup(id)).filter((group) => group !== 0));
         expect(voters.groupCommittedIndex(acked).usedGroupCommit).toBe(voters.size === 0 || groups.size >= 2);
@@ -99,8 +99,8 @@ describe('the committed index with commit groups', () => {
     );
   });
 
-  test('is never ahead of what the majority has, joint or not', () => {
-    fc.assert(
+  test('is never ahead of what the majority has, joint or not', async () => {
+    await fc.assert(
       fc.property(anyJoint, anyAcked, (joint, acked) => {
         const { index, usedGroupCommit } = joint.groupCommittedIndex(acked);
         const incoming = joint.incoming.groupCommittedIndex(acked);

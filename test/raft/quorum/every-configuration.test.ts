@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { NO_LIMIT } from '../../../src/raft/counts.js';
 import { type GroupAckedIndexer, JointConfig, MajorityConfig, type VoteResult } from '../../../src/raft/quorum.js';
@@ -239,10 +239,10 @@ describe('the committed index with commit groups', () => {
     expect(compared).toBe(60_547);
   });
 
-  test('of joint configurations of up to seven nodes, drawn at random', () => {
+  test('of joint configurations of up to seven nodes, drawn at random', async () => {
     const half = fc.integer({ min: 0, max: ALL });
     const known = fc.array(fc.tuple(fc.nat(NODES), fc.nat(3)), { minLength: NODES, maxLength: NODES });
-    fc.assert(
+    await fc.assert(
       fc.property(half, half, known, (incoming, outgoing, nodes) => {
         const acked = new Acked();
         nodes.forEach(([index, group], at) => {

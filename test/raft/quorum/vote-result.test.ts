@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { JointConfig, type VoteResult, type Votes } from '../../../src/raft/quorum.js';
 import { anyJoint, anyVoters, anyVotes, majoritiesOf, subsetsOf } from './arbitraries.js';
@@ -11,16 +11,16 @@ function resultByDefinition(ids: readonly number[], votes: Votes): VoteResult {
   return majorities.some((subset) => subset.every((id) => votes.get(id) !== false)) ? 'pending' : 'lost';
 }
 
-test('the result of a vote agrees with brute force', () => {
-  fc.assert(
+test('the result of a vote agrees with brute force', async () => {
+  await fc.assert(
     fc.property(anyVoters, anyVotes, (voters, votes) => {
       expect(voters.voteResult(votes)).toBe(resultByDefinition(voters.ids, votes));
     }),
   );
 });
 
-test('a joint vote is won if both halves win, lost if one does, in either order', () => {
-  fc.assert(
+test('a joint vote is won if both halves win, lost if one does, in either order', async () => {
+  await fc.assert(
     fc.property(anyJoint, anyVotes, (joint, votes) => {
       const halves = [joint.incoming, joint.outgoing].map(({ ids }) => resultByDefinition(ids, votes));
       const expected = halves.includes('lost') ? 'lost' : halves.includes('pending') ? 'pending' : 'won';
@@ -30,8 +30,8 @@ test('a joint vote is won if both halves win, lost if one does, in either order'
   );
 });
 
-test('no two candidates win among the same voters', () => {
-  fc.assert(
+test('no two candidates win among the same voters', async () => {
+  await fc.assert(
     fc.property(anyJoint, (joint) => {
       fc.pre(joint.ids().length > 0);
       for (const forOne of subsetsOf(joint.ids())) {
@@ -44,8 +44,8 @@ test('no two candidates win among the same voters', () => {
   );
 });
 
-test('a decision does not change when the missing answers come', () => {
-  fc.assert(
+test('a decision does not change when the missing answers come', async () => {
+  await fc.assert(
     fc.property(anyJoint, anyVotes, anyVotes, (joint, early, late) => {
       const before = joint.voteResult(early);
       fc.pre(before !== 'pending');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Inflights } from '../../../src/raft/tracker/inflights.js';
 
@@ -36,8 +36,8 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constant('setCap' as const), limit: fc.nat(20) }) },
 );
 
-test('the ring buffer behaves like a list', () => {
-  fc.assert(
+test('the ring buffer behaves like a list', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 20 }),
       fc.integer({ min: 1, max: 60 }),

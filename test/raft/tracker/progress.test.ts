@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Progress } from '../../../src/raft/tracker/progress.js';
 
@@ -166,8 +166,8 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ do: fc.constantFrom('probe' as const, 'replicate' as const, 'reset' as const) }),
 );
 
-test('matched stays below next for any sequence of calls, and only a reset lowers it', () => {
-  fc.assert(
+test('matched stays below next for any sequence of calls, and only a reset lowers it', async () => {
+  await fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 60 }), (steps) => {
       const progress = new Progress(10, 3, 100);
       for (const step of steps) {

@@ -21,7 +21,7 @@ export async function shrink(options: RunOptions, failed: Outcome): Promise<Outc
   const left = new Set(best.options.withoutFaults ?? options.withoutFaults ?? []);
   let numbers = Array.from({ length: best.faultNumbers }, (_, at) => at).filter((at) => !left.has(at));
   for (let size = Math.ceil(numbers.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    for (let at = 0; at < numbers.length; ) {
+    for (let at = 0; at < numbers.length;) {
       const part = numbers.slice(at, at + size);
       const withoutFaults = new Set([...(best.options.withoutFaults ?? []), ...part]);
       if (await attempt({ ...best.options, withoutFaults })) numbers = numbers.filter((one) => !part.includes(one));

@@ -85,7 +85,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 /** Bytes as Go's `%q` prints them: quoted UTF-8, with escapes for unprintable characters and invalid bytes. */
 function quote(bytes: Uint8Array): string {
   let text = '';
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const char = charAt(bytes, at);
     if (char === undefined) {
       text += `\\x${(bytes[at] ?? 0).toString(16).padStart(2, '0')}`;
