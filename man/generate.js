@@ -97,11 +97,7 @@ function synopsis(args, flags) {
 
 /** The command's own options first, then the shared groups. */
 function flagGroups(flags) {
-  const groups = new Map();
-  for (const one of flags) {
-    const group = one.helpGroup ? `${one.helpGroup} OPTIONS` : 'OPTIONS';
-    groups.set(group, [...(groups.get(group) ?? []), one]);
-  }
+  const groups = Map.groupBy(flags, ({ helpGroup }) => (helpGroup ? `${helpGroup} OPTIONS` : 'OPTIONS'));
   return [...groups].sort(([a], [b]) => Number(b === 'OPTIONS') - Number(a === 'OPTIONS'));
 }
 

@@ -17,7 +17,7 @@ export class FairShare<T> {
   add(item: T, host: string): void {
     const network = networkOf(host);
     this.#networkOf.set(item, network);
-    this.#byNetwork.set(network, (this.#byNetwork.get(network) ?? new Set<T>()).add(item));
+    this.#byNetwork.getOrInsert(network, new Set()).add(item);
   }
 
   delete(item: T): boolean {

@@ -9,7 +9,7 @@
  *     peer-facts, readiness                features, data directory, lost entries and readiness of a node
  *     limits, words                        thresholds and wording that nodes, planners and commands share
  *     logger, random                       injected dependencies
- *     deferred, renewed-map                data structures
+ *     renewed-map, until-aborted           helpers for maps and promises
  *
  * Import the files directly, so that a command loads only what it uses.
  */

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { untilAborted } from '../base/deferred.js';
 import { RaftctlError, rethrowAfterChanges } from '../base/errors.js';
 import { noKnownAddress } from '../base/peer-facts.js';
+import { untilAborted } from '../base/until-aborted.js';
 import type * as member from '../gen/raftctl/v1/member.js';
 import {
   ChangePhase,

@@ -1,6 +1,5 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { deferred } from '../base/deferred.js';
 import { RaftctlError } from '../base/errors.js';
 import { nameOrDefault } from '../base/words.js';
 import { ConfState } from '../gen/raft/v1/raft.js';
@@ -141,7 +140,7 @@ export async function* watchCluster(
   setMaxListeners(0, stop);
   const probes = new Map((await freshSurvey(context)).map((result) => [result.address, result]));
   const watched = new Set<string>();
-  let changed = deferred<void>();
+  let changed = Promise.withResolvers<void>();
 
   const watch = async (address: string) => {
     watched.add(address);
@@ -179,7 +178,7 @@ export async function* watchCluster(
     while (!stop.aborted) {
       await changed.promise;
       if (fresh) await sleep(electionPollMs);
-      changed = deferred();
+      changed = Promise.withResolvers();
       const seen = fresh ? await Promise.all([...probes.values()].map(confirm)) : [...probes.values()];
       if (!stop.aborted) yield sightOf(seen, context);
     }

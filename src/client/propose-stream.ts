@@ -1,5 +1,4 @@
 import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
-import { deferred } from '../base/deferred.js';
 import { RaftctlError } from '../base/errors.js';
 import { RenewedMap } from '../base/renewed-map.js';
 import { counted } from '../base/words.js';
@@ -107,7 +106,7 @@ class Batch {
   #isClosed = false;
   #willSend = false;
   #stream: OpenStream | undefined;
-  #capacity = deferred<void>();
+  #capacity = Promise.withResolvers<void>();
   #onActivity = () => {};
 
   constructor(private readonly sessions: Sessions) {}
@@ -131,7 +130,7 @@ class Batch {
     try {
       for await (const item of items) {
         while (!this.#hasCapacity && !this.#isClosed) {
-          this.#capacity = deferred();
+          this.#capacity = Promise.withResolvers();
           await this.#capacity.promise;
         }
         if (this.#isClosed) return;

@@ -1,5 +1,4 @@
 import { setImmediate } from 'node:timers/promises';
-import { deferred } from '../base/deferred.js';
 import { RaftctlError } from '../base/errors.js';
 import type { DeleteRangeResponse, PutResponse, RangeResponse, TxnResponse } from '../gen/etcdserverpb/etcd.js';
 import { type CallOptions, turnOf } from '../node/api.js';
@@ -83,7 +82,7 @@ export class SlicedReads {
 
   /** Asks for no turns. A caller with unread responses gets none, and would then block all evicted reads. */
   async #finishOverLimit<Result extends object>(read: Read<Result>): Promise<Result> {
-    const { promise, resolve } = deferred<void>();
+    const { promise, resolve } = Promise.withResolvers<void>();
     this.#overLimit = promise;
     this.#sharing.delete(read);
     try {

@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { parseAddress } from '../base/address.js';
 import { assert } from '../base/assert.js';
-import { deferred } from '../base/deferred.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import { QuietLog } from '../base/quiet-log.js';
@@ -96,7 +95,7 @@ export async function startDaemon(options: DaemonOptions, output: Logger): Promi
 class RunningDaemon implements Daemon {
   address = '';
   metricsAddress: string | undefined;
-  readonly #failure = deferred<never>();
+  readonly #failure = Promise.withResolvers<never>();
   readonly failed = this.#failure.promise;
   /** Undefined without `--metrics`, because counting slows down small writes. */
   readonly #prometheus: PrometheusMetrics | undefined;

@@ -1,6 +1,5 @@
 import { closeSync, fstatSync } from 'node:fs';
 import { isatty } from 'node:tty';
-import { deferred } from '../base/deferred.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import { waitForOwnNames } from './connections/own-names.js';
@@ -97,7 +96,7 @@ function closeLostTerminals(): void {
 
 /** Resolves at the first signal to stop, or when a parent that watches this process closes its channel. */
 function stopRequested(logger: Logger): { requested: Promise<void>; release(): void } {
-  const { promise: requested, resolve: request } = deferred<void>();
+  const { promise: requested, resolve: request } = Promise.withResolvers<void>();
   let seen = false;
   const onSignal = (signal: StopSignal) => {
     if (seen) process.exit(signalExit[signal]);

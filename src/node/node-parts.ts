@@ -1,4 +1,3 @@
-import { deferred } from '../base/deferred.js';
 import type { RaftctlError } from '../base/errors.js';
 import { failureFields } from '../base/errors.js';
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
@@ -48,7 +47,7 @@ export class NodeParts {
   readonly statusListeners = new Set<() => void>();
   readonly appliedListeners = new Set<(cause: 'entries' | 'snapshot') => void>();
   readonly fatalListeners = new Set<(reason: unknown) => void>();
-  readonly outOfService = deferred<RaftctlError>();
+  readonly outOfService = Promise.withResolvers<RaftctlError>();
   readonly driver: Driver;
   private readonly applier: Applier;
   private readonly recording: HistoryRecording;

@@ -1,6 +1,5 @@
 import type { Readable, Writable } from 'node:stream';
 import { Metadata, type ServerDuplexStream, status } from '@grpc/grpc-js';
-import { deferred } from '../base/deferred.js';
 import { messageOf } from '../base/errors.js';
 import { linkRefusal } from '../base/peer-facts.js';
 import type { PeerHello, PeerLane } from '../gen/raftctl/v1/transport.js';
@@ -34,7 +33,7 @@ export class PeerStream {
   /** Whether the listener waits for `onWritable`. */
   private isBlocked = false;
   private helloTimer: NodeJS.Timeout | undefined;
-  private readonly finished = deferred<void>();
+  private readonly finished = Promise.withResolvers<void>();
 
   private constructor(
     /** Whether this node dialled. */

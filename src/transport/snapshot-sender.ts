@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
-import { deferred } from '../base/deferred.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import type { MonotonicClock, SnapshotSource } from '../node/ports.js';
@@ -17,7 +16,7 @@ const pingIntervalFactor = 10;
 /** The client side of one `SendSnapshot` call. */
 export class SnapshotUpload {
   private readonly call: DialledCall;
-  private readonly response = deferred<void>();
+  private readonly response = Promise.withResolvers<void>();
   /** The first error. All later steps fail with it. */
   private failure: RaftctlError | undefined;
   private rejectWrite: ((reason: unknown) => void) | undefined;

@@ -1,5 +1,4 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Client, createClient } from '../../src/client/index.js';
 import { Runner } from '../../src/client/library/runner.js';
@@ -75,7 +74,7 @@ describe('aborting a change', () => {
 });
 
 test.each(['left', 'aborted'])('a stream that is %s between two items closes what it has opened', async (how) => {
-  const closed = deferred<void>();
+  const closed = Promise.withResolvers<void>();
   const context: ClientContext = { limitedBy: () => context } as Partial<ClientContext> as ClientContext;
   async function* open() {
     try {

@@ -3,7 +3,6 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
 import { describe, type TestContext, test, vi } from 'vitest';
 import { parseAddress } from '../../src/base/address.js';
-import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { Client } from '../../src/client/client.js';
 import { ClientContext } from '../../src/client/routing/context.js';
@@ -45,7 +44,7 @@ function electThird(nodes: readonly FakeNode[], term = 2): Promise<never> {
 
 /** Resolves at the second question from now on, so the client has seen the answer to the first. */
 function askedTwice(node: FakeNode): Promise<void> {
-  const asked = deferred<void>();
+  const asked = Promise.withResolvers<void>();
   let count = 0;
   node.on('getStatus', () => {
     if (++count === 2) asked.resolve();
@@ -57,7 +56,7 @@ function askedTwice(node: FakeNode): Promise<void> {
 /** Node 2 answers a read only after another node has got it too. The other nodes never answer. */
 function answerAfterCopy([first, second, third]: readonly [FakeNode, FakeNode, FakeNode], bytes: number) {
   const value = GetResponse.fromPartial({ pair: { value: 'x'.repeat(bytes) } });
-  const copied = deferred<GetResponse>();
+  const copied = Promise.withResolvers<GetResponse>();
   second.on('get', () => copied.promise);
   for (const other of [first, third]) {
     other.on('get', () => {

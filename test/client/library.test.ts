@@ -1,6 +1,5 @@
 import { getEventListeners } from 'node:events';
 import { describe, expect, test } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { type Client, type ClientOptions, createClient } from '../../src/client/library/index.js';
 import { CertificateAuthority } from '../../src/credentials/index.js';
 import { afterThisTest } from '../clean-up.js';
@@ -129,7 +128,7 @@ test('a signal ends calls and streams, and close ends the rest', async () => {
   const { signal } = stop;
   async function* stalled() {
     yield 'a';
-    await deferred().promise;
+    await Promise.withResolvers().promise;
   }
   const streams = [
     client.watchStatus({ signal }),

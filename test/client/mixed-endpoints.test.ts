@@ -1,5 +1,4 @@
 import { describe, expect, test, vi } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { createClient } from '../../src/client/index.js';
 import { ClientContext } from '../../src/client/routing/context.js';
@@ -38,7 +37,7 @@ function leadAlone(node: FakeNode, cluster: Partial<NodeStatus>): void {
 
 /** Holds the status of a node back until the client has asked another node twice. So that one answers first. */
 function answerAfter(other: FakeNode, node: FakeNode): void {
-  const askedTwice = deferred<void>();
+  const askedTwice = Promise.withResolvers<void>();
   other.on('getStatus', () => {
     if (other.requests('getStatus').length > 1) askedTwice.resolve();
     return { status: other.status };
@@ -80,7 +79,7 @@ describe('an endpoint at which a member is listed', () => {
 
   test('does not stop a write if it hangs', async () => {
     const nodes = serve(await startTrio());
-    nodes[2].on('getStatus', () => deferred<object>().promise);
+    nodes[2].on('getStatus', () => Promise.withResolvers<object>().promise);
     expect(await connect(...nodes).kv.put('key', '1')).toMatchObject(written);
   });
 });
@@ -97,7 +96,7 @@ test('a backup comes from the restored cluster, although the old one answers fir
 
 test('a question to an empty node does not wait for an endpoint that hangs', async () => {
   const [empty, hung] = serve([await FakeNode.start(4), await FakeNode.start(5)]);
-  hung.on('getStatus', () => deferred<object>().promise);
+  hung.on('getStatus', () => Promise.withResolvers<object>().promise);
   expect(await connect(empty, hung).nodeStatus(4)).toMatchObject({ id: 4 });
 });
 
@@ -153,7 +152,7 @@ test('a view does not wait for the advertised address of a node that has answere
   const [hung, leader, second, third] = serve([await FakeNode.start(9), ...(await startTrio())]);
   second.status.address = hung.address;
   for (const { status } of [leader, second, third]) status.members[1]!.address = hung.address;
-  const askedHung = deferred<void>();
+  const askedHung = Promise.withResolvers<void>();
   hung.on('getStatus', () => new Promise(() => askedHung.resolve()));
   second.on('getStatus', () => askedHung.promise.then(() => ({ status: second.status })));
   const endpoints = [leader, second, third].map(({ address }) => address);

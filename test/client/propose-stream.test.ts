@@ -1,6 +1,5 @@
 import { type ServerDuplexStream, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { type BatchItem, type BatchOutcome, type Client, createClient } from '../../src/client/index.js';
 import { Changed, ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import {
@@ -158,7 +157,7 @@ test('the window moves although the leader takes only a part of it, and refuses 
 
 test('outcomes do not wait for more input, and an input error comes after them', async () => {
   nodes[0].onProposals = answerAll;
-  const next = deferred<void>();
+  const next = Promise.withResolvers<void>();
   async function* slow() {
     yield* items(2);
     await next.promise;

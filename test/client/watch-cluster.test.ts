@@ -1,5 +1,4 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Client, createClient } from '../../src/client/index.js';
 import { Role } from '../../src/gen/raftctl/v1/cluster.js';
@@ -48,7 +47,7 @@ test('a restarted node is noticed even if the others send constant updates', asy
 
 test('the streams end when the caller aborts or stops iterating', async () => {
   const ends = nodes.map((node) => {
-    const ended = deferred<void>();
+    const ended = Promise.withResolvers<void>();
     node.onStream('watchStatus', () => busy(node, ended.resolve));
     return ended.promise;
   });
@@ -77,7 +76,7 @@ test('a clock that jumps during the watch is read again', async () => {
   leader.onStream('watchStatus', async function* () {
     aheadMs = 3_600_000;
     yield status();
-    await deferred<void>().promise;
+    await Promise.withResolvers<void>().promise;
   });
   let readMs = 0;
   for await (const sight of client.watch(AbortSignal.timeout(3000))) {

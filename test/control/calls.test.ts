@@ -1,6 +1,5 @@
 import { Client, credentials, Metadata, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { defaultCallLimits } from '../../src/control/server/dispatcher.js';
 import { ClusterServiceClient, ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
@@ -30,7 +29,7 @@ async function start(limits = defaultCallLimits) {
 
 /** A query that says when it was called and never ends by itself. */
 function neverEnding(): Promise<AbortSignal> {
-  const called = deferred<AbortSignal>();
+  const called = Promise.withResolvers<AbortSignal>();
   node.query = (_query, _consistency, options) => {
     if (options?.signal) called.resolve(options.signal);
     return new Promise(() => {});
@@ -147,7 +146,7 @@ describe('a caller that goes away', () => {
 
   test('aborts the signal of its call', async () => {
     const called = neverEnding();
-    const gone = deferred<number>();
+    const gone = Promise.withResolvers<number>();
     const client = control.client(ProposalServiceClient);
     const call = client.query(question, new Metadata(), (error) => gone.resolve(error?.code ?? status.OK));
     const signal = await called;
@@ -176,8 +175,8 @@ describe('a node that stops', () => {
   beforeEach(() => start());
 
   test('ends watches and lets other calls go on', async () => {
-    const release = deferred<void>();
-    const called = deferred<void>();
+    const release = Promise.withResolvers<void>();
+    const called = Promise.withResolvers<void>();
     node.propose = async () => {
       called.resolve();
       await release.promise;

@@ -1,6 +1,5 @@
 import { status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { defaultCallLimits } from '../../src/control/server/dispatcher.js';
 import {
@@ -46,7 +45,7 @@ describe('the history', () => {
 
   test('is watched from an event on, for as long as the caller stays', async () => {
     const asked: WatchEventsRequest[] = [];
-    const gone = deferred<void>();
+    const gone = Promise.withResolvers<void>();
     node.watchEvents = async function* (request, options) {
       asked.push(request);
       yield event(7);

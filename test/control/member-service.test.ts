@@ -1,6 +1,5 @@
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, expect, test } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { Callers, TokenTable } from '../../src/control/index.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import { ChangeMembersRequest, MemberServiceClient } from '../../src/gen/raftctl/v1/member.js';
@@ -42,7 +41,7 @@ test('the plans of a viewer are dry runs, one at a time, and do not hold up an a
   const book = TokenTable.parse(`${tokenLine('viewer', 'v', viewer)}\n${tokenLine('admin', 'a', admin)}`, 'tokens');
   const node = new FakeNode();
   const { changeMembers } = node;
-  const [asked, planned] = [deferred<ChangeMembersRequest>(), deferred<void>()];
+  const [asked, planned] = [Promise.withResolvers<ChangeMembersRequest>(), Promise.withResolvers<void>()];
   node.changeMembers = async function* (request) {
     node.changeMembers = changeMembers;
     asked.resolve(request);

@@ -1,6 +1,5 @@
 import { status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { LeaderServiceClient, LeaderServiceService } from '../../src/gen/raftctl/v1/leader.js';
 import { NodeServiceClient, NodeServiceService } from '../../src/gen/raftctl/v1/node.js';
@@ -72,7 +71,7 @@ describe('the settings of a node', () => {
   });
 
   test('abort the work of the node if the caller leaves', async () => {
-    const gone = deferred<unknown>();
+    const gone = Promise.withResolvers<unknown>();
     let called = false;
     node.drain = (options) => {
       called = true;

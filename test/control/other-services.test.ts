@@ -1,6 +1,5 @@
 import { status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { LeaderServiceClient, LeaderServiceService } from '../../src/gen/raftctl/v1/leader.js';
 import {
@@ -63,9 +62,9 @@ describe('members', () => {
   });
 
   test('only the event stream of a change ends when the caller leaves', async () => {
-    const returned = deferred<void>();
-    const waiting = deferred<void>();
-    const ready = deferred<ChangeMembersResponse>();
+    const returned = Promise.withResolvers<void>();
+    const waiting = Promise.withResolvers<void>();
+    const ready = Promise.withResolvers<ChangeMembersResponse>();
     node.changeMembers = async function* (_, options) {
       try {
         options?.signal?.addEventListener('abort', () => ready.resolve(ChangeMembersResponse.fromPartial({})));

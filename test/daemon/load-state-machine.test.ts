@@ -54,7 +54,7 @@ describe('a state machine', () => {
     await expect(loadStateMachine(path)).rejects.toMatchObject({
       code: 'E_USAGE',
       message: expect.stringMatching(
-        new RegExp(`^cannot use .*machine \\d+\\.mjs as a state machine: .*${why.replace(/[()]/g, '\\$&')}`),
+        new RegExp(`^cannot use .*machine \\d+\\.mjs as a state machine: .*${RegExp.escape(why)}`),
       ),
     });
   });

@@ -2,7 +2,6 @@ import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { createClient } from '../../src/client/library/index.js';
 import { Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { afterThisTest } from '../clean-up.js';
@@ -52,7 +51,7 @@ test('a call has its own timeout, and the process exits after close although the
   const node = await FakeNode.start(1);
   afterThisTest(() => node.stop());
   node.status = { ...node.status, clusterId: 'ab'.repeat(16), leader: 1, role: Role.LEADER };
-  for (const method of ['get', 'put']) node.on(method, () => deferred<object>().promise);
+  for (const method of ['get', 'put']) node.on(method, () => Promise.withResolvers<object>().promise);
   const program = `
     import { createClient } from 'raftctl/client';
     const client = createClient({ endpoints: [process.argv[2]], timeoutMs: 1e9 });

@@ -50,7 +50,7 @@ function diagnosticsOf(program: string): string[] {
 /** Runs a program that imports the core and assertions. */
 function run(program: string): Promise<void> {
   const { outputText } = ts.transpileModule(program, {
-    compilerOptions: { module: ts.ModuleKind.CommonJS, target: ts.ScriptTarget.ES2023, esModuleInterop: true },
+    compilerOptions: { module: ts.ModuleKind.CommonJS, target: ts.ScriptTarget.ES2025, esModuleInterop: true },
   });
   const modules: Record<string, unknown> = {
     'raftctl/raft': core,

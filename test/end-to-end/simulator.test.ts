@@ -6,8 +6,6 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 const command = fileURLToPath(new URL('../../dist/test/simulation/cluster/run.js', import.meta.url));
-/** Node 26 deprecates `module.register`, but Node 20 lacks its successor. */
-const env = { ...process.env, NODE_OPTIONS: '--disable-warning=DEP0205' };
 let folder = '';
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'raftctl-simulator-'));
@@ -18,7 +16,6 @@ function simulate(...args: string[]) {
   const json = join(folder, 'figures.json');
   const { status, stdout, stderr } = spawnSync(process.execPath, [command, ...args, '--json', json], {
     encoding: 'utf8',
-    env,
   });
   expect([status, stderr], stdout).toEqual([0, '']);
   const { total, counters, playedTwice } = JSON.parse(readFileSync(json, 'utf8'));

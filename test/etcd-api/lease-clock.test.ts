@@ -1,5 +1,4 @@
 import { expect, test, vi } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { silentLogger } from '../../src/base/logger.js';
 import { LeaseClock } from '../../src/etcd-api/lease/lease-clock.js';
@@ -35,7 +34,7 @@ async function leaderWithLease() {
   };
   /** Holds the next expiry back. Returns the function that releases it. */
   const delayExpiry = () => {
-    const released = deferred<void>();
+    const released = Promise.withResolvers<void>();
     vi.spyOn(node, 'propose').mockImplementationOnce((proposal) => released.promise.then(() => propose(proposal)));
     return released.resolve;
   };
@@ -118,7 +117,7 @@ test('after a renewal was stuck in the leader, other leases have three election 
   await leasesAt(0);
   await leasesAt(8);
   const { query } = node;
-  const disk = deferred<void>();
+  const disk = Promise.withResolvers<void>();
   vi.spyOn(node, 'query').mockImplementationOnce((...asked) => disk.promise.then(() => query(...asked)));
   const renewal = check(true);
   expect([await leasesAt(9), await leasesAt(12)]).toEqual([2, 2]);

@@ -1,7 +1,6 @@
 import { on } from 'node:events';
 import { type ClientDuplexStream, Metadata } from '@grpc/grpc-js';
 import { expect, test, vi } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { createClient } from '../../src/client/library/index.js';
 import { ReadTurns } from '../../src/control/server/read-turns.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
@@ -105,7 +104,7 @@ test('late renewals wait for the expiry of their lease, and do not block another
   await unary(leases, LeaseService.leaseGrant, { ID: '1', TTL: '600' });
   await unary(leases, LeaseService.leaseGrant, { ID: '2', TTL: '1' });
   const { proposeOne } = Proposing.prototype;
-  const [proposed, released] = [deferred<void>(), deferred<void>()];
+  const [proposed, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const spy = vi.spyOn(Proposing.prototype, 'proposeOne').mockImplementation(function (this: Proposing, proposal) {
     if (KvCommand.decode(proposal.payload).op?.$case !== 'revoke') return proposeOne.call(this, proposal);
     proposed.resolve();

@@ -1,4 +1,3 @@
-import { deferred } from '../../src/base/deferred.js';
 import type { LinkFaults } from './link-faults.js';
 import { MaelstromProcess } from './maelstrom-process.js';
 import { type Body, type Envelope, parseEnvelope } from './node/protocol.js';
@@ -24,7 +23,7 @@ export class Router {
   readonly broken: Promise<string>;
   /** Aborts when `broken` resolves. */
   readonly gone: AbortSignal;
-  readonly #broken = deferred<string>();
+  readonly #broken = Promise.withResolvers<string>();
   readonly #processes = new Map<string, MaelstromProcess>();
   readonly #waiting = new Map<string, (body: Body) => void>();
   readonly #killed = new WeakSet<MaelstromProcess>();

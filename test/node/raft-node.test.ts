@@ -1,5 +1,4 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { Entry, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { KvAnswer, KvCommand, KvQuery, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { ChangeMembersRequest, type ChangeMembersResponse, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
@@ -116,8 +115,8 @@ describe('a cluster of three nodes', () => {
     await put(leader, 'a', '1');
     const query = KvQuery.encode({ op: { $case: 'get', value: { key: 'a' } } }).finish();
     const read = () => {
-      const asked = deferred<void>();
-      const permit = deferred<void>();
+      const asked = Promise.withResolvers<void>();
+      const permit = Promise.withResolvers<void>();
       const ask = () => {
         asked.resolve();
         return permit.promise;

@@ -1,11 +1,10 @@
 import { expect, test } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { RunningCalls } from '../../src/node/health/workload.js';
 
 test('a call beyond the limit is refused, and the next one runs after another has ended', async () => {
   const calls = new RunningCalls(2);
-  const first = deferred<string>();
-  const second = deferred<string>();
+  const first = Promise.withResolvers<string>();
+  const second = Promise.withResolvers<string>();
   const running = [calls.run(() => first.promise), calls.run(() => second.promise)];
   let begun = false;
   const tooMany = calls.run(async () => {

@@ -1,5 +1,4 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { whyNotReady } from '../../src/base/readiness.js';
 import { ProgressState } from '../../src/gen/raftctl/v1/cluster.js';
 import { EventType } from '../../src/gen/raftctl/v1/history.js';
@@ -131,7 +130,7 @@ describe('a cluster', () => {
   it('replaces a leader whose disk hangs, once the others can elect without it', async () => {
     const { leader, others } = await three();
     await cluster.crash(others[0]);
-    const mended = deferred<void>();
+    const mended = Promise.withResolvers<void>();
     const write = leader.store.write.bind(leader.store);
     const hang = vi.spyOn(leader.store, 'write').mockImplementation((batch) => write(batch).then(() => mended.promise));
     const stuck = Promise.allSettled([put(leader, 'a', '"second"')]);

@@ -10,7 +10,6 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { silentLogger } from '../../src/base/logger.js';
 import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
@@ -58,7 +57,7 @@ function flipWhereFound(dataDir: string, wanted: string): void {
 
 /** Opens a store and waits for its page check. Reported failures go to `failures`. */
 async function openAndVerify(dataDir: string): Promise<{ store: LmdbStore; said: string; failures: Error[] }> {
-  const ended = deferred<string>();
+  const ended = Promise.withResolvers<string>();
   const tell = (message: string) => {
     if (message.startsWith('the database is ')) ended.resolve(message);
   };

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { type LogFields, type Logger, silentLogger } from '../../src/base/logger.js';
 import { DiskSpace } from '../../src/storage/directory/disk-space.js';
 import { openTestStore, temporaryFolder } from './store-fixture.js';
@@ -21,7 +20,7 @@ test('queued bytes count as used for two measurements, because the first may mis
 });
 
 test('bytes queued during a measurement count as used too', async () => {
-  const answer = deferred<number>();
+  const answer = Promise.withResolvers<number>();
   const space = new DiskSpace('data', silentLogger, () => answer.promise);
   const looked = space.refresh();
   space.onQueued(400);

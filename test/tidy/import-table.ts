@@ -165,7 +165,7 @@ export const areas: readonly Area[] = [
       'src/control': any,
       'src/etcd-api': any,
     },
-    packages: ['@grpc/grpc-js', 'pino', 'prom-client', 'yaml', 'node:*'],
+    packages: ['@grpc/grpc-js', 'pino', '@prometheus-io/client', 'yaml', 'node:*'],
     forbiddenGlobals: ['console'],
   },
   {

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { type Deferred, deferred } from '../../src/base/deferred.js';
 import { HostLookup } from '../../src/transport/host-lookup.js';
 
 const at = (...addresses: string[]) => addresses.map((address) => ({ address, family: address.includes(':') ? 6 : 4 }));
@@ -7,9 +6,9 @@ const failure = (code: string) => Object.assign(new Error(code), { code });
 
 /** A resolver that answers only when the test does. */
 function scripted() {
-  const asked: Deferred<ReturnType<typeof at>>[] = [];
+  const asked: PromiseWithResolvers<ReturnType<typeof at>>[] = [];
   const lookup = new HostLookup(() => {
-    asked.push(deferred());
+    asked.push(Promise.withResolvers());
     return asked.at(-1)!.promise;
   });
   const answer = (host: string, result: ReturnType<typeof at> | Error) => {

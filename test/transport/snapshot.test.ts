@@ -1,6 +1,5 @@
 import { crc32 } from 'node:zlib';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Message, MessageType, Snapshot } from '../../src/gen/raft/v1/raft.js';
 import { SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
@@ -37,7 +36,7 @@ class RecordingSink implements SnapshotSink {
   bytes = 0;
   checksum = 0;
   readonly calls: string[] = [];
-  private readonly aborted = deferred<void>();
+  private readonly aborted = Promise.withResolvers<void>();
   readonly whenAborted = this.aborted.promise;
 
   constructor(private readonly onWrite: (bytes: number) => Promise<void> = async () => {}) {}
@@ -80,7 +79,7 @@ describe('a snapshot', () => {
   });
 
   it('is throttled by the receiving disk, and does not block messages', async () => {
-    const gate = deferred<void>();
+    const gate = Promise.withResolvers<void>();
     const sink = new RecordingSink((bytes) => (bytes > 8 * chunkBytes ? gate.promise : Promise.resolve()));
     const [one, two] = await pair(sink);
     let sent = 0;
@@ -197,7 +196,7 @@ describe('a snapshot', () => {
   it('that stalls is aborted on both sides', async () => {
     const sink = new RecordingSink();
     const [one] = await pair(sink, { config: { snapshotIdleMs: 1000 } });
-    const stuck = deferred<void>();
+    const stuck = Promise.withResolvers<void>();
     const halted = file(50, (index) => (index === 20 ? stuck.promise : undefined));
     const sending = one.transport.sendSnapshot(snapshotMessage(1, 2), halted, () => {});
     sending.catch(() => {});
@@ -227,7 +226,7 @@ describe('a snapshot', () => {
     onTestFinished(() => wire.close());
     one.transport.setPeers([wire.inFrontOf(two.member)]);
     await one.until(() => one.link(2).declinesLeadership !== undefined);
-    const frozen = deferred<void>();
+    const frozen = Promise.withResolvers<void>();
     const freezing = file(200, (index) => {
       if (index !== 20) return;
       wire.freeze();
@@ -243,7 +242,7 @@ describe('a snapshot', () => {
   });
 
   it('waits for the one before it from the same node', async () => {
-    const gate = deferred<void>();
+    const gate = Promise.withResolvers<void>();
     const sink = new RecordingSink(() => gate.promise);
     const [one, two] = await pair(sink);
     const first = one.transport.sendSnapshot(snapshotMessage(1, 2), file(4), () => {});

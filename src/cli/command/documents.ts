@@ -158,8 +158,8 @@ export class RawJson {
 type Stringify = (document: unknown, replacer: (key: string, value: unknown) => unknown) => string;
 
 /**
- * Serializes a document that contains `RawJson`. Node 20 has no `JSON.rawJSON`, so each raw value is first written as a
- * unique placeholder.
+ * Serializes a document that contains `RawJson`. `JSON.rawJSON` takes no objects or arrays, so each raw value is first
+ * written as a unique placeholder.
  */
 export function stringifyWithRaw(document: unknown, stringify: Stringify): string {
   let mark = '';

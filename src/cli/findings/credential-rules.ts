@@ -93,7 +93,7 @@ function differences(view: ClusterView, pick: (summary: CredentialsSummary) => s
   const groups = new Map<string, string[]>();
   for (const { name, status } of membersIn(view)) {
     const value = status?.credentials && (pick(status.credentials) || 'none');
-    if (value !== undefined) groups.set(value, [...(groups.get(value) ?? []), name]);
+    if (value !== undefined) groups.getOrInsert(value, []).push(name);
   }
   return groups.size < 2 ? [] : [...groups].map(([value, names]) => `${names.join(', ')}: ${value}`);
 }

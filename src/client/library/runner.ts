@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { untilAborted } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
+import { untilAborted } from '../../base/until-aborted.js';
 import { Client as WireClient } from '../client.js';
 import { type ClientContext, closedError } from '../routing/context.js';
 import * as check from './arguments.js';
@@ -101,9 +101,9 @@ export class Runner {
     const { signal } = options;
     signal?.throwIfAborted();
     const stop = new AbortController();
-    const calls = this.#running.get(signal) ?? new Set();
+    const calls = this.#running.getOrInsert(signal, new Set());
     if (calls.size === 0) signal?.addEventListener('abort', this.#onAbort);
-    this.#running.set(signal, calls.add(stop));
+    calls.add(stop);
     const release = () => {
       calls.delete(stop);
       if (calls.size > 0) return;

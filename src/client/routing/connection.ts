@@ -10,7 +10,6 @@ import type {
 import { Client, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
 import { isLocalAddress, parseAddress, serverNameFor } from '../../base/address.js';
 import { identityIn } from '../../base/certificate-identity.js';
-import { deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
 import { TIMEOUT_MS_MAX } from '../../base/limits.js';
 import { clusterIdKey, originKeys } from '../../base/permissions.js';
@@ -150,7 +149,7 @@ export class Connection {
       const channel = (client ?? this.#current()).getChannel();
       const state = channel.getConnectivityState(true);
       if (state !== connectivityState.IDLE && state !== connectivityState.CONNECTING) return;
-      const { promise, resolve } = deferred<boolean>();
+      const { promise, resolve } = Promise.withResolvers<boolean>();
       const wait = { cancel: () => resolve(true) };
       channel.watchConnectivityState(state, toWallClock(deadlineMs), (error) => resolve(error !== undefined));
       this.#waits.add(wait);

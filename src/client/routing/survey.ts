@@ -1,6 +1,5 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
 import { hears, isLinkAlive, TIMEOUT_MS_MAX } from '../../base/limits.js';
 import { BOOTSTRAP_INDEX } from '../../base/peer-facts.js';
@@ -100,10 +99,8 @@ function share(
 ): Promise<readonly Probe[]> {
   const limitMs = context.dialDeadline();
   if (deadlineMs < limitMs) return ask(deadlineMs);
-  const running = sharedSurveys.get(context.root) ?? new Map<string, Promise<readonly Probe[]>>();
-  const shared = running.get(goal) ?? ask(limitMs).finally(() => running.delete(goal));
-  sharedSurveys.set(context.root, running.set(goal, shared));
-  return shared;
+  const running = sharedSurveys.getOrInsert(context.root, new Map());
+  return running.getOrInsertComputed(goal, () => ask(limitMs).finally(() => running.delete(goal)));
 }
 
 /** A survey that calls with the same `goal` share. */
@@ -190,7 +187,7 @@ export async function getStatus(node: Connection, deadlineMs: number, signal?: A
 export async function requireOneCluster({ root }: ClientContext, deadlineMs: number): Promise<void> {
   if (root.isOneCluster) return;
   root.endpointCheck ??= checkEndpoints(root).finally(() => (root.endpointCheck = undefined));
-  const expired = deferred<void>();
+  const expired = Promise.withResolvers<void>();
   const timer = setTimeout(expired.resolve, Math.max(0, Math.min(deadlineMs - performance.now(), TIMEOUT_MS_MAX)));
   await Promise.race([root.endpointCheck, expired.promise]).finally(() => clearTimeout(timer));
   // A member that seems down does not fail the call. Only an unknown endpoint does.

@@ -1,6 +1,5 @@
 import type { Readable, Writable } from 'node:stream';
 import type { ServerDuplexStream, sendUnaryData } from '@grpc/grpc-js';
-import { deferred } from '../../base/deferred.js';
 import type { ErrorCode } from '../../base/error-codes.js';
 import { type Changed, RaftctlError } from '../../base/errors.js';
 import { TIMEOUT_MS_MAX } from '../../base/limits.js';
@@ -172,7 +171,7 @@ export class Call<Response = never> {
     const onStall = () =>
       this.abort(new RaftctlError('E_CONN_TIMEOUT', `the caller read nothing for ${this.stallMs} ms`));
     const timer = setTimeout(onStall, this.stallMs).unref();
-    const { promise, resolve, reject } = deferred<void>();
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
     this.#writes ??= new Set();
     if (this.#writes.size === 0) this.#progressMs = performance.now();
     this.#writes.add(reject);

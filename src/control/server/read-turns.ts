@@ -92,9 +92,7 @@ export class ReadTurns {
 
   #queueOf({ caller }: Reader, size = 'any'): Read[] {
     const name = `${size} ${caller.via === 'nothing' ? caller.from : caller.identity}`;
-    const reads = this.#waiting.get(name) ?? [];
-    this.#waiting.set(name, reads);
-    return reads;
+    return this.#waiting.getOrInsert(name, []);
   }
 
   #fullBacklogOf({ caller }: Reader): Backlog | undefined {

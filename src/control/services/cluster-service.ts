@@ -1,6 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { isClusterId } from '../../base/certificate-identity.js';
-import { deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
 import { unverifiedName } from '../../base/permissions.js';
 import type {
@@ -96,7 +95,7 @@ export async function* watchStatus(
   slots: AnswerSlots,
   signal: AbortSignal,
 ): AsyncGenerator<WatchStatusResponse> {
-  let changed = deferred<void>();
+  let changed = Promise.withResolvers<void>();
   const onChange = () => changed.resolve();
   const unsubscribe = node.onStatusChange(onChange);
   signal.addEventListener('abort', onChange, { once: true });
@@ -104,7 +103,7 @@ export async function* watchStatus(
     while (!signal.aborted) {
       const waitMs = slots.take(performance.now());
       if (waitMs > 0) await pause(waitMs, undefined, { signal });
-      changed = deferred();
+      changed = Promise.withResolvers();
       yield { status: node.status() };
       await pause(watchIntervalMs, undefined, { signal });
       await changed.promise;

@@ -1,4 +1,3 @@
-import { deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
 import type {
   AppliedProposals,
@@ -45,7 +44,7 @@ export const unreadBytesMax = 32 * 1024 * 1024;
 /** Serves one stream of proposals, with back-pressure. The outcomes of one turn of the node share a response. */
 class ProposeStream {
   readonly #outcomes = new OutcomeRuns();
-  readonly #finished = deferred<void>();
+  readonly #finished = Promise.withResolvers<void>();
   #outstanding = 0;
   #outstandingBytes = 0;
   #unsentResponses = 0;

@@ -128,9 +128,7 @@ export class ReadPacer {
 
   /** Runs a task after the sockets have had their share of a turn. The tasks of different connections alternate. */
   defer(run: () => void, name?: string): void {
-    const tasks = this.#waiting.get(name) ?? [];
-    tasks.push(run);
-    this.#waiting.set(name, tasks);
+    this.#waiting.getOrInsert(name, []).push(run);
     this.#awaitEndOfTurn();
   }
 

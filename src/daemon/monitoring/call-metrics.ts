@@ -1,5 +1,5 @@
 import type { MethodDefinition } from '@grpc/grpc-js';
-import { Counter, Histogram, type Registry } from 'prom-client';
+import { Counter, Histogram, type Registry } from '@prometheus-io/client';
 import { errorCodes } from '../../base/error-codes.js';
 import type { CallObserver } from '../../control/index.js';
 
@@ -10,9 +10,9 @@ type Method = Pick<MethodDefinition<unknown, unknown>, 'path' | 'requestStream' 
 
 /** The metrics of gRPC calls. A caller cannot invent labels: they are registered methods and known error codes. */
 export class CallMetrics {
-  readonly #calls: Counter;
-  readonly #seconds: Histogram;
-  readonly #refused: Counter;
+  readonly #calls: Counter<string>;
+  readonly #seconds: Histogram<string>;
+  readonly #refused: Counter<string>;
 
   constructor(registry: Registry) {
     const metric = (name: string, help: string, ...labelNames: string[]) => ({

@@ -1,6 +1,6 @@
 import type { RequestListener } from 'node:http';
 import { createServer, type Server } from 'node:net';
-import { prometheusContentType } from 'prom-client';
+import { prometheusContentType } from '@prometheus-io/client';
 import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { QuietLog } from '../../base/quiet-log.js';

@@ -1,4 +1,4 @@
-import { Counter, Gauge, type Registry } from 'prom-client';
+import { Counter, Gauge, type Registry } from '@prometheus-io/client';
 import type { EtcdServices } from '../../etcd-api/index.js';
 import type { NodeApi } from '../../node/api.js';
 import { readRevisions } from '../../state-machine/index.js';

@@ -1,4 +1,5 @@
-import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
+import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from '@prometheus-io/client';
+import { TIMEOUT_MS_MAX } from '../../base/limits.js';
 import type { Logger } from '../../base/logger.js';
 import type { NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { Metrics } from '../../node/ports.js';
@@ -11,8 +12,11 @@ const clusterFaults = ['E_NO_QUORUM', 'E_NO_SPACE', 'E_OUTCOME_UNKNOWN', 'E_OVER
 /** The same limit as in etcd. */
 const slowApplyMs = 100;
 
-/** Gauges of prom-client that are named like counters. Each is only the sum of another gauge. */
-const misnamed = ['handles', 'requests', 'resources'].map((kind) => `nodejs_active_${kind}_total`);
+/** Default metrics whose names `promtool check metrics` refuses. Other metrics show the same. */
+const misnamed = [
+  ...['handles', 'requests', 'resources'].map((kind) => `nodejs_active_${kind}_total`),
+  ...['summary', 'histogram'].map((type) => `nodejs_eventloop_utilization_${type}`),
+];
 
 /** The metrics of a node. They never contain client names or keys. */
 export class PrometheusMetrics implements Metrics {
@@ -44,7 +48,8 @@ export class PrometheusMetrics implements Metrics {
     const setStatus = addStatusGauges(registry);
     // Prometheus sees the first failure as an increase only if the series existed before.
     for (const code of clusterFaults) this.#proposalsFailed.inc({ code }, 0);
-    collectDefaultMetrics({ register: registry });
+    // The timer that samples the utilization cannot be turned off.
+    collectDefaultMetrics({ register: registry, eventLoopUtilizationTimeout: TIMEOUT_MS_MAX });
     for (const name of misnamed) registry.removeSingleMetric(name);
     return () => {
       setStatus(status());
@@ -95,7 +100,7 @@ export class PrometheusMetrics implements Metrics {
     this.#snapshotsInstalled.inc();
   }
 
-  #counter(name: string, help: string, labelNames: string[] = []): Counter {
+  #counter(name: string, help: string, labelNames: string[] = []): Counter<string> {
     return new Counter({ name: `raftctl_${name}`, help, labelNames, registers: [this.registry] });
   }
 

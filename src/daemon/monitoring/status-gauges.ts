@@ -1,4 +1,4 @@
-import { Gauge, type Registry } from 'prom-client';
+import { Gauge, type Registry } from '@prometheus-io/client';
 import { whyNotReady } from '../../base/readiness.js';
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
 

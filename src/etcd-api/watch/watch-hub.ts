@@ -149,7 +149,7 @@ export class WatchHub {
     watch.next = Math.max(watch.next, next);
     this.#live.delete(watch);
     this.#lagging.add(watch);
-    this.#laggingByStream.set(watch.stream, (this.#laggingByStream.get(watch.stream) ?? new Set<Watch>()).add(watch));
+    this.#laggingByStream.getOrInsert(watch.stream, new Set()).add(watch);
     this.#schedule();
   }
 

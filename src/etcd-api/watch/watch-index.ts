@@ -23,8 +23,7 @@ export class WatchIndex<Watch extends KeySpan> {
   add(watch: Watch): void {
     const length = sharedLength(watch);
     const prefix = watch.start.slice(0, length);
-    const groups = this.#groups.get(length) ?? new Map<string, Set<Watch>>();
-    this.#groups.set(length, groups.set(prefix, (groups.get(prefix) ?? new Set<Watch>()).add(watch)));
+    this.#groups.getOrInsert(length, new Map()).getOrInsert(prefix, new Set()).add(watch);
   }
 
   delete(watch: Watch): void {

@@ -1,4 +1,3 @@
-import { type Deferred, deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
 import type { NodeLoad } from '../../gen/raftctl/v1/cluster.js';
 import type { MonotonicClock } from '../ports.js';
@@ -71,10 +70,10 @@ export class Workload {
 /** The calls that began between two invocations of `ended()`. */
 interface Cohort {
   running: number;
-  readonly ended: Deferred<void>;
+  readonly ended: PromiseWithResolvers<void>;
 }
 
-const newCohort = (): Cohort => ({ running: 0, ended: deferred() });
+const newCohort = (): Cohort => ({ running: 0, ended: Promise.withResolvers() });
 
 /** Counts and limits the proposals and reads in flight. */
 export class RunningCalls {

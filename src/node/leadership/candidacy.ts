@@ -1,4 +1,3 @@
-import { deferred } from '../../base/deferred.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../../gen/raftctl/v1/node.js';
@@ -243,7 +242,7 @@ export class Candidacy {
 
   private callsEnded(signal: AbortSignal | undefined): Promise<void> {
     const { options, calls } = this.context;
-    const { promise, resolve, reject } = deferred<void>();
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
     const onAbort = () => {
       const message = `node ${options.id} is drained, but ${calls.count} calls still run on it`;
       reject(new RaftctlError('E_PENDING', message, { changed: 'yes', hint: `raftctl node drain ${options.id}` }));

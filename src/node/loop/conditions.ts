@@ -1,5 +1,3 @@
-import { deferred } from '../../base/deferred.js';
-
 interface Waiter {
   /** Returns true once the wait has ended. */
   check(): boolean;
@@ -25,7 +23,7 @@ export class Conditions {
 
   /** Calls `probe` now and at each check. Resolves with its first truthy value, or rejects with what it throws. */
   until<T>(probe: () => T | false | undefined, limits?: WaitLimits): Promise<T> {
-    const { promise, resolve, reject } = deferred<T>();
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
     const signal = limits?.signal;
     const waiter: Waiter = {
       check: () => {

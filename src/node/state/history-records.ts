@@ -54,12 +54,9 @@ function trim(table: StateTxn): number[] {
   let count = 0;
   for (const { key, value } of table.range({ start: FIRST_EVENT })) {
     const name = value[0] === EventType.AUDIT ? `node ${decodeEvent(value).node}` : `type ${value[0]}`;
-    const source = sources.get(name) ?? { length: 0, groups: new Map<number, number[]>() };
+    const source = sources.getOrInsert(name, { length: 0, groups: new Map() });
     const group = readU64(value, 1);
-    const seqs = source.groups.get(group) ?? [];
-    seqs.push(seqOf(key));
-    source.groups.set(group, seqs);
-    sources.set(name, source);
+    source.groups.getOrInsert(group, []).push(seqOf(key));
     source.length++;
     count++;
   }

@@ -1,4 +1,3 @@
-import { type Deferred, deferred } from '../../base/deferred.js';
 import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { storeClosed } from '../damage.js';
@@ -26,7 +25,7 @@ interface Queued {
 /** The batches that will become the next journal record. */
 interface Pending {
   readonly batches: Queued[];
-  readonly flushed: Deferred<void>;
+  readonly flushed: PromiseWithResolvers<void>;
 }
 
 /**
@@ -206,9 +205,9 @@ export class CommitQueue {
   }
 }
 
-/** A deferred promise that may be rejected while no caller waits for it. */
-function newWait(): Deferred<void> {
-  const wait = deferred<void>();
+/** A promise that may be rejected while no caller waits for it. */
+function newWait(): PromiseWithResolvers<void> {
+  const wait = Promise.withResolvers<void>();
   wait.promise.catch(() => undefined);
   return wait;
 }

@@ -1,10 +1,9 @@
-import { type Deferred, deferred } from '../../../src/base/deferred.js';
 import { type Body, Code, RequestError } from './protocol.js';
 
 /** Matches this node's requests to other nodes with their responses. */
 export class Calls {
   #lastId: number;
-  readonly #waiting = new Map<number, { readonly dest: string; readonly answer: Deferred<Body> }>();
+  readonly #waiting = new Map<number, { readonly dest: string; readonly answer: PromiseWithResolvers<Body> }>();
 
   /**
    * @param life the first message id. It must exceed all ids from before a restart, so that a late response matches no
@@ -23,7 +22,7 @@ export class Calls {
    */
   async call(dest: string, body: Body, timeoutMs: number): Promise<Body> {
     const id = ++this.#lastId;
-    const answer: Deferred<Body> = deferred();
+    const answer: PromiseWithResolvers<Body> = Promise.withResolvers();
     this.#waiting.set(id, { dest, answer });
     const timer = setTimeout(
       () => answer.reject(new RequestError(Code.timeout, `${dest} has not answered within ${timeoutMs} ms`)),

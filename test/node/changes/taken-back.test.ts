@@ -1,6 +1,5 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { deferred } from '../../../src/base/deferred.js';
 import { SNAPSHOT_STILL_MS_MAX } from '../../../src/base/limits.js';
 import { ProgressState } from '../../../src/gen/raftctl/v1/cluster.js';
 import { ChangePhase, ChangeResult } from '../../../src/gen/raftctl/v1/member.js';
@@ -253,7 +252,7 @@ describe('a new voter whose snapshot transfers break', () => {
   /** Node 4 is cut off after the first byte of its snapshot. The transfer lasts until `broken` settles. */
   async function leaderWithCutTransfer() {
     const leader = await leaderWithSnapshot(1);
-    const broken = deferred<void>();
+    const broken = Promise.withResolvers<void>();
     cluster.network.ends.get(1)!.sendSnapshot = (_message, _source, onSent) => {
       onSent(1);
       cluster.network.cut(1, 4);

@@ -1,21 +1,6 @@
-import { readFile } from 'node:fs/promises';
-import { fileURLToPath } from 'node:url';
+import { readFileSync } from 'node:fs';
+import type { LoadHookSync, ResolveHookSync } from 'node:module';
 import { type Mutant, mutate } from './mutants.js';
-
-/*
- * Loader hooks that run the unchanged storage code on simulated disks, by redirecting its imports. They also patch
- * modules if a mutant is selected.
- */
-
-interface Resolved {
-  readonly url: string;
-  readonly shortCircuit?: boolean;
-}
-interface Loaded {
-  readonly format: string;
-  readonly source?: string | ArrayBuffer | Uint8Array;
-  readonly shortCircuit?: boolean;
-}
 
 /** The imports of `src/storage` and their replacements. */
 const SUBSTITUTES: Readonly<Record<string, string>> = {
@@ -25,29 +10,18 @@ const SUBSTITUTES: Readonly<Record<string, string>> = {
   'node:timers/promises': 'timers-promises.js',
 };
 
-let mutant: Mutant | undefined;
-
-export function initialize(given: { mutant: Mutant | undefined }): void {
-  mutant = given.mutant;
-}
-
-export async function resolve(
-  specifier: string,
-  context: { readonly parentURL?: string },
-  next: (specifier: string, context: object) => Promise<Resolved>,
-): Promise<Resolved> {
+/** A loader hook that runs the unchanged storage code on simulated disks, by redirecting its imports. */
+export const resolveSimulated: ResolveHookSync = (specifier, context, next) => {
   const substitute = context.parentURL?.includes('/src/storage/') === true ? SUBSTITUTES[specifier] : undefined;
   if (substitute === undefined) return next(specifier, context);
   return { url: new URL(`./substitutes/${substitute}`, import.meta.url).href, shortCircuit: true };
-}
+};
 
-export async function load(
-  url: string,
-  context: object,
-  next: (url: string, context: object) => Promise<Loaded>,
-): Promise<Loaded> {
-  const changes = mutant?.changes.filter(({ file }) => url.endsWith(`/dist/src/${file}.js`)) ?? [];
-  if (changes.length === 0) return next(url, context);
-  const source = await readFile(fileURLToPath(url), 'utf8');
-  return { format: 'module', source: mutate(source, changes), shortCircuit: true };
+/** A loader hook that patches the modules of a mutant, if there is one. */
+export function loadMutated(mutant: Mutant | undefined): LoadHookSync {
+  return (url, context, next) => {
+    const changes = mutant?.changes.filter(({ file }) => url.endsWith(`/dist/src/${file}.js`)) ?? [];
+    if (changes.length === 0) return next(url, context);
+    return { format: 'module', source: mutate(readFileSync(new URL(url), 'utf8'), changes), shortCircuit: true };
+  };
 }

@@ -1,5 +1,6 @@
-import { register } from 'node:module';
+import { registerHooks } from 'node:module';
 import { oneOf, runCommand } from '../../command-line/options.js';
+import { loadMutated, resolveSimulated } from './module-hooks.js';
 import { MUTANTS } from './mutants.js';
 
 /*
@@ -13,7 +14,7 @@ await runCommand(async () => {
   const names = MUTANTS.map(({ name }) => name);
   const wanted = at < 0 ? undefined : oneOf('mutant', process.argv[at + 1] ?? '', names);
   const mutant = MUTANTS.find(({ name }) => name === wanted);
-  register('./module-hooks.js', import.meta.url, { data: { mutant } });
+  registerHooks({ resolve: resolveSimulated, load: loadMutated(mutant) });
   const { main } = await import('./command.js');
   await main(process.argv.slice(2));
 });
