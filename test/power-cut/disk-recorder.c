@@ -29,7 +29,7 @@
 #include <unistd.h>
 
 #define SECTOR 512
-#define ORIGINAL(name) ((__typeof__(&name))original(#name))
+#define ORIGINAL(name) ((typeof(&name))original(#name))
 
 enum kind { WRITE = 1, FLUSHED = 2, WRITTEN_THROUGH = 3, RENAMED = 4, REMOVED = 5, MADE = 6, FOLDER_FLUSHED = 7 };
 
@@ -52,12 +52,12 @@ static void *original(const char *name) {
   return found;
 }
 
-static void give_up(const char *why) {
+[[noreturn]] static void give_up(const char *why) {
   dprintf(2, "disk-recorder: %s\n", why);
   _exit(99);
 }
 
-__attribute__((constructor)) static void begin(void) {
+[[gnu::constructor]] static void begin(void) {
   const char *at = getenv("POWER_CUT_FOLDER"), *to = getenv("POWER_CUT_RECORDING"), *end = getenv("POWER_CUT_AT");
   char path[PATH_MAX + 8];
   if (at == NULL || to == NULL) return;
@@ -71,18 +71,18 @@ __attribute__((constructor)) static void begin(void) {
 }
 
 /* Locks hold nothing that outlives a process; that of LMDB is mapped. */
-static int is_recorded(const char *path) {
-  if (recording < 0 || strncmp(path, folder, folder_length) != 0) return 0;
+static bool is_recorded(const char *path) {
+  if (recording < 0 || strncmp(path, folder, folder_length) != 0) return false;
   const char *name = path + folder_length;
-  if (strcmp(name, "/lock.mdb") == 0 || strncmp(name, "/LOCK", 5) == 0) return 0;
+  if (strcmp(name, "/lock.mdb") == 0 || strncmp(name, "/LOCK", 5) == 0) return false;
   return *name == '\0' || *name == '/';
 }
 
-static int path_of(int fd, char *path) {
+static bool path_of(int fd, char *path) {
   char link[64];
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
   ssize_t length = readlink(link, path, PATH_MAX - 1);
-  if (length < 0) return 0;
+  if (length < 0) return false;
   path[length] = '\0';
   return is_recorded(path);
 }
@@ -93,7 +93,7 @@ static void note(struct record record, const void *content) {
   if (ORIGINAL(writev)(recording, parts, 2) != wanted) give_up("the recording cannot be written");
 }
 
-static int is_last(void) { return operations == end_at; }
+static bool is_last(void) { return operations == end_at; }
 
 static void end_if_last(void) {
   if (is_last()) kill(getpid(), SIGKILL);
@@ -227,9 +227,9 @@ int open64(const char *path, int flags, ...) {
   va_start(list, flags);
   mode_t mode = (flags & (O_CREAT | O_TMPFILE)) ? va_arg(list, mode_t) : 0;
   va_end(list);
-  int isOurs = is_recorded(path);
+  bool isOurs = is_recorded(path);
   if (isOurs) pthread_mutex_lock(&lock);
-  int isNew = isOurs && (flags & O_CREAT) && access(path, F_OK) != 0;
+  bool isNew = isOurs && (flags & O_CREAT) && access(path, F_OK) != 0;
   if (isOurs && !isNew && (flags & O_TRUNC)) give_up("a file is emptied when it is opened, which is not recorded");
   int fd = ORIGINAL(open64)(path, flags, mode);
   if (isNew && fd >= 0) {

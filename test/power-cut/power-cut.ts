@@ -33,10 +33,10 @@ export interface PowerCutOutcome {
   failure: string | undefined;
 }
 
-/** Says why the recorder cannot run here, if so. It needs Linux and a C compiler. */
+/** Says why the recorder cannot run here, if so. It needs Linux and a C23 compiler. */
 export function missingForPowerCuts(): string | undefined {
   if (process.platform !== 'linux') return `power cuts are simulated on Linux only, this is ${process.platform}`;
-  if (spawnSync('cc', ['--version']).status !== 0) return 'there is no C compiler: cc cannot be run';
+  if (spawnSync('cc', ['-std=c23', '-E', '-xc', '/dev/null']).status !== 0) return 'cc is missing, or too old for C23';
   return undefined;
 }
 
@@ -91,7 +91,7 @@ class PowerCuts {
     this.#random = seededRandom(options.seed);
     this.#recorder = join(folder, 'disk-recorder.so');
     const source = join('test', 'power-cut', 'disk-recorder.c');
-    execFileSync('cc', ['-O2', '-shared', '-fPIC', '-o', this.#recorder, source, '-ldl', '-lpthread']);
+    execFileSync('cc', ['-std=c23', '-O2', '-shared', '-fPIC', '-o', this.#recorder, source, '-ldl', '-lpthread']);
   }
 
   async play(): Promise<PowerCutOutcome> {

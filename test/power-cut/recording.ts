@@ -157,7 +157,7 @@ export class Recording {
 }
 
 function* recordsOf(log: Buffer): Generator<DiskRecord> {
-  for (let at = 0; at + HEADER_BYTES <= log.length; ) {
+  for (let at = 0; at + HEADER_BYTES <= log.length;) {
     const field = (number: number) => Number(log.readBigUInt64LE(at + 8 * number));
     const length = field(5);
     const content = log.subarray(at + HEADER_BYTES, at + HEADER_BYTES + length);

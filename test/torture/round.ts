@@ -234,7 +234,7 @@ class Round {
    */
   async #compareStates(): Promise<string | undefined> {
     const { cluster } = this;
-    for (const until = performance.now() + healedMs; ; ) {
+    for (const until = performance.now() + healedMs; ;) {
       const { json, exitCode } = await cluster.run<VerifyData>(['cluster', 'verify', '--wait-timeout', '20s']);
       const hashes = (json.data?.nodes ?? []).flatMap(({ hash }) => (hash === null ? [] : [hash]));
       if (exitCode === 0 && hashes.length === cluster.ids.length && new Set(hashes).size === 1) {

@@ -25,7 +25,7 @@ static int right(clockid_t clock, struct timespec *time) { return (int)syscall(S
 
 static long long nanoseconds(struct timespec time) { return time.tv_sec * SECOND + time.tv_nsec; }
 
-__attribute__((constructor)) static void begin(void) {
+[[gnu::constructor]] static void begin(void) {
   const char *text = getenv("SKEWED_CLOCK_RATE");
   if (text != NULL) rate = atof(text);
   text = getenv("SKEWED_CLOCK_OFFSET_S");
@@ -36,9 +36,9 @@ __attribute__((constructor)) static void begin(void) {
   }
 }
 
-static int is_wall(clockid_t clock) { return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE; }
+static bool is_wall(clockid_t clock) { return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE; }
 
-static int passes(clockid_t clock) {
+static bool passes(clockid_t clock) {
   return is_wall(clock) || clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE || clock == CLOCK_BOOTTIME;
 }
 
@@ -52,9 +52,8 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
   return 0;
 }
 
-int gettimeofday(struct timeval *time, void *zone) {
+int gettimeofday(struct timeval *time, void *) {
   struct timespec now;
-  (void)zone;
   clock_gettime(CLOCK_REALTIME, &now);
   time->tv_sec = now.tv_sec;
   time->tv_usec = now.tv_nsec / 1000;
@@ -73,7 +72,7 @@ static int scaled(int timeout) { return timeout <= 0 ? timeout : (int)(timeout /
 
 int epoll_pwait(int file, struct epoll_event *events, int count, int timeout, const sigset_t *signals) {
   static int (*original)(int, struct epoll_event *, int, int, const sigset_t *);
-  if (original == NULL) original = (__typeof__(original))dlsym(RTLD_NEXT, "epoll_pwait");
+  if (original == NULL) original = (typeof(original))dlsym(RTLD_NEXT, "epoll_pwait");
   return original(file, events, count, scaled(timeout), signals);
 }
 

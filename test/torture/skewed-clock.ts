@@ -16,9 +16,8 @@ export class SkewedClocks {
   static make(folder: string): SkewedClocks | string {
     if (process.platform !== 'linux') return `clocks are set on Linux only, this is ${process.platform}`;
     const library = join(folder, 'skewed-clock.so');
-    const { status, stderr, error } = spawnSync('cc', ['-O2', '-shared', '-fPIC', '-o', library, source, '-ldl'], {
-      encoding: 'utf8',
-    });
+    const flags = ['-std=c23', '-O2', '-shared', '-fPIC', '-o', library, source, '-ldl'];
+    const { status, stderr, error } = spawnSync('cc', flags, { encoding: 'utf8' });
     return status === 0 ? new SkewedClocks(library) : `cc: ${error?.message ?? stderr.trim()}`;
   }
 

@@ -65,7 +65,7 @@ func main() {
 
 func connect() *grpc.ClientConn {
 	var state resolver.State
-	for _, address := range strings.Split(*endpoints, ",") {
+	for address := range strings.SplitSeq(*endpoints, ",") {
 		state.Addresses = append(state.Addresses, resolver.Address{Addr: address})
 	}
 	nodes := manual.NewBuilderWithScheme("nodes")
