@@ -34,7 +34,7 @@ const state = digest(...sources, ...[...sources, ...settings].map((file) => read
 const sourceList = digest(...sources);
 // tsc does not remove the output of deleted files.
 if (existsSync('dist') && readIfThere('dist/.sources') !== sourceList) rmSync('dist', { recursive: true });
-once('compiling, which takes half a minute', 'dist/.built', state, () => {
+once('compiling', 'dist/.built', state, () => {
   mkdirSync('dist', { recursive: true });
   writeFileSync('dist/.sources', sourceList);
   run(bin('tsc'), ['-p', 'tsconfig.json']);

@@ -55,7 +55,7 @@ export class DialledCall {
     };
     const onEnd = () => {
       onEnded(ended ?? { code: status.UNAVAILABLE, details: 'ECONNRESET' });
-      // Node 20 can abort if a session is destroyed in the middle of a packet.
+      // Node can abort if a session is destroyed in the middle of a packet.
       setImmediate(() => this.destroy());
     };
     this.session.on('error', onError);
@@ -78,7 +78,7 @@ export class DialledCall {
   hangUp(): void {
     if (this.session.connecting && !this.socket.connecting) {
       // If the handshake were interrupted, the peer would conclude that its certificate is not trusted.
-      // At `connect`, Node 24 and later have not sent its last message yet.
+      // At `connect`, Node has not sent its last message yet.
       this.session.once('connect', () => setImmediate(() => this.destroy()));
       setTimeout(() => this.destroy(), handshakeGraceMs).unref();
     } else {

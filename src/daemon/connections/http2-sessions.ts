@@ -2,8 +2,8 @@ import { constants, type Http2Server, type ServerHttp2Session } from 'node:http2
 import type { Socket } from 'node:net';
 
 /*
- * Guards against faults in Node's HTTP/2, with which one packet from a stranger could abort the process. Node has no
- * hook for them, so they replace two methods on each session.
+ * Guards against faults in Node's HTTP/2. Up to Node 26.9, one packet from a stranger could abort the process. Node has
+ * no hook for these faults, so the guards replace two methods on each session.
  */
 
 /** Enough for the last response to cross a slow line. */
@@ -28,7 +28,7 @@ export function superviseSessions(server: Http2Server, lingerMs = defaultLingerM
 }
 
 /**
- * A closed session resets new streams inside the parser, which corrupts the heap of Node 20 while a GOAWAY is unsent.
+ * A closed session resets new streams inside the parser, which can corrupt the heap while a GOAWAY is unsent.
  * So a first GOAWAY is sent before the session closes. It refuses no stream, because streams are still served until it
  * has left (RFC 9113 §6.8).
  */
@@ -49,7 +49,7 @@ function closeAfterGoaway(session: ServerHttp2Session): void {
   };
 }
 
-/** Node 20 and 22 destroy a session in the middle of a packet, and then abort on its next frames. */
+/** Node can destroy a session in the middle of a packet, and then abort on its next frames. */
 function destroyOutsideParser(session: ServerHttp2Session, onDestroyed: () => void): void {
   const destroy = session.destroy.bind(session);
   const destroyNow = (error?: Error, code?: number) => {

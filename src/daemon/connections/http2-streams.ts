@@ -94,7 +94,7 @@ function refuseCompressed(this: ServerHttp2Stream, chunk: Buffer): void {
 
 /**
  * Resets a stream that breaks the specification "gRPC over HTTP2". Clients report INTERNAL. The reset waits until the
- * packet is parsed, because Node 20 could otherwise free the stream while the parser uses it.
+ * packet is parsed, because Node could otherwise free the stream while the parser uses it.
  */
 function reset(stream: ServerHttp2Stream, reason: string): void {
   stream.on('error', () => {});
@@ -103,7 +103,7 @@ function reset(stream: ServerHttp2Stream, reason: string): void {
 
 /**
  * A closed stream often stays in memory until the next full garbage collection, and its listeners keep the whole call
- * there too. Removing them raises the rate of writes by a tenth on Node 20.
+ * there too. Removing them raised the rate of writes by a tenth (measured on Node 20).
  */
 function releaseCall(this: ServerHttp2Stream): void {
   // The first step is for speed: without it, Node emits `removeListener` for each listener.
