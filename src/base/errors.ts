@@ -80,6 +80,16 @@ export function usageError(message: string, hint?: string): RaftctlError {
   return new RaftctlError('E_USAGE', message, { hint });
 }
 
+/**
+ * npm only warns about an older Node. On one, the library would start and then crash the program that uses it.
+ * @throws RaftctlError E_USAGE
+ */
+export function refuseOldNode(version: string): void {
+  if (Number.parseInt(version, 10) < 26) {
+    throw usageError(`this package needs Node 26 or newer, not ${version}`, 'run your program with Node 26');
+  }
+}
+
 /** @throws RaftctlError E_USAGE if a path is the content of a key or certificate. The error does not show it. */
 export function refusePemAsPath(path: string): void {
   if (path.includes('-----BEGIN')) throw usageError('a key or certificate is given instead of the name of its file');

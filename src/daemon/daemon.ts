@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { parseAddress } from '../base/address.js';
 import { assert } from '../base/assert.js';
-import { messageOf, RaftctlError } from '../base/errors.js';
+import { messageOf, RaftctlError, refuseOldNode } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import { QuietLog } from '../base/quiet-log.js';
 import { whyNotReady } from '../base/readiness.js';
@@ -61,9 +61,10 @@ export interface Daemon {
 
 /**
  * Builds and starts a node. If a step fails, everything is closed again.
- * @throws RaftctlError if the options, files, data directory or address are unusable
+ * @throws RaftctlError if the version of Node, the options, files, data directory or address are unusable
  */
 export async function startDaemon(options: DaemonOptions, output: Logger): Promise<Daemon> {
+  refuseOldNode(process.versions.node);
   const logger = new LogTail(output);
   const checked = checkOptions(options);
   if (checked.clientTokens !== undefined && checked.tls === undefined) {

@@ -1,5 +1,5 @@
 import { createSecureContext } from 'node:tls';
-import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
+import { messageOf, RaftctlError, refuseOldNode, usageError } from '../../base/errors.js';
 import { checkCertifiedKey } from '../../credentials/index.js';
 import { EventType } from '../../gen/raftctl/v1/history.js';
 import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
@@ -46,9 +46,11 @@ import { Runner } from './runner.js';
 
 /**
  * Creates a client, which connects on its first call.
- * @throws RaftctlError E_USAGE for bad options; E_TLS if the certificate is expired, not valid yet, or too weak
+ * @throws RaftctlError E_USAGE for bad options or an old Node; E_TLS if the certificate is expired, not valid yet, or
+ * too weak
  */
 export function createClient(options: ClientOptions): Client {
+  refuseOldNode(process.versions.node);
   checkOptions(options, 'options');
   if (options.endpoints.length === 0) throw usageError("options.endpoints needs an address, such as '127.0.0.1:7401'");
   if (options.tls !== undefined) checkTls(options.tls);
