@@ -52,14 +52,13 @@ export class Workload {
   }
 
   /** Runs one client until `signal`. @throws Error if a response is invalid */
-  async client(ask: Ask, signal: AbortSignal): Promise<void> {
-    let process = ++this.#processes;
-    while (!signal.aborted && !this.#isDone()) {
-      const call = this.#anyCall(this.#anyKey(), `${process}.${this.#operations}`);
-      const type = await this.#operate(ask, process, call);
-      if (type === 'info') process = ++this.#processes;
-      await pause(type === 'fail' ? refusedMs : randomInt(this.random, ...(this.options.thinkMs ?? thinkMs)));
-    }
+  client(ask: Ask, signal: AbortSignal): Promise<void> {
+    return this.#repeat(ask, signal, (process) => this.#anyCall(this.#anyKey(), `${process}.${this.#operations}`));
+  }
+
+  /** Like `client`, but only reads. */
+  reader(ask: Ask, signal: AbortSignal): Promise<void> {
+    return this.#repeat(ask, signal, () => ({ f: 'read', key: this.#anyKey() }));
   }
 
   /** Writes once as a new client. Returns whether the write was acknowledged. */
@@ -79,6 +78,15 @@ export class Workload {
       }
     }
     return true;
+  }
+
+  async #repeat(ask: Ask, signal: AbortSignal, nextCall: (process: number) => KeyedCall): Promise<void> {
+    let process = ++this.#processes;
+    while (!signal.aborted && !this.#isDone()) {
+      const type = await this.#operate(ask, process, nextCall(process));
+      if (type === 'info') process = ++this.#processes;
+      await pause(type === 'fail' ? refusedMs : randomInt(this.random, ...(this.options.thinkMs ?? thinkMs)));
+    }
   }
 
   /** One operation, from its call to its answer. */

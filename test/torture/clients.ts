@@ -1,5 +1,7 @@
+import { EventEmitter, once } from 'node:events';
 import {
   type Client,
+  type ClientOptions,
   createClient,
   type KvExpectation,
   RaftctlError,
@@ -23,21 +25,22 @@ export class Clients {
   /** One log line per failed call, on the same clock as the history. */
   readonly refusals: string[] = [];
   readonly #clients: Client[] = [];
+  readonly #events = new EventEmitter<{ term: [] }>();
 
   constructor(
     private readonly endpoints: readonly string[],
     private readonly machine: MachineName,
   ) {}
 
-  /** Creates a client with linearizable reads. */
-  open(): Ask {
-    const client = createClient({ endpoints: this.endpoints, timeoutMs: callMs });
+  /** Creates a client with linearizable reads. By default it calls the leader. */
+  open(options: Partial<ClientOptions> = {}): Ask {
+    const client = createClient({ endpoints: this.endpoints, timeoutMs: callMs, ...options });
     this.#clients.push(client);
     const make = this.machine === 'kv' ? askKv : askRegister;
     return async (process, call) => {
       try {
         const { term, ...answer } = await make(client, call);
-        if (term !== undefined) this.terms.add(term);
+        if (term !== undefined) this.#addTerm(term);
         return answer;
       } catch (thrown) {
         return this.#outcomeOf(process, call, thrown);
@@ -45,8 +48,19 @@ export class Clients {
     };
   }
 
+  /** Waits until a write is acknowledged in a new term, or until the timeout. */
+  async untilNewTerm(timeoutMs: number): Promise<void> {
+    await once(this.#events, 'term', { signal: AbortSignal.timeout(timeoutMs) }).catch(() => {});
+  }
+
   close(): void {
     for (const client of this.#clients.splice(0)) client.close();
+  }
+
+  #addTerm(term: number): void {
+    if (this.terms.has(term)) return;
+    this.terms.add(term);
+    this.#events.emit('term');
   }
 
   /**

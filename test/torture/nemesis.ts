@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Random, randomInt } from '../../src/base/random.js';
 import { oneOf, someOf } from '../base/choice.js';
+import type { Clients } from './clients.js';
 import { canTellOwners } from './socket-owner.js';
 import { reserves, type TorturedCluster } from './tortured-cluster.js';
 
@@ -12,6 +13,7 @@ export const faultKinds = [
   'restart',
   'partition',
   'one-way',
+  'stale-leader',
   'slow',
   'disk-full',
   'clock',
@@ -27,6 +29,7 @@ const weights: Readonly<Record<FaultKind, number>> = {
   restart: 1,
   partition: 4,
   'one-way': 2,
+  'stale-leader': 2,
   slow: 2,
   'disk-full': 3,
   clock: 1,
@@ -37,6 +40,8 @@ const faultMs = [300, 2500] as const;
 const recoveryPauseMs = [100, 2000] as const;
 /** Range of the time after which a starting node is killed again. */
 const startMs = [0, 900] as const;
+/** Longest wait for a new leader. Another fault may prevent its election. */
+const newLeaderMsMax = 5000;
 
 /** Statistics of the injected faults. */
 export interface FaultStats {
@@ -62,13 +67,14 @@ export class Nemesis {
 
   constructor(
     private readonly cluster: TorturedCluster,
+    private readonly clients: Pick<Clients, 'untilNewTerm'>,
     kinds: readonly FaultKind[],
     private readonly random: Random,
   ) {
     const impossible: readonly FaultKind[] = [
       ...(cluster.disks.size === 0 ? (['disk-full'] as const) : []),
       ...(cluster.clocks === undefined ? (['clock'] as const) : []),
-      ...(canTellOwners ? [] : (['partition', 'one-way', 'slow'] as const)),
+      ...(canTellOwners ? [] : (['partition', 'one-way', 'stale-leader', 'slow'] as const)),
     ];
     const possible = kinds.filter((kind) => !impossible.includes(kind));
     this.#kinds = possible.flatMap((kind) => Array.from({ length: weights[kind] }, () => kind));
@@ -127,12 +133,10 @@ export class Nemesis {
         return this.#pauseSome();
       case 'restart':
         return this.#restart();
-      case 'partition': {
-        const group = await this.#group();
-        this.#note(`partition ${group} from the others`);
-        this.cluster.links.cutFrom(group);
-        return this.cluster.links.cutTo(group);
-      }
+      case 'partition':
+        return this.#partition(await this.#group());
+      case 'stale-leader':
+        return this.#makeLeaderStale();
       case 'one-way':
         return this.#cutOneWay();
       case 'slow':
@@ -142,6 +146,28 @@ export class Nemesis {
       case 'clock':
         return this.#skewClocks();
     }
+  }
+
+  #partition(group: readonly number[]): void {
+    this.#note(`partition ${group} from the others`);
+    this.cluster.links.cutFrom(group);
+    this.cluster.links.cutTo(group);
+  }
+
+  /**
+   * Cuts the leader off, and pauses it until a new leader has acknowledged a write. Without the pause, it would step
+   * down at about the time of the election.
+   */
+  async #makeLeaderStale(): Promise<void> {
+    const { cluster } = this;
+    const leader = await cluster.leader();
+    if (leader === undefined || !cluster.running.includes(leader) || this.#frozen.has(leader)) return;
+    this.#partition([leader]);
+    this.#note(`pause ${leader}, the leader`);
+    cluster.freeze(leader);
+    await this.clients.untilNewTerm(newLeaderMsMax);
+    this.#note(`resume ${leader}`);
+    cluster.thaw(leader);
   }
 
   async #cutOneWay(): Promise<void> {

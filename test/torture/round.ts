@@ -57,7 +57,7 @@ export interface RoundResult {
   readonly missing: readonly string[];
 }
 
-/** With more than eight concurrent clients on one key, a history is too expensive to check. */
+/** There is one reader besides these. With more than eight clients on one key, a history is too expensive to check. */
 const clientCount = 6;
 const registerName = 'register';
 /** The register has a single history, which must stay short enough to check. */
@@ -115,11 +115,11 @@ class Round {
     private readonly settings: string,
   ) {
     const { seed, faults, machine, keyPrefix, processesBefore, seconds } = options;
-    this.#nemesis = new Nemesis(cluster, faults, seededRandom(seed + 2));
     this.#clients = new Clients(cluster.endpoints, machine);
+    this.#nemesis = new Nemesis(cluster, this.#clients, faults, seededRandom(seed + 2));
     const registers = { key: `${keyPrefix}${registerName}`, operationsMax: registerOperationsMax };
     // Spread the register's limited calls over the whole round.
-    const thinkMs = (2 * clientCount * seconds * 1000) / registerOperationsMax;
+    const thinkMs = (2 * (clientCount + 1) * seconds * 1000) / registerOperationsMax;
     this.#workload = new Workload(seededRandom(seed + 3), {
       ...{ keyPrefix, processesBefore },
       ...(machine === 'register' ? { onlyRegister: registers, thinkMs: [2, Math.max(12, thinkMs)] } : {}),
@@ -182,7 +182,10 @@ class Round {
     const { seconds, signal: early } = this.options;
     const faults = new AbortController();
     const calls = new AbortController();
-    const clients = Promise.all(asks.map((ask) => this.#workload.client(ask, calls.signal)));
+    const clients = Promise.all([
+      ...asks.map((ask) => this.#workload.client(ask, calls.signal)),
+      this.#workload.reader(this.#askAnyNode(), calls.signal),
+    ]);
     clients.catch(() => {});
     const over = AbortSignal.any([faults.signal, this.cluster.broken, ...(early === undefined ? [] : [early])]);
     const injecting = this.#nemesis.run(over);
@@ -198,6 +201,14 @@ class Round {
       calls.abort();
       await clients;
     }
+  }
+
+  /** Sends each call to a random node. The other clients follow the leader, so they miss followers and old leaders. */
+  #askAnyNode(): Ask {
+    const { ids, endpoints } = this.cluster;
+    const random = seededRandom(this.options.seed + 4);
+    const asks = ids.map((node, at) => this.#clients.open({ node, endpoints: endpoints.slice(at, at + 1) }));
+    return (process, call) => oneOf(random, asks)(process, call);
   }
 
   async #untilServed(ask: Ask): Promise<string | undefined> {

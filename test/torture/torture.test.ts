@@ -38,11 +38,14 @@ test('three real nodes under all faults lose no acknowledged write, and end in t
 });
 
 describe('planted bugs', () => {
-  test('the torture test finds stale reads', { timeout: 8 * minutes }, async () => {
-    const setup = setupWithBug('late-reads');
+  test.each([
+    { bug: 'late-reads', faults: ['partition', 'one-way', 'pause'] },
+    { bug: 'unconfirmed-reads', faults: ['stale-leader'] },
+  ] as const)('the torture test finds the stale reads of $bug', { timeout: 8 * minutes }, async ({ bug, faults }) => {
+    const setup = setupWithBug(bug);
     const found: string[] = [];
     for (let seed = 1; found.length === 0 && seed <= 8; seed++) {
-      const { failure } = await play({ seed, seconds: 6, faults: ['partition', 'one-way', 'pause'], setup });
+      const { failure } = await play({ seed, seconds: 6, faults, setup });
       if (failure !== undefined) found.push(failure);
     }
     expect(found).toEqual([expect.stringMatching(/^key .*(a read was answered from index|is not linearizable)/)]);
