@@ -57,8 +57,10 @@ export interface RoundResult {
   readonly missing: readonly string[];
 }
 
-/** There is one reader besides these. With more than eight clients on one key, a history is too expensive to check. */
-const clientCount = 6;
+/** Clients that read and write. */
+const writerCount = 6;
+/** The writers and one reader. With more than eight clients on one key, a history is too expensive to check. */
+const clientCount = writerCount + 1;
 const registerName = 'register';
 /** The register has a single history, which must stay short enough to check. */
 const registerOperationsMax = 1900;
@@ -119,7 +121,7 @@ class Round {
     this.#nemesis = new Nemesis(cluster, this.#clients, faults, seededRandom(seed + 2));
     const registers = { key: `${keyPrefix}${registerName}`, operationsMax: registerOperationsMax };
     // Spread the register's limited calls over the whole round.
-    const thinkMs = (2 * (clientCount + 1) * seconds * 1000) / registerOperationsMax;
+    const thinkMs = (2 * clientCount * seconds * 1000) / registerOperationsMax;
     this.#workload = new Workload(seededRandom(seed + 3), {
       ...{ keyPrefix, processesBefore },
       ...(machine === 'register' ? { onlyRegister: registers, thinkMs: [2, Math.max(12, thinkMs)] } : {}),
@@ -172,7 +174,7 @@ class Round {
   }
 
   async #playAll(): Promise<string | undefined> {
-    const asks = Array.from({ length: clientCount }, () => this.#clients.open());
+    const asks = Array.from({ length: writerCount }, () => this.#clients.open());
     const stopped = await this.#underFaults(asks);
     return stopped ?? (await this.#afterwards(asks[0] as Ask));
   }
