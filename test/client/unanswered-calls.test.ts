@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { constants, createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { RaftctlError } from '../../src/base/errors.js';
 import { createClient } from '../../src/client/index.js';
 import { createClient as createLibraryClient } from '../../src/client/library/index.js';
 import { Connection } from '../../src/client/routing/connection.js';
@@ -105,6 +106,23 @@ test('the library does not promise that a write without an answer can be repeate
   expect(await errorOf(client.kv.put('key', '1'))).toMatchObject({
     code: 'E_OUTCOME_UNKNOWN',
     hint: 'a new call is a new write: read before you repeat it',
+  });
+});
+
+test('the library names its own option for repeating a change without an answer', async () => {
+  const nodes = await startTrio();
+  onTestFinished(() => {
+    for (const node of nodes) node.stop();
+  });
+  nodes[0].onStream('changeMembers', async function* () {
+    vi.advanceTimersByTime(timeoutMs);
+    yield new RaftctlError('E_STOPPED', 'stopping', { changed: 'unknown', retryable: true });
+  });
+  const client = createLibraryClient({ endpoints: [nodes[0].address], timeoutMs });
+  onTestFinished(() => client.close());
+  expect(await errorOf(client.changeMembers({ voters: [1, 2], requestId: 'shrink' }))).toMatchObject({
+    code: 'E_OUTCOME_UNKNOWN',
+    hint: 'repeat the change with requestId: "shrink" (it is not applied twice)',
   });
 });
 

@@ -76,7 +76,7 @@ export async function runChange(runner: Runner, change: MemberChange, options: C
   return follow(runner, options, restsIn, (wire, signal) => openChange(wire, request, signal));
 }
 
-/** Plans or starts a change. The leader's hint about a missing address names flags, so it is replaced. */
+/** Plans or starts a change. Hints that name flags of the command line are replaced. */
 export async function* openChange(
   wire: WireClient,
   request: ChangeMembersRequest,
@@ -86,6 +86,10 @@ export async function* openChange(
   try {
     yield* wire.changeMembers(request, signal);
   } catch (thrown) {
+    if (thrown instanceof RaftctlError && thrown.code === 'E_OUTCOME_UNKNOWN') {
+      const requestId = JSON.stringify(request.requestId);
+      throw thrown.with({ hint: `repeat the change with requestId: ${requestId} (it is not applied twice)` });
+    }
     if (!isMissingAddress(thrown)) throw thrown;
     throw thrown.with({ hint: 'start new nodes with join, or give peers: [{ id, address }]' });
   }
