@@ -12,6 +12,7 @@ import {
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import { RaftctlError } from '../../src/base/errors.js';
+import { LeaseService } from '../../src/gen/etcdserverpb/etcd.js';
 import { AuthServiceService, WhoAmIResponse } from '../../src/gen/raftctl/v1/auth.js';
 import {
   type BootstrapSpec,
@@ -49,6 +50,8 @@ const services = [
   HistoryServiceService,
   KvServiceService,
   LeaderServiceService,
+  // The client sends one renewal in each stream.
+  { leaseKeepAlive: { ...LeaseService.leaseKeepAlive, requestStream: false } },
   LogServiceService,
   MemberServiceService,
   NodeServiceService,

@@ -6,7 +6,9 @@ import { LeaseService } from '../../gen/etcdserverpb/etcd.js';
 import { backOff, callLeader, unary } from '../routing/calls.js';
 import type { Connection } from '../routing/connection.js';
 import type { ClientContext } from '../routing/context.js';
+import { silenceMs } from '../routing/lookout.js';
 import { disconnectError } from '../routing/status-error.js';
+import { hasCluster, isAnswer, sharedProbe } from '../routing/survey.js';
 import type { Lease } from './types.js';
 import { mayPass } from './watch.js';
 
@@ -70,12 +72,40 @@ export class LeaseClient {
   async #renewThroughOutage(id: string): Promise<Confirmed> {
     for (let attempt = 1; ; attempt++) {
       try {
-        return await this.renew(id);
+        return await this.#renewAtAnyNode(id);
       } catch (thrown) {
         if (!mayPass(thrown)) throw thrown;
       }
       await backOff(this.context, attempt);
     }
+  }
+
+  /**
+   * Asks the leader, and after `silenceMs` the other nodes too. They forward the renewal as soon as they have a leader.
+   * So it does not wait for the client's other calls, which may fill the connection to the leader.
+   */
+  #renewAtAnyNode(id: string): Promise<Confirmed> {
+    const { directory, settings } = this.context;
+    if (settings.node !== undefined) return this.renew(id);
+    const { promise, resolve, reject } = Promise.withResolvers<Confirmed>();
+    const askOthers = () => {
+      for (const address of directory.addresses()) {
+        if (address !== directory.leader?.address) this.#renewThrough(address, id).then(resolve, () => {});
+      }
+    };
+    const timer = setTimeout(askOthers, silenceMs);
+    this.renew(id).then(resolve, reject);
+    return promise.finally(() => clearTimeout(timer));
+  }
+
+  /** Checks the node first. Another incarnation of the cluster may have the same lease, and must not confirm it. */
+  async #renewThrough(address: string, id: string): Promise<Confirmed> {
+    const { context } = this;
+    const deadlineMs = context.deadline();
+    const found = await sharedProbe(context, deadlineMs, address);
+    const isOwn = isAnswer(found) && !found.isForeign && found.status.incarnation === context.directory.incarnation;
+    if (!isOwn || !hasCluster(found)) throw disconnectError(`no member answers at ${address}`);
+    return renewAt(context.connect(address), id, deadlineMs, context.signal);
   }
 }
 
