@@ -89,7 +89,7 @@ test('many leases do not flood followers that have no leader', async () => {
   const forwarded = () => renewalsAt(nodes[1]) + renewalsAt(nodes[2]);
   const ended = Array.from({ length: forwardedMax }, (_, at) => hold(String(at + 1)));
   await Promise.race([...ended, waitUntil(() => forwarded() >= forwardedMax)]);
-  // This lease fails only after all others have been late for a while.
+  // One more renewal, which ends at once, gives any calls over the limit the time to arrive.
   answerRenewals(nodes[0], async () => 0);
   await expect(hold('999')).rejects.toMatchObject({ code: 'E_NOT_FOUND' });
   expect(forwarded()).toBe(forwardedMax);

@@ -111,9 +111,7 @@ test('the library does not promise that a write without an answer can be repeate
 
 test('the library names its own option for repeating a change without an answer', async () => {
   const nodes = await startTrio();
-  onTestFinished(() => {
-    for (const node of nodes) node.stop();
-  });
+  onTestFinished(() => nodes.forEach((node) => void node.stop()));
   nodes[0].onStream('changeMembers', async function* () {
     vi.advanceTimersByTime(timeoutMs);
     yield new RaftctlError('E_STOPPED', 'stopping', { changed: 'unknown', retryable: true });

@@ -13,12 +13,16 @@ import { mayPass } from './watch.js';
 /** The lease lasts at least `ttlSeconds` from `sentMs`, on the clock of `performance.now()`. */
 export type Confirmed = Lease & { readonly sentMs: number };
 
-/** Renewals that one client has in flight to followers. Thousands would slow the recovery from an outage. */
+/** The most renewals that a client has in flight to followers. Thousands would slow the recovery from an outage. */
 export const forwardedMax = 256;
 
 const forwardedByClient = new WeakMap<ClientContext, Set<Promise<void>>>();
 
-/** Reads the stream to its end. Leaving it early would reset it, and a node closes a connection with many resets. */
+/**
+ * Renews a lease at one node. It reads the stream to its end, because leaving early would reset it. A node closes a
+ * connection with many resets.
+ * @throws RaftctlError E_NOT_FOUND if the lease has ended
+ */
 export function renewal(id: string): Attempt<Confirmed> {
   return async (node, deadlineMs, signal) => {
     const sentMs = performance.now();
@@ -42,7 +46,7 @@ export function hasEnded(thrown: unknown): boolean {
  * `silenceMs` also goes to the other nodes, which forward it as soon as they have a leader.
  */
 export class LeaseKeeper {
-  /** When the first renewal after the leader's last answer began, on the clock of `performance.now()`. */
+  /** When the wait for the leader began, on the clock of `performance.now()`. Cleared when the leader confirms. */
   #waitingSinceMs: number | undefined;
 
   constructor(
@@ -91,10 +95,10 @@ export class LeaseKeeper {
     return confirmed;
   }
 
-  /** The first answer of a follower settles `outcome`. Its failure does not, because another node may still answer. */
+  /** Reports a confirmation, or the end of the lease. Other errors are ignored, because another node may answer. */
   #askFollowers({ resolve, reject }: PromiseWithResolvers<Confirmed>): void {
     const { directory, root, settings } = this.context;
-    const waitedMs = performance.now() - (this.#waitingSinceMs ?? Infinity);
+    const waitedMs = this.#waitingSinceMs === undefined ? 0 : performance.now() - this.#waitingSinceMs;
     // A client whose calls time out cannot work. It must lose the lease, so that another one can take over.
     if (waitedMs >= settings.timeoutMs || settings.node !== undefined) return;
     const forwarded = forwardedByClient.getOrInsert(root, new Set());
