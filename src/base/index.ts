@@ -7,7 +7,7 @@
  *     certificate-identity, permissions    identities, roles, and the role that each method requires
  *     fair-share, quiet-log, file-access   protection against untrusted callers and local users
  *     peer-facts, readiness                features, data directory, lost entries and readiness of a node
- *     limits, words                        thresholds and wording that nodes, planners and commands share
+ *     limits, words, shell-word            thresholds and wording that nodes, planners and commands share
  *     logger, random                       injected dependencies
  *     renewed-map, until-aborted           helpers for maps and promises
  *

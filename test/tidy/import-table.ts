@@ -69,6 +69,7 @@ export const areas: readonly Area[] = [
     forbiddenGlobals: ['performance', 'Math.random', ...timers, ...outside, 'Promise'],
     synchronous: true,
   },
+  { path: 'src/input', areas: { 'src/base': any }, packages: ['node:*'], forbiddenGlobals: ['console'] },
   {
     path: 'src/wire',
     areas: { 'src/gen': any },
@@ -78,7 +79,7 @@ export const areas: readonly Area[] = [
   },
   {
     path: 'src/storage',
-    areas: { 'src/base': any, 'src/gen': any, 'src/raft': any, 'src/node': types, 'src/wire': any },
+    areas: { 'src/base': any, 'src/gen': any, 'src/input': any, 'src/raft': any, 'src/node': types, 'src/wire': any },
     packages: ['lmdb', '@bufbuild/protobuf', 'node:*'],
     forbiddenGlobals: ['console'],
   },
@@ -152,6 +153,7 @@ export const areas: readonly Area[] = [
     path: 'src/daemon',
     areas: {
       'src/upgrade': any,
+      'src/input': any,
       'src/base': any,
       'src/gen': any,
       'src/raft': any,
@@ -192,6 +194,7 @@ export const areas: readonly Area[] = [
     areas: {
       'src/daemon': types,
       'src/etcd': 'dynamic',
+      'src/input': any,
       'src/base': any,
       'src/client': any,
       'src/load': any,
@@ -281,6 +284,7 @@ function everything(): Record<string, ImportForm> {
     'membership',
     'recovery',
     'credentials',
+    'input',
     'node',
     'wire',
     'storage',

@@ -5,7 +5,8 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import { isOpenSecret, refuseOpenFile } from '../../base/file-access.js';
 import type { TlsOptions } from '../../client/index.js';
 import { certificatesIn, checkCertifiedKey } from '../../credentials/index.js';
-import { readInputFile } from '../files/read-file.js';
+import { readInputFile } from '../../input/read-input.js';
+import { decodeText } from '../files/read-file.js';
 import { type credentialFlags, tlsFlags } from './flags.js';
 
 /** Settings that secure a connection and identify the caller. */
@@ -18,7 +19,7 @@ const bytesMax = 1024 * 1024;
 export const tokenPattern = /^[\x21-\x7e]{1,1024}$/;
 
 export async function readToken(file: string): Promise<string> {
-  const token = (await readSecret(file)).toString('latin1').trim();
+  const token = decodeText(await readSecret(file), file).trim();
   if (tokenPattern.test(token)) return token;
   throw usageError(`${file} holds no token`, 'to make one: raftctl auth token --help');
 }

@@ -1,40 +1,33 @@
 import { isUtf8 } from 'node:buffer';
-import { createReadStream } from 'node:fs';
-import { RaftctlError, reasonOf, usageError } from '../../base/errors.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 import type { BatchItem, CommandKind } from '../../client/index.js';
-import { decodeText, readInputFile, readWhole } from '../files/read-file.js';
+import { inputChunks, inputName, readInputFile } from '../../input/read-input.js';
+import { decodeText } from '../files/read-file.js';
 
 /** No node accepts a larger message. */
 const payloadBytesMax = 16 * 1024 * 1024;
 
 /** Reads an argument: literal text, `@FILE`, or `-` for stdin. @throws RaftctlError E_USAGE, E_TOO_LARGE */
 export async function readPayload(argument: string): Promise<Uint8Array> {
-  if (argument === '-') return readWhole(process.stdin, standardInput, payloadBytesMax);
+  if (argument === '-') return readInputFile(argument, { bytesMax: payloadBytesMax });
   if (!argument.startsWith('@')) return Buffer.from(argument);
   return readInputFile(argument.slice(1), { bytesMax: payloadBytesMax });
 }
-
-/** The name of stdin in messages. */
-export const standardInput = 'standard input';
 
 /**
  * Reads JSON Lines from a file or stdin, and skips empty lines.
  * @throws RaftctlError E_USAGE with the line number, or E_TOO_LARGE
  */
 export async function* readJsonLines(file: string): AsyncGenerator<string> {
-  const name = file === '-' ? standardInput : file;
+  const name = inputName(file);
   let number = 0;
-  try {
-    for await (const line of linesOf(file === '-' ? process.stdin : createReadStream(file), name)) {
-      number += 1;
-      const text = decodeText(line, `line ${number} of ${name}`).trim();
-      if (text === '') continue;
-      if (!isJson(text)) throw usageError(`line ${number} of ${name} is not JSON`);
-      yield text;
-    }
-  } catch (thrown) {
-    throw thrown instanceof RaftctlError ? thrown : usageError(`cannot read ${name}: ${reasonOf(thrown)}`);
+  for await (const line of linesOf(inputChunks(file), name)) {
+    number += 1;
+    const text = decodeText(line, `line ${number} of ${name}`).trim();
+    if (text === '') continue;
+    if (!isJson(text)) throw usageError(`line ${number} of ${name} is not JSON`);
+    yield text;
   }
 }
 

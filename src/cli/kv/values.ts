@@ -4,6 +4,7 @@ import * as Flags from '@oclif/core/flags';
 import { usageError } from '../../base/errors.js';
 import { KV_LIST_LIMIT_MAX } from '../../base/kv-limits.js';
 import type { Client, PlainPair } from '../../client/index.js';
+import { inputName } from '../../input/read-input.js';
 import { RawJson } from '../command/documents.js';
 import { parseDuration } from '../command/flag-values.js';
 import { flagType } from '../command/flags.js';
@@ -11,7 +12,7 @@ import { isDeeperThan } from '../files/yaml-file.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
-import { isJson, readPayload, standardInput } from './payload.js';
+import { isJson, readPayload } from './payload.js';
 
 export const valueArg = Args.string({ description: 'text, @FILE, or - for standard input', required: true });
 export const rawFlag = Flags.boolean({ description: 'print the exact value: add no newline, escape nothing' });
@@ -41,7 +42,7 @@ export async function readValue(argument: string): Promise<string | Uint8Array> 
   const bytes = await readPayload(argument);
   // A command that fails in front of a pipe must not wipe the value.
   if (bytes.length === 0 && argument !== '') {
-    const name = argument === '-' ? standardInput : argument.slice(1);
+    const name = inputName(argument.replace(/^@/, ''));
     throw usageError(`${name} is empty`, "to store an empty value, give '' as the argument");
   }
   return isUtf8(bytes) ? Buffer.from(bytes).toString() : bytes;

@@ -2,6 +2,9 @@ import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Interfaces } from '@oclif/core';
 import { Config } from '@oclif/core/config';
+import { quotedWord, shellWord } from '../../base/shell-word.js';
+
+export { quotedWord, shellWord };
 
 /** The generated script that each shell loads. */
 const scripts = {
@@ -35,14 +38,4 @@ export async function writeFunctions({ root, pjson, version, cacheDir }: Interfa
   for (const command of config.plugins.get(generator)?.commands ?? []) command.hidden = true;
   await config.runCommand('autocomplete:create');
   await writeFile(writtenFor, commands);
-}
-
-/** Quotes text as one word for a POSIX shell. */
-export function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : quotedWord(text);
-}
-
-/** Like `shellWord`, but always in quotes. Without them, a final full stop would end a suggested command. */
-export function quotedWord(text: string): string {
-  return `'${text.replaceAll("'", "'\\''")}'`;
 }
