@@ -24,13 +24,31 @@ export const ZERO_CLOCK: ClockReading = { aheadMs: 0, uncertainMs: 0 };
  * @param readings of the members, including the one that defines the zero
  */
 export function trustedClock(readings: readonly ClockReading[]): ClockReading {
+  return likeliestClocks(readings)[0] ?? ZERO_CLOCK;
+}
+
+/** The clocks with which the most readings agree, `ZERO_CLOCK` first. Several mean a tie: they differ from each other. */
+export function likeliestClocks(readings: readonly ClockReading[]): ClockReading[] {
+  const agreeing = (clock: ClockReading, among: readonly ClockReading[]) =>
+    among.filter((other) => describeSkew(other, clock) === undefined).length;
   const skewed = readings.filter((reading) => describeSkew(reading, ZERO_CLOCK) !== undefined);
-  let best = { clock: ZERO_CLOCK, agreeing: Math.max(1, readings.length - skewed.length) };
+  let best = { clocks: [ZERO_CLOCK], count: Math.max(1, readings.length - skewed.length) };
   for (const clock of skewed) {
-    const agreeing = skewed.filter((other) => describeSkew(other, clock) === undefined).length;
-    if (agreeing > best.agreeing) best = { clock, agreeing };
+    const count = agreeing(clock, skewed);
+    if (count > best.count) best = { clocks: [clock], count };
+    else if (count === best.count && agreeing(clock, best.clocks) === 0) best.clocks.push(clock);
   }
-  return best.clock;
+  return best.clocks;
+}
+
+/**
+ * Decides a tie so that time does not jump: takes the earliest clock that is not behind a time that has passed already.
+ * @param past that time, as a reading
+ */
+export function steadiestClock(tied: readonly ClockReading[], past: ClockReading): ClockReading {
+  const ascending = tied.toSorted((a, b) => a.aheadMs - b.aheadMs);
+  const isPossible = (clock: ClockReading) => clock.aheadMs >= past.aheadMs || describeSkew(clock, past) === undefined;
+  return ascending.find(isPossible) ?? ascending[0] ?? ZERO_CLOCK;
 }
 
 /** For example `700ms behind`. Undefined if the two clocks may be close enough. */

@@ -1,5 +1,5 @@
 import { isDialable } from '../base/address.js';
-import { trustedClock, ZERO_CLOCK } from '../base/clock-skew.js';
+import { likeliestClocks, steadiestClock, ZERO_CLOCK } from '../base/clock-skew.js';
 import { RaftctlError } from '../base/errors.js';
 import { describeLoss, foundClusterHint, replaceCommand } from '../base/peer-facts.js';
 import type { Message } from '../gen/raft/v1/raft.js';
@@ -19,6 +19,7 @@ import { Conditions, type WaitLimits } from './loop/conditions.js';
 import { newCore } from './loop/core.js';
 import { electionTimeoutMs, type NodeOptions, type Timing } from './options.js';
 import type { AppliedMark, LinkStatus } from './ports.js';
+import { eventsAfter } from './state/history-records.js';
 import { ReplicatedState } from './state/replicated-state.js';
 import { SESSIONS_MAX } from './state/sessions.js';
 
@@ -75,6 +76,8 @@ export class NodeContext {
   readonly snapshotTransfers = new Map<number, SnapshotTransfer>();
   readonly progresses: PeerProgresses;
   readonly batcher: AppendBatcher;
+  /** The last result of `clusterTimeMs` that rested on more than one clock. */
+  #comparedTimeMs = 0;
 
   constructor(
     readonly options: NodeOptions,
@@ -100,18 +103,31 @@ export class NodeContext {
   }
 
   /**
-   * The time that dates records in the log, in Unix milliseconds. It is this node's wall clock, unless more voters
-   * agree with another one. An unknown clock is assumed to agree with this node's.
+   * The time that dates records in the log, in Unix milliseconds. It is the wall clock with which the most voters
+   * agree. An unknown clock agrees with none. In a tie, the time continues from the latest one that this node knows.
    */
   clusterTimeMs(): number {
     // The wall clock is read only once, because it may jump between two readings.
     const ownMs = this.options.wallClock();
     const links = this.options.transport.links();
-    const readings = [...new Set(voterSets(this.applied.confState).flat())].map((voter) => {
+    const readings = [...new Set(voterSets(this.applied.confState).flat())].flatMap((voter) => {
+      if (voter === this.options.id) return ZERO_CLOCK;
       const { wallClockMs, rttMs = 0 } = links.find(({ id }) => id === voter) ?? {};
-      return wallClockMs === undefined ? ZERO_CLOCK : { aheadMs: wallClockMs - ownMs, uncertainMs: rttMs / 2 };
+      return wallClockMs === undefined ? [] : { aheadMs: wallClockMs - ownMs, uncertainMs: rttMs / 2 };
     });
-    return Math.max(0, Math.floor(ownMs + trustedClock(readings).aheadMs));
+    const clocks = likeliestClocks(readings);
+    const pastMs = clocks.length > 1 ? this.#latestTimeMs() : 0;
+    const timeMs = Math.floor(ownMs + steadiestClock(clocks, { aheadMs: pastMs - ownMs, uncertainMs: 0 }).aheadMs);
+    if (readings.length > 1) this.#comparedTimeMs = timeMs;
+    return Math.max(0, timeMs);
+  }
+
+  /** After a restart, only the history knows a time. */
+  #latestTimeMs(): number {
+    const [newest] = this.stopping
+      ? []
+      : eventsAfter(this.options.store.view(), 0, undefined, { reverse: true, limit: 1 });
+    return Math.max(this.#comparedTimeMs, newest?.atMs ?? 0);
   }
 
   get isLeader(): boolean {

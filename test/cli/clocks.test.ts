@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
+import { clusterTime } from '../../src/cli/cluster/clocks.js';
 import { assess } from '../../src/cli/findings/assess.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { ofRunningNode } from '../../src/client/routing/no-leader.js';
@@ -70,6 +71,12 @@ test('both clocks are suspects if only two nodes run, and they disagree', () => 
     what: 'the clock of n2 is 10m00s behind the leader’s',
     next: ['let NTP set the clock of n2 and of n1'],
   });
+});
+
+test('ages do not follow a leader that only one other voter contradicts', () => {
+  const view = oneDown();
+  const nodes = view.nodes.map((node) => (node.id === 1 ? { ...node, clockAheadMs: dayMs } : node));
+  expect(clusterTime({ ...view, nodes }, new Date(nowMs)).getTime()).toBe(nowMs);
 });
 
 test('without a leader, a tie between two clocks names both', () => {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
-import { Command } from '../../src/gen/raftctl/v1/proposal.js';
+import { Command, CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { KvMachine } from '../../src/state-machine/index.js';
 import { put } from './calls.js';
 import { MemoryCluster, type TestNode } from './memory-cluster.js';
@@ -41,13 +41,48 @@ test('followers that disagree with each other do not change the time', async () 
   expect(await yearsOffInLog()).toBe(0);
 });
 
-test('one follower does not change the time while the other is down', async () => {
-  cluster.clockAheadMs.set(followers[0]!, yearMs);
-  await cluster.crash(followers[1]!);
-  expect(await yearsOffInLog()).toBe(0);
-});
+test.each([1, -1])(
+  'one follower that is %i year off does not change the time while the other is down',
+  async (years) => {
+    cluster.clockAheadMs.set(followers[0]!, years * yearMs);
+    await cluster.crash(followers[1]!);
+    expect(await yearsOffInLog()).toBe(0);
+  },
+);
 
 test('the time follows a jump of all clocks', async () => {
   for (const id of [1, 2, 3]) cluster.clockAheadMs.set(id, yearMs);
   expect(await yearsOffInLog()).toBe(1);
+});
+
+test.each([1, -1])('a leader whose clock jumps by %i year keeps the time while a follower is down', async (years) => {
+  await cluster.crash(followers[1]!);
+  cluster.clockAheadMs.set(leader.node.id, years * yearMs);
+  expect(await yearsOffInLog()).toBe(0);
+});
+
+test.each([1, -1])('a node that restarts %i year off and leads keeps the time while a voter is down', async (years) => {
+  const { id } = leader.node;
+  await cluster.crash(followers[1]!);
+  // Only this node has the last entry, so only it can be elected.
+  cluster.network.silence(id, followers[0]!);
+  leader.node.propose({ kind: CommandKind.RAW, payload: Uint8Array.of(1) }).catch(() => {});
+  await cluster.turns(id, 3);
+  await cluster.crash(id);
+  cluster.network.heal();
+  cluster.clockAheadMs.set(id, years * yearMs);
+  await cluster.start(id);
+  leader = await cluster.leader();
+  expect(leader.node.id).toBe(id);
+  expect(await yearsOffInLog()).toBe(0);
+  const { events } = leader.node.listEvents({ since: 0, types: [], limit: 100 });
+  expect(new Set(events.map(({ atMs }) => yearsFromNow(atMs)))).toEqual(new Set([0]));
+});
+
+test('a tie keeps the latest agreed time, even if the history has no event since', async () => {
+  for (const id of [1, 2, 3]) cluster.clockAheadMs.set(id, 2 * yearMs);
+  expect(await yearsOffInLog()).toBe(2);
+  await cluster.crash(followers[1]!);
+  cluster.clockAheadMs.set(leader.node.id, yearMs);
+  expect(await yearsOffInLog()).toBe(2);
 });

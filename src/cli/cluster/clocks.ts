@@ -1,4 +1,4 @@
-import { describeSkew, trustedClock } from '../../base/clock-skew.js';
+import { describeSkew, likeliestClocks, ZERO_CLOCK } from '../../base/clock-skew.js';
 import type { ClusterView } from '../../client/index.js';
 import { voterSets } from '../../membership/tolerance.js';
 import { membersIn } from './configuration.js';
@@ -60,8 +60,10 @@ export function clusterTime(view: ClusterView, now: Date): Date {
   const { readings } = readClocks(view);
   // As on the leader, only voters decide the time.
   const voters = voterSets(view.confState).flat();
-  const trusted = trustedClock(readings.filter(({ node }) => node !== null && voters.includes(node)));
+  const clocks = likeliestClocks(readings.filter(({ node }) => node !== null && voters.includes(node)));
   const here = readings.find(({ node }) => node === null);
-  if (here === undefined || describeSkew(here, trusted) === undefined) return now;
+  // This machine's clock decides a tie.
+  if (here === undefined || clocks.some((clock) => describeSkew(here, clock) === undefined)) return now;
+  const [trusted = ZERO_CLOCK] = clocks;
   return new Date(now.getTime() - here.aheadMs + trusted.aheadMs);
 }
