@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { RaftctlError } from '../base/errors.js';
+import { codeOf, RaftctlError } from '../base/errors.js';
 import { needsQuorumKey } from '../base/permissions.js';
 import { RenewedMap } from '../base/renewed-map.js';
 import type { Call } from '../control/server/call.js';
@@ -25,6 +25,8 @@ export type Need = 'nothing' | 'membership' | 'entries';
 export class Availability {
   /** The open reads and streams. */
   readonly #calls = new RenewedMap<Call, Need>();
+  /** The open writes that require a leader. */
+  readonly #writes = new RenewedMap<Call, Call>();
   #absence: Absence | undefined;
   #isCutOff = false;
   #lacksQuorum = false;
@@ -36,8 +38,8 @@ export class Availability {
     this.#followNode();
   }
 
-  /** Returns undefined if the call may run, or else a promise that rejects with E_NO_LEADER. */
-  admit(call: Call, effect: Effect, need: Need): Promise<never> | undefined {
+  /** Runs the handler of a call, or rejects with E_NO_LEADER. */
+  run<Result>(call: Call, effect: Effect, need: Need, handle: () => Result): Result | Promise<Awaited<Result>> {
     const refusal = refusalOf(need, this.context.node.absence());
     if (refusal && call.hasOneResponse) return Promise.reject(refusal);
     if (refusal) return pause(streamRefusalMs).then(() => Promise.reject(refusal));
@@ -45,13 +47,25 @@ export class Availability {
     if (this.#missesLeader(call)) return Promise.reject(noLeader());
     // A client may repeat a write after these errors, so a write that has begun must not get them.
     if (call.hasOneResponse && effect === 'changes') {
-      return need !== 'entries' || this.context.canForward()
-        ? undefined
-        : Promise.reject(absentError('cannot-forward'));
+      if (need === 'entries' && !this.context.canForward()) return Promise.reject(absentError('cannot-forward'));
+      return isSet(call, 'hasleader') ? this.#untilCutOff(call, handle) : handle();
     }
     this.#calls.set(call, need);
     call.stream.on('cancelled', () => this.#calls.delete(call));
-    return undefined;
+    return handle();
+  }
+
+  /** Runs a write that ends at the cut-off. The relay answers the abort with E_ABORTED only if it cannot be applied. */
+  async #untilCutOff<Result>(call: Call, handle: () => Result): Promise<Awaited<Result>> {
+    call.mayEndEarly = true;
+    this.#writes.set(call, call);
+    try {
+      return await handle();
+    } catch (thrown) {
+      throw this.#isCutOff && codeOf(thrown) === 'E_ABORTED' ? noLeader() : thrown;
+    } finally {
+      this.#writes.delete(call);
+    }
   }
 
   #followNode(): void {
@@ -75,6 +89,9 @@ export class Availability {
   #cutOff(): void {
     this.#isCutOff = true;
     this.#endLeaderless();
+    const message = 'this node has lost its leader; the change may or may not be made';
+    const unknown = new RaftctlError('E_OUTCOME_UNKNOWN', message, { changed: 'unknown' });
+    for (const call of [...this.#writes.values()]) call.abort(unknown);
   }
 
   #endLeaderless(): void {

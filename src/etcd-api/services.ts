@@ -46,8 +46,7 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): E
         throw new RaftctlError('E_WRONG_STATE_MACHINE', message);
       }
       const effect = method === 'txn' && isReadOnly(request as TxnRequest) ? 'reads' : handler.effect;
-      const refusal = availability.admit(call, effect, needOf(service, method, request));
-      return refusal ?? handler.run(request, call);
+      return availability.run(call, effect, needOf(service, method, request), () => handler.run(request, call));
     },
   });
   const add = <Service extends ServiceDefinition>(service: Service, handlers: Handlers<Service>) => {

@@ -7,9 +7,11 @@ import KvGet from '../../commands/kv/get.js';
 import { codecOf, type Method } from '../../src/client/routing/connection.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
+import { ForwardStream } from '../../src/daemon/relay/forward-stream.js';
 import {
   KVClient,
   KVService,
+  LeaseService,
   MaintenanceService,
   PutRequest,
   type PutResponse,
@@ -65,6 +67,38 @@ test('each node takes writes, and a node without a leader says so to callers tha
   expect(await refusal(strict(KVService.range, all))).toBe('UNAVAILABLE etcdserver: no leader');
   expect(await refusal(strict(KVService.put, put('colour')))).toBe('UNAVAILABLE etcdserver: no leader');
   expect((await dial(nodes[0])(KVService.range, { ...all, serializable: true })).count).toBe(1);
+});
+
+test('writes that require a leader end at the cut-off, and say whether they may be applied', async () => {
+  const { daemons, dial } = prepare();
+  const nodes = await Promise.all([daemons.start(1), daemons.start(2)]);
+  await daemons.bootstrap(nodes);
+  await dial(nodes[0])(KVService.put, put('colour'));
+  const [leader, follower] = nodes[0].relay.leader?.id === 1 ? nodes : [nodes[1], nodes[0]];
+  const strict = dial(follower, { hasleader: 'true' });
+  // This write is lost on its way to the leader.
+  const forwarded = Promise.withResolvers<void>();
+  vi.spyOn(ForwardStream.prototype, 'proposeMany').mockImplementationOnce(() => forwarded.resolve());
+  const sent = refusal(strict(KVService.put, put('sent')));
+  await forwarded.promise;
+  await leader.stop();
+  await vi.waitUntil(() => follower.relay.leader === undefined, { timeout: 30_000 });
+  const unsent = [
+    strict(KVService.put, put('unsent')),
+    strict(KVService.deleteRange, { ...all, prevKv: false }),
+    strict(KVService.txn, txn({ $case: 'requestPut', value: put('unsent') })),
+    strict(KVService.compact, { revision: '1', physical: false }),
+    strict(LeaseService.leaseGrant, { ID: '7', TTL: '60' }),
+    strict(LeaseService.leaseRevoke, { ID: '7' }),
+  ].map(refusal);
+  const patient = dial(follower)(KVService.put, put('patient'));
+  expect(new Set(await Promise.all(unsent))).toEqual(new Set(['UNAVAILABLE etcdserver: no leader']));
+  expect(await sent).toBe('UNAVAILABLE etcdserver: request timed out');
+
+  await daemons.start(nodes.indexOf(leader) + 1, { listen: leader.address });
+  await patient;
+  const { kvs } = await dial(follower)(KVService.range, all);
+  expect(kvs.map(({ key }) => Buffer.from(key).toString())).toEqual(['colour', 'patient']);
 });
 
 test('a fresh node holds a write for its bootstrap, but sends clients elsewhere once it has found a cluster', async () => {

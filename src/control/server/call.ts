@@ -64,6 +64,8 @@ export class Call<Response = never> {
   timeoutMs: number | undefined;
   /** Called once, just before the status is sent. A failure that may still take effect is E_OUTCOME_UNKNOWN. */
   onFinish: ((result: 'ok' | ErrorCode) => void) | undefined;
+  /** Set if the call may be aborted long before its timeout, so that its work must follow the signal. */
+  mayEndEarly = false;
   /** How long `send` waits for a caller that does not read. */
   stallMs = 0;
   #controller: AbortController | undefined;

@@ -260,10 +260,11 @@ export class Relay {
 
 /**
  * The relay for gRPC calls. Their signal is created on demand, which is costly. So it is used only without a leader,
- * when a call may wait for long. Otherwise the timeout alone ends the wait.
+ * when a call may wait for long, or if the call may end early. Otherwise the timeout alone ends the wait.
  */
 export function routeOfCalls(relay: Relay): Pick<Relay, 'propose' | 'query'> {
-  const limits = (call: CallOptions = {}) => (relay.leader && call.timeoutMs ? { timeoutMs: call.timeoutMs } : call);
+  const limits = (call: CallOptions & { readonly mayEndEarly?: boolean } = {}) =>
+    relay.leader && call.timeoutMs && !call.mayEndEarly ? { timeoutMs: call.timeoutMs } : call;
   return {
     propose: (payload, call) => relay.propose(payload, limits(call)),
     query: (query, consistency, call) => relay.query(query, consistency, limits(call)),
