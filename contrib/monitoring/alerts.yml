@@ -13,6 +13,18 @@ groups:
           summary: "No node of {{ $labels.job }} knows a leader, so all writes fail."
           description: Run raftctl doctor.
 
+      # Without a target, no other rule can fire. The first half finds one cluster that has vanished among several.
+      - alert: RaftctlNoTargets
+        expr: |
+          (group by (job, namespace) (last_over_time(up{job=~".*raftctl.*"}[60m]))
+            unless group by (job, namespace) (up{job=~".*raftctl.*"}))
+            or absent(up{job=~".*raftctl.*"})
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Prometheus finds no node of {{ or $labels.job "any raftctl job" }}.'
+          description: Run raftctl status, and check the service discovery of Prometheus.
+
       - alert: RaftctlLostEntries
         expr: raftctl_lost_entries > 0
         labels: { severity: critical }

@@ -14,7 +14,11 @@ tests:
       - series: raftctl_leader{job="raftctl",instance="n2"}
         values: 0x121
     promql_expr_test:
-      - { eval_time: 61m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 61m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 62m
         alertname: RaftctlNoLeader
@@ -24,13 +28,42 @@ tests:
               summary: No node of raftctl knows a leader, so all writes fail.
               description: Run raftctl doctor.
 
+  - name: RaftctlNoTargets
+    interval: 1m
+    input_series:
+      - series: up{job="raftctl-lab",instance="n1"}
+        values: 1x59 stale
+      - series: up{job="raftctl-prod",instance="n2"}
+        values: 1x129 stale
+    alert_rule_test:
+      - { eval_time: 64m, alertname: RaftctlNoTargets, exp_alerts: [] }
+      - eval_time: 65m
+        alertname: RaftctlNoTargets
+        exp_alerts:
+          - exp_labels: { job: raftctl-lab, severity: critical }
+            exp_annotations:
+              summary: Prometheus finds no node of raftctl-lab.
+              description: Run raftctl status, and check the service discovery of Prometheus.
+      - { eval_time: 125m, alertname: RaftctlNoTargets, exp_alerts: [] }
+      - eval_time: 600m
+        alertname: RaftctlNoTargets
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: Prometheus finds no node of any raftctl job.
+              description: Run raftctl status, and check the service discovery of Prometheus.
+
   - name: RaftctlLostEntries
     interval: 1m
     input_series:
       - series: raftctl_lost_entries{job="raftctl",instance="n1"}
         values: 0x60 3x60
     promql_expr_test:
-      - { eval_time: 60m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 60m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 61m
         alertname: RaftctlLostEntries
@@ -46,7 +79,11 @@ tests:
       - series: raftctl_space_level{job="raftctl",instance="n1"}
         values: 1x60 2x60
     promql_expr_test:
-      - { eval_time: 61m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 61m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 62m
         alertname: RaftctlNoSpace
@@ -66,7 +103,11 @@ tests:
       - series: raftctl_proposal_seconds_count{job="raftctl",instance="n1"}
         values: 0+100x60 6000x60
     promql_expr_test:
-      - { eval_time: 70m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 70m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 71m
         alertname: RaftctlWritesFailing
@@ -86,7 +127,11 @@ tests:
       - series: raftctl_leader{job="raftctl",instance="n2"}
         values: 2x121
     promql_expr_test:
-      - { eval_time: 63m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 63m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 64m
         alertname: RaftctlNodeDown
@@ -104,7 +149,11 @@ tests:
       - series: raftctl_voters{job="raftctl",instance="n1"}
         values: 0x30 3x90
     promql_expr_test:
-      - { eval_time: 75m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 75m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 76m
         alertname: RaftctlNodeNotReady
@@ -122,7 +171,11 @@ tests:
       - series: raftctl_is_leader{job="raftctl",instance="n1"}
         values: 0x30 1x90
     promql_expr_test:
-      - { eval_time: 65m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 65m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 66m
         alertname: RaftctlPeerUnreachable
@@ -142,7 +195,11 @@ tests:
       - series: raftctl_peer_connected{job="raftctl",instance="n1",peer="2"}
         values: 1x121
     promql_expr_test:
-      - { eval_time: 70m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 70m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 71m
         alertname: RaftctlFollowerLagging
@@ -158,7 +215,11 @@ tests:
       - series: raftctl_leader_changes_total{job="raftctl",instance="n1"}
         values: 0x30 1 2 3x27 9+6x60
     promql_expr_test:
-      - { eval_time: 61m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 61m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 62m
         alertname: RaftctlFrequentLeaderChanges
@@ -176,7 +237,11 @@ tests:
       - series: raftctl_calls_total{job="raftctl",instance="n1",method="KvService/Get",code="E_USAGE"}
         values: 0+100x121
     promql_expr_test:
-      - { eval_time: 70m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 70m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 71m
         alertname: RaftctlCallsFailing
@@ -196,7 +261,11 @@ tests:
       - series: raftctl_proposal_seconds_bucket{job="raftctl",instance="n1",le="+Inf"}
         values: 0+100x121
     promql_expr_test:
-      - { eval_time: 70m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 70m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 71m
         alertname: RaftctlSlowWrites
@@ -216,7 +285,11 @@ tests:
       - series: raftctl_call_seconds_bucket{job="raftctl",instance="n1",method="KvService/Get",le="+Inf"}
         values: 0+100x121
     promql_expr_test:
-      - { eval_time: 70m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 70m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 71m
         alertname: RaftctlSlowReads
@@ -236,7 +309,11 @@ tests:
       - series: raftctl_flush_seconds_bucket{job="raftctl",instance="n1",le="+Inf"}
         values: 0+100x121
     promql_expr_test:
-      - { eval_time: 70m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 70m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 71m
         alertname: RaftctlSlowDisk
@@ -254,7 +331,11 @@ tests:
       - series: raftctl_apply_seconds_count{job="raftctl",instance="n1"}
         values: 0+1000x121
     promql_expr_test:
-      - { eval_time: 70m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 70m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 71m
         alertname: RaftctlSlowApplies
@@ -270,7 +351,11 @@ tests:
       - series: raftctl_peer_rtt_seconds{job="raftctl",instance="n1",peer="2"}
         values: 0.2x60 0.3x60
     promql_expr_test:
-      - { eval_time: 70m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 70m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 71m
         alertname: RaftctlSlowNetwork
@@ -288,7 +373,11 @@ tests:
       - series: raftctl_disk_reserve_bytes{job="raftctl",instance="n1"}
         values: 256x121
     promql_expr_test:
-      - { eval_time: 75m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 75m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 76m
         alertname: RaftctlDiskFillingUp
@@ -304,7 +393,11 @@ tests:
       - series: raftctl_change_running{job="raftctl",instance="n1"}
         values: 1x20 0x39 1x60
     promql_expr_test:
-      - { eval_time: 90m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 90m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 91m
         alertname: RaftctlChangeStuck
@@ -320,7 +413,11 @@ tests:
       - series: raftctl_certificate_ends_timestamp_seconds{job="raftctl",instance="n1"}
         values: 0x30 1213230x90
     promql_expr_test:
-      - { eval_time: 60m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 60m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 61m
         alertname: RaftctlCertificateExpiring
@@ -336,7 +433,11 @@ tests:
       - series: raftctl_credentials_stale{job="raftctl",instance="n1"}
         values: 0x60 1x60
     promql_expr_test:
-      - { eval_time: 65m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 65m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 66m
         alertname: RaftctlCredentialsUnusable
@@ -356,7 +457,11 @@ tests:
       - series: raftctl_uptime_seconds{job="raftctl",instance="n1"}
         values: 0+60x121
     promql_expr_test:
-      - { eval_time: 65m, expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', exp_samples: [] }
+      - {
+          eval_time: 65m,
+          expr: 'count_over_time(ALERTS{alertstate="firing",alertname!~".*NoTargets"}[2h])',
+          exp_samples: [],
+        }
     alert_rule_test:
       - eval_time: 66m
         alertname: RaftctlFileDescriptorsLow

@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { killAtExit } from '../end-to-end/binary.js';
+import type { Prometheus } from './prometheus.js';
 import { diskMebibytes, ids, type Site } from './site.js';
 
 /** A real fault of a cluster that node 1 leads. */
@@ -12,7 +13,7 @@ export interface Fault {
   /** Alerts about true consequences, which depend on timing. Any other alert is a false alarm. */
   readonly mayFire?: readonly string[];
   /** Causes the fault, waits for `fired`, and repairs it. */
-  during(site: Site, fired: () => Promise<void>): Promise<void>;
+  during(site: Site, fired: () => Promise<void>, prometheus: Prometheus): Promise<void>;
 }
 
 /** A restart takes seconds, which count as minutes here. */
@@ -50,6 +51,14 @@ export const faults: Readonly<Record<string, Fault>> = {
   },
   'no-quorum': { fires: ['NoLeader', 'NodeDown', 'NodeNotReady'], during: killed(2, 3) },
   'all-dead': { fires: ['NoLeader', 'NodeDown'], mayFire: ofRestart, during: killed(...ids) },
+  'no-targets': {
+    fires: ['NoTargets'],
+    async during(_, fired, prometheus) {
+      prometheus.listTargets(false);
+      await fired();
+      prometheus.listTargets(true);
+    },
+  },
   elections: {
     fires: ['FrequentLeaderChanges'],
     async during(site, fired) {

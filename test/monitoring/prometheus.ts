@@ -30,18 +30,24 @@ interface Sample {
 export class Prometheus {
   constructor(
     private readonly address: string,
-    folder: string,
-    targets: readonly string[],
+    private readonly folder: string,
+    private readonly targets: readonly string[],
   ) {
     const config = {
       global: { scrape_interval: '1s', evaluation_interval: '1s' },
       rule_files: ['alerts.yml'],
-      scrape_configs: [{ job_name: 'raftctl', static_configs: [{ targets }] }],
+      scrape_configs: [{ job_name: 'raftctl', file_sd_configs: [{ files: ['targets.json'] }] }],
     };
+    this.listTargets(true);
     writeFileSync(join(folder, 'alerts.yml'), rules.replace(/\b(\d+)m\b/g, '$1s'));
     writeFileSync(join(folder, 'prometheus.yml'), JSON.stringify(config));
     const flags = ['--config.file=prometheus.yml', '--storage.tsdb.path=series', '--log.level=error'];
     killAtExit(spawn('prometheus', [...flags, `--web.listen-address=${address}`], { cwd: folder, stdio: 'inherit' }));
+  }
+
+  /** Puts all nodes into the file of the service discovery, or none. */
+  listTargets(areListed: boolean): void {
+    writeFileSync(join(this.folder, 'targets.json'), JSON.stringify([{ targets: areListed ? this.targets : [] }]));
   }
 
   /** @throws Error if the query is invalid, or Prometheus has not started yet */

@@ -60,10 +60,11 @@ async function checkFault(prometheus: Prometheus, name: string, { fires, mayFire
   await untilQuiet();
   refuseOthers([]);
   const startedMs = performance.now();
-  await during(site, async () => {
+  const fired = async () => {
     await until('alerts that did not fire', async () => fires.filter((alert) => !seen.has(alert)));
     print(`${name}: ${[...seen].join(', ')} after ${Math.round((performance.now() - startedMs) / 1000)} s`);
-  });
+  };
+  await during(site, fired, prometheus);
   if (name !== Object.keys(faults).at(-1)) await untilQuiet();
   await collect(prometheus);
   refuseOthers([...fires, ...mayFire]);
@@ -90,7 +91,7 @@ try {
   );
   await until('Prometheus did not start', () =>
     prometheus.query('up').then(
-      () => [],
+      (targets) => (targets.length > 0 ? [] : ['it has no targets']),
       (error) => [messageOf(error)],
     ),
   );
