@@ -13,10 +13,12 @@ if (Number.parseInt(process.versions.node, 10) < 26) stop(`raftctl needs Node 26
 
 const lock = digest(readFileSync('package-lock.json'), process.version);
 once('installing packages', 'node_modules/.raftctl-installed', lock, () => {
-  // `npm pack --dry-run` passes its flag on through the environment.
+  // npm passes its flags on through the environment, such as those of `npm pack --dry-run` and `npm install -g`.
   run('npm', [
     'ci',
     '--no-dry-run',
+    '--no-global',
+    '--prefix=.',
     '--include=dev',
     '--no-audit',
     '--no-fund',

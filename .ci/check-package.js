@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 // Packs a built checkout, and uses the package outside it: the program, a node, the library and its types.
-// By default it needs no network, and links the checkout's dependencies. With --install, npm installs the package.
+// By default it needs no network, and links the checkout's dependencies. With --install, npm installs the tarball,
+// and the last commit from a git URL: each globally and as a dependency.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,6 +9,7 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 
 const checkout = dirname(import.meta.dirname);
 const { version, exports, dependencies, files } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
@@ -15,20 +17,26 @@ const work = realpathSync(mkdtempSync(join(tmpdir(), 'raftctl-package-')));
 const installed = join(work, 'node_modules/raftctl');
 /** The user's contexts and variables must not select a real cluster. */
 const isolated = { PATH: process.env.PATH, HOME: work };
+const quiet = ['--no-audit', '--no-fund', '--prefer-offline'];
 
 try {
   const [packed] = JSON.parse(run('npm', ['pack', checkout, '--json', '--ignore-scripts']));
   const paths = packed.files.map(({ path }) => path);
   checkContent(paths);
   writeFileSync(join(work, 'package.json'), '{"type":"module"}');
-  const tarball = `./${packed.filename}`;
-  await checkProgram(process.argv.includes('--install') ? install(tarball) : unpack(tarball));
-  checkLibrary(paths);
+  const tarball = join(work, packed.filename);
+  if (process.argv.includes('--install')) {
+    assert.equal(run('npx', [...quiet, '--yes', `file:${tarball}`, 'version', '-q']).trim(), version);
+    for (const source of [tarball, `git+${pathToFileURL(checkout)}`]) await checkInstalled(source, paths);
+  } else {
+    await checkProgram(unpack(tarball));
+    checkLibrary(paths);
+  }
   process.stdout.write(
     `${packed.filename} works on Node ${process.version}: ${paths.length} files, ${packed.size} bytes\n`,
   );
 } finally {
-  rmSync(work, { recursive: true, force: true });
+  remove('.');
 }
 
 function run(command, args, env = process.env) {
@@ -47,13 +55,22 @@ function checkContent(paths) {
   assert.deepEqual({ missing, surplus }, { missing: [], surplus: [] });
 }
 
-/** Installs for npx, globally, and as a dependency. Returns the path of the program. */
-function install(tarball) {
-  const quiet = ['--no-audit', '--no-fund', '--prefer-offline'];
-  assert.equal(run('npx', [...quiet, '--yes', `file:${join(work, tarball)}`, 'version', '-q']).trim(), version);
-  run('npm', ['install', ...quiet, '--global', '--prefix', join(work, 'global'), tarball]);
-  run('npm', ['install', ...quiet, '--ignore-scripts', tarball]);
-  return join(work, 'global/bin/raftctl');
+/** Installs globally and as a dependency, with the commands of the README, and uses both. */
+async function checkInstalled(source, paths) {
+  for (const name of ['global', 'node_modules', 'package-lock.json']) remove(name);
+  writeFileSync(join(work, 'package.json'), '{"type":"module"}');
+  const links = source.startsWith('git+') ? ['--install-links'] : [];
+  run('npm', ['install', ...quiet, '--global', '--prefix', join(work, 'global'), ...links, source]);
+  run('npm', ['install', ...quiet, source]);
+  for (const program of ['global/bin/raftctl', 'node_modules/.bin/raftctl']) {
+    await checkProgram(join(work, program));
+    assert.match(run(join(work, program), ['playground', '--reset', '--port', '17400'], isolated), /healthy/);
+  }
+  checkLibrary(paths);
+}
+
+function remove(name) {
+  rmSync(join(work, name), { recursive: true, force: true });
 }
 
 /** Links only the declared dependencies, so that an undeclared one fails. Returns the path of the program. */
@@ -89,6 +106,7 @@ async function checkProgram(program) {
     await exited;
   }
   raftctl('offline fsck --data-dir data');
+  remove('data');
 }
 
 /** Imports every export. The compiler must find each declaration that it needs, and need each one that is packed. */

@@ -3,7 +3,7 @@
 const { existsSync, mkdirSync, realpathSync, statSync } = require('node:fs');
 const { enableCompileCache } = require('node:module');
 const { userInfo } = require('node:os');
-const { dirname, join } = require('node:path');
+const { basename, dirname, join } = require('node:path');
 
 // npm only warns about the version. On an older Node, a node could start and then fail while it serves.
 if (Number.parseInt(process.versions.node, 10) < 26) {
@@ -34,7 +34,9 @@ if (process.env.HOME === undefined || process.env.SHELL === undefined) {
 }
 const root = join(__dirname, '..');
 if (!existsSync(join(root, 'dist/bundle/src/cli/program.cjs'))) {
-  process.stderr.write(`error: raftctl is not built yet\nhint: run "npm run build" in ${root}\n`);
+  const isInstalled = basename(dirname(root)) === 'node_modules';
+  const hint = isInstalled ? 'install it again with --ignore-scripts=false' : `run "npm run build" in ${root}`;
+  process.stderr.write(`error: raftctl is not built yet\nhint: ${hint}\n`);
   process.exit(1);
 }
 keepCompiledCode();

@@ -38,6 +38,7 @@ export const settings: Readonly<Record<string, Setting>> = {
     excused: {
       'etcdctl ': 'it needs etcd',
       ETCDCTL_: 'docs/etcd.md runs it on etcd',
+      'npm install': 'it needs a registry; .ci/check-package.js --install runs it',
       'npm start': 'playground.test.ts runs the playground',
       'npm test': 'it would run the tests again',
     },

@@ -105,10 +105,13 @@ test('an older Node is refused before the program loads', () => {
   });
 });
 
-test('a clone that is not built says how to build it', () => {
+test.each([
+  ['a clone', 'raftctl', 'npm run build'],
+  ['an installed package', 'node_modules/raftctl', '--ignore-scripts=false'],
+])('%s that is not built says how to build it', (_, folder, hint) => {
   const { path, remove } = temporaryFolder();
   onTestFinished(remove);
-  cpSync(join(checkout, 'bin'), join(path, 'bin'), { recursive: true });
-  const { status, stderr } = run(join(path, 'bin/raftctl.js'), 'status');
-  expect([status, stderr]).toEqual([1, expect.stringMatching(/^error: .* not built yet\nhint: .*npm run build.*\n$/)]);
+  cpSync(join(checkout, 'bin'), join(path, folder, 'bin'), { recursive: true });
+  const { status, stderr } = run(join(path, folder, 'bin/raftctl.js'), 'status');
+  expect([status, stderr]).toEqual([1, expect.stringMatching(`^error: .* not built yet\nhint: .*${hint}.*\n$`)]);
 });
