@@ -18,6 +18,15 @@ const misnamed = [
   ...['summary', 'histogram'].map((type) => `nodejs_eventloop_utilization_${type}`),
 ];
 
+/** All nodes of a program share these metrics, because their observers and timers cannot be stopped. */
+let processRegistry: Registry | undefined;
+
+function collectProcessMetrics(): Registry {
+  const register = new Registry();
+  collectDefaultMetrics({ register, eventLoopUtilizationTimeout: TIMEOUT_MS_MAX });
+  return register;
+}
+
 /** The metrics of a node. They never contain client names or keys. */
 export class PrometheusMetrics implements Metrics {
   readonly registry = new Registry();
@@ -48,9 +57,11 @@ export class PrometheusMetrics implements Metrics {
     const setStatus = addStatusGauges(registry);
     // Prometheus sees the first failure as an increase only if the series existed before.
     for (const code of clusterFaults) this.#proposalsFailed.inc({ code }, 0);
-    // The timer that samples the utilization cannot be turned off.
-    collectDefaultMetrics({ register: registry, eventLoopUtilizationTimeout: TIMEOUT_MS_MAX });
-    for (const name of misnamed) registry.removeSingleMetric(name);
+    processRegistry ??= collectProcessMetrics();
+    for (const { name } of processRegistry.getMetricsAsArray()) {
+      const metric = processRegistry.getSingleMetric(name);
+      if (metric !== undefined && !misnamed.includes(name)) registry.registerMetric(metric);
+    }
     return () => {
       setStatus(status());
       pending.set(this.#proposalsPending);

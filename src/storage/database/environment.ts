@@ -1,4 +1,4 @@
-import { existsSync, statfsSync } from 'node:fs';
+import { existsSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { open, type RootDatabase } from 'lmdb';
@@ -6,6 +6,7 @@ import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
 import type { StorageStatus } from '../../gen/raftctl/v1/cluster.js';
 import { type Bytes, joined } from '../../wire/index.js';
 import { damagedData, diskError } from '../damage.js';
+import { bytesOfBlocks } from '../directory/disk-space.js';
 import { HOLD_MS_MAX, VALUE_BUFFER_BYTES_MAX } from '../limits.js';
 import { copyStored, recordChecksum, storedBytes } from './sealed-record.js';
 import { binary, HeldTransaction, statsOf, Table, type Write } from './table.js';
@@ -37,10 +38,8 @@ export type DatabaseStats = Pick<StorageStatus, 'dbBytes' | 'dbUsedBytes' | 'map
  * @throws RaftctlError E_CORRUPT, E_DISK
  */
 export function openEnvironment(dataDir: string, mode: 'reading' | 'writing' = 'writing'): Environment {
-  // Files that LMDB creates get their mode from the umask alone.
-  const umask = process.umask(0o077);
   try {
-    requireSpaceForReaders(dataDir);
+    if (existsSync(dataDir)) createFiles(dataDir, mode);
     const database = open<Uint8Array, Uint8Array>({
       path: dataDir,
       // Otherwise lmdb takes a folder with a dot in its name for a file.
@@ -59,18 +58,26 @@ export function openEnvironment(dataDir: string, mode: 'reading' | 'writing' = '
   } catch (cause) {
     const what = `${join(dataDir, DATA_FILE)} cannot be opened`;
     // lmdb passes on the errno of the system, which says nothing about the data. LMDB's own codes are negative.
-    if (cause instanceof RaftctlError || Number(codeOf(cause)) > 0) throw diskError(what, cause);
+    const isOfSystem = Number(codeOf(cause)) > 0 || (cause instanceof Error && 'syscall' in cause);
+    if (cause instanceof RaftctlError || isOfSystem) throw diskError(what, cause);
     throw damagedData(`${what}: ${messageOf(cause)}`, { cause });
-  } finally {
-    process.umask(umask);
+  }
+}
+
+/** LMDB would create its files readable for all. It fills empty ones, and keeps their mode. */
+function createFiles(dataDir: string, mode: 'reading' | 'writing'): void {
+  requireSpaceForReaders(dataDir);
+  for (const name of mode === 'writing' ? [READERS_FILE, DATA_FILE] : [READERS_FILE]) {
+    const path = join(dataDir, name);
+    if (!existsSync(path)) writeFileSync(path, '', { flag: 'wx', mode: 0o600 });
   }
 }
 
 /** LMDB maps a new readers file without allocating it. On a full disk, the process would die of SIGBUS. */
 function requireSpaceForReaders(dataDir: string): void {
-  if (!existsSync(dataDir) || existsSync(join(dataDir, READERS_FILE))) return;
-  const { bfree, bavail, bsize } = statfsSync(dataDir);
-  if ((process.geteuid?.() === 0 ? bfree : bavail) * bsize >= READERS_BYTES_MAX) return;
+  if (statSync(join(dataDir, READERS_FILE), { throwIfNoEntry: false })?.size) return;
+  const found = statfsSync(dataDir);
+  if (bytesOfBlocks(process.geteuid?.() === 0 ? found.bfree : found.bavail, found) >= READERS_BYTES_MAX) return;
   throw new RaftctlError('E_DISK', `the database in ${dataDir} cannot be opened: no space is left on the disk`, {
     hint: 'free some space',
   });
