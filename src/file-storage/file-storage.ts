@@ -16,6 +16,8 @@ import { DirectoryLock } from '../storage/directory/lock.js';
 import { PARTIAL, readIfExists } from '../storage/directory/small-files.js';
 import { decodeRecords, encodeRecord } from './records.js';
 
+const FILE_NAME = 'raft.wal';
+
 /** The largest file that Node reads at once. */
 const FILE_BYTES_MAX = 2 ** 31 - 1;
 
@@ -52,15 +54,14 @@ export class FileStorage extends MemStorage {
    * @throws an error with the code E_DATA_DIR_LOCKED, E_CORRUPT, E_DISK, E_USAGE or E_REFUSED
    */
   static async open(directory: string, founders: Partial<ConfState> = {}): Promise<FileStorage> {
-    const path = resolve(directory, 'raft.wal');
+    const path = resolve(directory, FILE_NAME);
     await prepareFolder(directory);
-    const lock = await DirectoryLock.acquire(directory);
+    const lock = await DirectoryLock.acquire(directory, undefined, FILE_NAME);
     try {
       const storage = new FileStorage(path, lock);
       const file = await readIfExists(path);
       if (file === undefined) {
         storage.setConfState(MemStorage.firstConfState(founders));
-        flushAfter(resolve(directory, '..'), 'r');
         storage.#rewrite();
       } else {
         storage.#load(file);

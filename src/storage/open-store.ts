@@ -9,7 +9,8 @@ import { DATA_FILE, type Environment, openEnvironment } from './database/environ
 import { bootRecord, readStoredState, type StoredState } from './database/meta-records.js';
 import { DiskFailure } from './directory/disk-failure.js';
 import { DiskSpace, type FreeBytes } from './directory/disk-space.js';
-import { type FileSystemType, prepareFolder, warnOfMemory } from './directory/folder.js';
+import { type FileSystemType, warnOfFileSystem } from './directory/file-system.js';
+import { prepareFolder } from './directory/folder.js';
 import {
   IDENTITY_FILE,
   newInstance,
@@ -60,7 +61,7 @@ export type Upgrade = (
 /**
  * Opens or creates a node's data directory, and checks it. Flushes one real write, so that a broken disk is found
  * before the node votes.
- * @throws RaftctlError E_USAGE (unusable folder), E_REFUSED (network file system), E_DATA_DIR_LOCKED, E_IDENTITY,
+ * @throws RaftctlError E_USAGE (unusable folder), E_REFUSED (unsafe file system), E_DATA_DIR_LOCKED, E_IDENTITY,
  * E_WRONG_STATE_MACHINE, E_CORRUPT, E_DISK
  */
 export async function openStore(options: StoreOptions): Promise<LmdbStore> {
@@ -68,7 +69,7 @@ export async function openStore(options: StoreOptions): Promise<LmdbStore> {
   await prepareFolder(dataDir);
   const lock = await DirectoryLock.acquire(dataDir, options.fileSystem);
   try {
-    await warnOfMemory(dataDir, options.logger, options.fileSystem);
+    await warnOfFileSystem(dataDir, options.logger, options.fileSystem);
     await refuseByNotes(dataDir, options.nodeId);
     // A killed command may have left a whole database there. If it cannot be removed, it only takes space.
     for (const name of [COMPACT_FOLDER, RESTORE_FOLDER]) await removeAll(join(dataDir, name)).catch(() => undefined);

@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
-import { prepareFolder, refuseNetworkFolder, warnOfMemory } from '../../src/storage/directory/folder.js';
+import { refuseFileSystem, warnOfFileSystem } from '../../src/storage/directory/file-system.js';
+import { prepareFolder } from '../../src/storage/directory/folder.js';
 import { openStore } from '../../src/storage/open-store.js';
 
 let root: string;
@@ -84,18 +85,32 @@ describe('a volume that Kubernetes has opened to a group of the pod', () => {
 describe('bad input 57: the file system of a node that starts', () => {
   const warnings: string[] = [];
   const logger = { ...silentLogger, warn: (message: string) => warnings.push(message) };
-  const on = (type: number) => warnOfMemory(root, logger, async () => type);
+  const on = (type: number) => warnOfFileSystem(root, logger, async () => type);
 
   test('is refused over a network, and warned of in memory', async () => {
-    await expect(refuseNetworkFolder(root, async () => 0x6969)).rejects.toMatchObject({
+    await expect(refuseFileSystem(root, false, async () => 0x6969)).rejects.toMatchObject({
       code: 'E_REFUSED',
       message: expect.stringContaining('is on NFS'),
     });
-    await expect(refuseNetworkFolder(root, async () => 0x01021997)).rejects.toThrow('is on 9p');
+    await expect(refuseFileSystem(root, false, async () => 0x01021997)).rejects.toThrow('is on 9p');
     await on(0xef53);
     expect(warnings).toEqual([]);
     await on(0x01021994);
     expect(warnings).toEqual(['the data directory is on tmpfs, in memory: it is lost when this machine restarts']);
+  });
+
+  test.each([
+    ['GFS2', 0x01161970, 'refused'],
+    ['OCFS2', 0x7461636f, 'refused'],
+    ['FUSE', 0x65735546, 'opened'],
+  ])('on %s (%i) a new directory is %s, and an existing one opens with a warning', async (name, type, outcome) => {
+    const options = { dataDir: join(root, 'node'), nodeId: 1, stateMachine: 'kv', logger };
+    const open = async (found: number) => (await openStore({ ...options, fileSystem: async () => found })).close();
+    if (outcome === 'refused') await expect(open(type)).rejects.toMatchObject({ code: 'E_REFUSED' });
+    await open(outcome === 'refused' ? 0xef53 : type);
+    warnings.length = 0;
+    await open(type);
+    expect(warnings).toEqual([expect.stringContaining(`is on ${name}, where the lock does not hold`)]);
   });
 
   test('is checked before anything is opened', async () => {

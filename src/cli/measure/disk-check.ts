@@ -1,7 +1,7 @@
 import type { RaftctlError } from '../../base/errors.js';
 import type { LatencySummary } from '../../load/index.js';
 import { diskFreeBytesMin } from '../findings/node-rules.js';
-import { checkError, judge, judgeWord } from './checks.js';
+import { type CheckResult, checkError, judge, judgeWord } from './checks.js';
 
 /** The settings and measurements of `check disk`. */
 export interface DiskFacts {
@@ -17,13 +17,23 @@ export interface DiskFacts {
 const fileSystemAdvice = {
   disk: null,
   network: 'use a local disk: the database does not work on a network file system',
+  shared: 'use a local disk: another machine could open the database at the same time',
+  fuse: null,
   memory: 'use a disk: a reboot would lose everything that the node has acknowledged',
+};
+
+const fuseWarning = {
+  warning: 'FUSE may ignore flushes, and the lock does not hold between machines',
+  advice: 'use a local disk in production',
 };
 
 /** `data` of `check disk`. Votes are flushed before they are sent, so flushes must be far faster than an election. */
 export function toCheckDiskData({ dir, electionTimeoutMs, writeBytes, fileSystem, freeBytes, flushes }: DiskFacts) {
-  const results = [
-    judgeWord('file-system', fileSystem.name, fileSystemAdvice[fileSystem.kind]),
+  const results: CheckResult[] = [
+    {
+      ...judgeWord('file-system', fileSystem.name, fileSystemAdvice[fileSystem.kind]),
+      ...(fileSystem.kind === 'fuse' && fuseWarning),
+    },
     judge('free', freeBytes, 'bytes', { least: diskFreeBytesMin, advice: 'free some space: a full disk stops writes' }),
   ];
   if (flushes !== undefined) {

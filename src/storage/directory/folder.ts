@@ -1,12 +1,14 @@
 import { constants } from 'node:fs';
-import { access, chmod, mkdir, open, readdir, stat, statfs } from 'node:fs/promises';
+import { access, chmod, mkdir, open, readdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { codeOf, RaftctlError, reasonOf } from '../../base/errors.js';
 import { accessOfOthers, accessText, type FileAccess, isOwner, type ProcessUser } from '../../base/file-access.js';
-import type { Logger } from '../../base/logger.js';
-import { exists } from './small-files.js';
+import { exists, syncPath } from './small-files.js';
 
 const FOLDER_MODE = 0o700;
+
+/** The parent of a data directory may be unreadable, or be the read-only root of a container. */
+const unflushableCodes: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'EINVAL', 'ENOTSUP'];
 
 /**
  * Creates a folder if needed, and makes sure that only this user can write to it. A folder that others can write to is
@@ -33,8 +35,16 @@ export async function prepareFolder(path: string, user: ProcessUser = process): 
   }
 }
 
-/** Creates a folder and its parents. Node's recursive `mkdir` loops forever in places such as /proc. */
+/** Creates a folder if needed, and flushes its name. Otherwise a power cut could take it away with all its files. */
 async function makeFolder(path: string): Promise<void> {
+  await makeWithParents(path);
+  await syncPath(dirname(path)).catch((thrown: unknown) => {
+    if (!unflushableCodes.includes(codeOf(thrown))) throw thrown;
+  });
+}
+
+/** Node's recursive `mkdir` loops forever in places such as /proc. */
+async function makeWithParents(path: string): Promise<void> {
   try {
     await mkdir(path, { mode: FOLDER_MODE });
   } catch (thrown) {
@@ -60,53 +70,6 @@ function whyNoFolder(thrown: unknown): string {
   if (code === 'EEXIST' || code === 'ENOTDIR') return 'it, or a part of its path, is a file';
   if (code === 'ENOENT') return 'no folder can be made there';
   return reasonOf(thrown);
-}
-
-/** Network file systems, by their Linux type number. LMDB's locks and memory maps do not work on them. */
-const networkTypes: ReadonlyMap<number, string> = new Map([
-  [0x6969, 'NFS'],
-  [0x517b, 'SMB'],
-  [0xff534d42, 'CIFS'],
-  [0xfe534d42, 'SMB'],
-  [0x5346414f, 'AFS'],
-  [0x01021997, '9p'],
-  [0x00c36400, 'Ceph'],
-  [0x0bd00bd0, 'Lustre'],
-]);
-
-/** File systems in memory. They lose acknowledged writes when the machine restarts. */
-const memoryTypes: ReadonlyMap<number, string> = new Map([
-  [0x01021994, 'tmpfs'],
-  [0x858458f6, 'ramfs'],
-]);
-
-/** Returns the type number of the file system that a folder is on. */
-export type FileSystemType = (path: string) => Promise<number>;
-
-/** A file system that cannot be asked counts as a local disk. */
-const typeFromSystem: FileSystemType = async (path) => (await statfs(path).catch(() => ({ type: 0 }))).type >>> 0;
-
-/** The kind of file system that a folder is on, and its name: `NFS`, `tmpfs`, or `disk` for any local disk. */
-export async function fileSystemOf(path: string, typeOf = typeFromSystem) {
-  const type = await typeOf(path);
-  const kind = networkTypes.has(type) ? 'network' : memoryTypes.has(type) ? 'memory' : 'disk';
-  return { kind, name: networkTypes.get(type) ?? memoryTypes.get(type) ?? 'disk' } as const;
-}
-
-/** @throws RaftctlError E_REFUSED if the folder is on a network file system */
-export async function refuseNetworkFolder(path: string, typeOf?: FileSystemType): Promise<void> {
-  const { kind, name } = await fileSystemOf(path, typeOf);
-  if (kind !== 'network') return;
-  throw new RaftctlError('E_REFUSED', `${path} is on ${name}: a database cannot be opened over a network`, {
-    hint: 'use a disk of this machine, or run the command on the machine that has the disk',
-  });
-}
-
-/** Logs a warning if the folder is on a file system in memory. */
-export async function warnOfMemory(dataDir: string, logger: Logger, typeOf?: FileSystemType): Promise<void> {
-  const { kind, name } = await fileSystemOf(dataDir, typeOf);
-  if (kind !== 'memory') return;
-  logger.warn(`the data directory is on ${name}, in memory: it is lost when this machine restarts`, { dataDir });
 }
 
 /**

@@ -7,8 +7,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
 import { diskError } from '../damage.js';
 import { isDiskFull } from './disk-failure.js';
-import { type FileSystemType, giveToOwner, refuseNetworkFolder } from './folder.js';
-import { withFile } from './small-files.js';
+import { type FileSystemType, refuseFileSystem } from './file-system.js';
+import { giveToOwner } from './folder.js';
+import { IDENTITY_FILE } from './identity.js';
+import { exists, withFile } from './small-files.js';
 
 /** Prefix of all lock files in a data directory. */
 export const LOCK_FILE = 'LOCK';
@@ -46,11 +48,12 @@ export class DirectoryLock {
   ) {}
 
   /**
-   * @throws RaftctlError E_DATA_DIR_LOCKED if any process holds the lock, even this one; E_REFUSED on a network file
-   * system; E_USAGE if no socket can be created
+   * @param firstFile the file that a directory with data has
+   * @throws RaftctlError E_DATA_DIR_LOCKED if any process holds the lock, even this one; E_REFUSED as
+   * `refuseFileSystem`; E_USAGE if no socket can be created
    */
-  static async acquire(dataDir: string, fileSystem?: FileSystemType): Promise<DirectoryLock> {
-    await refuseNetworkFolder(dataDir, fileSystem);
+  static async acquire(dataDir: string, fileSystem?: FileSystemType, firstFile = IDENTITY_FILE) {
+    await refuseFileSystem(dataDir, !(await exists(join(dataDir, firstFile))), fileSystem);
     let handle: FileHandle | undefined;
     let lock: DirectoryLock | undefined;
     try {

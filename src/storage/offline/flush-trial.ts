@@ -5,7 +5,7 @@ import { messageOf, RaftctlError } from '../../base/errors.js';
 import { silentLogger } from '../../base/logger.js';
 import { type Environment, openEnvironment } from '../database/environment.js';
 import { freeOnFileSystem } from '../directory/disk-space.js';
-import { fileSystemOf } from '../directory/folder.js';
+import { fileSystemOf } from '../directory/file-system.js';
 import { removeAll } from '../directory/small-files.js';
 import { CommitQueue } from '../journal/commit-queue.js';
 import { Journal } from '../journal/journal.js';

@@ -93,6 +93,8 @@ class FolderHandle {
 }
 
 export async function open(path: string, flags: string | number): Promise<Handle | FolderHandle> {
+  // The parent of a data directory is on no machine.
+  if (path.split('/').length < 3) throw systemError('EACCES', path);
   const machine = machineOf(path);
   const found = machine.files.get(path);
   if (typeof flags === 'number' && found !== undefined) {
