@@ -36,6 +36,7 @@ export { readLease, readLeases, readRevisions } from './kv/records.js';
 export { KvError } from './kv/refusals.js';
 export { checkRange, checkTxn, hasOperation } from './kv/requests.js';
 export { isRetainDue, MARKS_PER_HISTORY } from './kv/retention.js';
+export { isOrphaned } from './kv/ttl-leases.js';
 export { copiedBytes } from './kv/txn.js';
 export { decodeMachineRecord, type MachineRecord } from './machine-records.js';
 export { RegisterMachine } from './register-machine.js';

@@ -1,11 +1,13 @@
 import { expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { silentLogger } from '../../src/base/logger.js';
+import { KvStore } from '../../src/control/kv-store.js';
 import { LeaseClock } from '../../src/etcd-api/lease/lease-clock.js';
+import { PutRequest, type RequestOp, TxnRequest } from '../../src/gen/etcdserverpb/etcd.js';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { KvCommand } from '../../src/gen/raftctl/v1/kv.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
-import { readLeases } from '../../src/state-machine/index.js';
+import { readLeases, readRevisions } from '../../src/state-machine/index.js';
 import { afterThisTest } from '../clean-up.js';
 import { MemoryCluster } from '../node/memory-cluster.js';
 
@@ -38,7 +40,7 @@ async function leaderWithLease() {
     vi.spyOn(node, 'propose').mockImplementationOnce((proposal) => released.promise.then(() => propose(proposal)));
     return released.resolve;
   };
-  const check = async (renew: boolean) => (await clock.check([{ id: '1', renew }]))[0];
+  const check = async (renew: boolean, id = '1') => (await clock.check([{ id, renew }]))[0];
   const others = [...cluster.nodes.values()].map((one) => one.node).filter((one) => one !== node);
   await grant('1');
   await leasesAt(0);
@@ -179,4 +181,76 @@ test('many leases expire in portions', async () => {
   const { grant, leasesAt } = await leaderWithLease();
   await Promise.all(Array.from({ length: 699 }, (_, at) => grant(String(at + 2))));
   expect([await leasesAt(0), await leasesAt(10), await leasesAt(10)]).toEqual([700, 200, 0]);
+});
+
+/** As `leaderWithLease`, and the key `a` has a lease of its own. */
+async function leaderWithTtlKey() {
+  const leader = await leaderWithLease();
+  const { node, apply } = leader;
+  const put = (ttlSeconds?: number, key = 'a') => apply({ $case: 'put', value: { key, value: 'v', ttlSeconds } });
+  const txn = (...requests: RequestOp['request'][]) =>
+    apply({ $case: 'txn', value: TxnRequest.encode(txnOf(requests)).finish() });
+  await put(3600);
+  const id = [...readLeases(node.machineView())].at(-1)!.id;
+  const listed = async () =>
+    (await new KvStore(node, { propose: vi.fn(), query: vi.fn() }).leases()).map(({ ID }) => ID);
+  return { ...leader, put, txn, id, listed };
+}
+
+type TtlKey = Awaited<ReturnType<typeof leaderWithTtlKey>>;
+
+const txnOf = (requests: RequestOp['request'][]) =>
+  TxnRequest.create({ success: requests.map((request) => ({ request })) });
+const putOf = (key: string, fields: Partial<PutRequest> = {}): RequestOp['request'] => ({
+  $case: 'requestPut',
+  value: PutRequest.create({ key: Buffer.from(key), ...fields }),
+});
+const deletionOf = (key: string, end = ''): RequestOp['request'] => ({
+  $case: 'requestDeleteRange',
+  value: { key: Buffer.from(key), rangeEnd: Buffer.from(end), prevKv: false },
+});
+const anyVersion = { condition: { $case: 'absent', value: false } } as const;
+
+test.each<[string, (key: TtlKey) => Promise<unknown>]>([
+  ['a deletion', ({ apply }) => apply({ $case: 'delete', value: { key: 'a' } })],
+  ['a put', ({ put }) => put()],
+  ['a swap', ({ apply }) => apply({ $case: 'compareAndSet', value: { key: 'a', value: 'w', expect: anyVersion } })],
+  ['the deletion of a range', ({ txn }) => txn(deletionOf('a', 'b'))],
+  ['a put in a nested transaction', ({ txn }) => txn({ $case: 'requestTxn', value: txnOf([putOf('a')]) })],
+  ['a move to another lease', ({ txn }) => txn(putOf('a', { lease: '1' }))],
+])('the lease of a write with a TTL ends after %s, and leaves the store at the next tick', async (_, change) => {
+  const key = await leaderWithTtlKey();
+  const { node, id, listed, leasesAt } = key;
+  expect([await leasesAt(1), await listed()]).toEqual([2, ['1', id]]);
+  await change(key);
+  const { revision } = readRevisions(node.machineView());
+  expect([await listed(), await key.check(false, id), await key.check(true, id)]).toEqual([['1'], ended, ended]);
+  expect(await leasesAt(1)).toBe(1);
+  expect(readRevisions(node.machineView()).revision).toBe(revision);
+});
+
+test('writes with a TTL to one key leave one lease', async () => {
+  const { put, listed, leasesAt } = await leaderWithTtlKey();
+  await Promise.all(Array.from({ length: 1200 }, () => put(3600)));
+  expect(await listed()).toHaveLength(2);
+  expect([await leasesAt(1), await leasesAt(1), await leasesAt(1)].at(-1)).toBe(2);
+});
+
+test('the lease of a write with a TTL lasts as long as any key has it', async () => {
+  const { txn, id, leasesAt } = await leaderWithTtlKey();
+  await txn(putOf('a', { ignoreLease: true }));
+  expect(await leasesAt(1)).toBe(2);
+  await txn(deletionOf('a'), putOf('b', { lease: id }));
+  expect(await leasesAt(1)).toBe(2);
+  await txn(deletionOf('b'));
+  expect(await leasesAt(1)).toBe(1);
+});
+
+test('a granted lease outlasts its keys, even with an id near those of writes with a TTL', async () => {
+  const { grant, txn, id, listed, leasesAt } = await leaderWithTtlKey();
+  const ids = [-1n, 3n, 1000n].map((offset) => String(BigInt(id) + offset));
+  for (const lease of ids) await grant(lease);
+  for (const lease of ids) await txn(putOf('b', { lease }));
+  await txn(deletionOf('b'));
+  expect([await leasesAt(1), await listed()]).toEqual([5, ['1', id, ...ids]]);
 });

@@ -8,7 +8,7 @@ import type { KvLease } from '../../gen/raftctl/v1/store.js';
 import type { CallOptions } from '../../node/api.js';
 import type { MonotonicClock, StateView } from '../../node/ports.js';
 import type { RaftNode } from '../../node/raft-node.js';
-import { readLease, readLeases, readRevisions } from '../../state-machine/index.js';
+import { isOrphaned, readLease, readLeases, readRevisions } from '../../state-machine/index.js';
 
 /** A lease expires up to two ticks late. */
 const tickMs = 100;
@@ -45,7 +45,7 @@ type LeaseNode = Pick<
 >;
 
 /**
- * Counts the time of leases while this node leads, and proposes their expiries.
+ * Counts the time of leases while this node leads, and proposes their expiries. It also revokes orphaned leases.
  *
  * Invariant: a lease does not expire within its TTL after a client has sent a renewal that was acknowledged. Renewals
  * are not in the log. So a new leader gives every lease its full time, and a leader acknowledges a renewal only after a
@@ -123,8 +123,10 @@ export class LeaseClock {
     for (const due of countdowns.due(countMax)) {
       if (this.#inFlight.expiries >= expiriesMax || this.#inFlight.keys >= expiringKeysMax) return;
       const lease = countdowns.verify(view, due);
-      if (lease !== undefined) void this.#expire(due, lease.keys);
+      if (lease !== undefined) void this.#revoke(due, lease.keys, 'expired');
     }
+    const checksMax = Math.min(countMax, expiriesMax - this.#inFlight.expiries);
+    for (const orphan of countdowns.orphans(view, checksMax)) void this.#revoke(orphan, 0, 'orphaned');
   }
 
   /** Whether a check is an election timeout old, as with a hung disk. `LeaseRouter` then holds later renewals back. */
@@ -145,7 +147,7 @@ export class LeaseClock {
   }
 
   /** An expiry does not use the relay, which would carry this leader's decision to the next one. */
-  async #expire(due: Countdown, keys: number): Promise<void> {
+  async #revoke(due: Countdown, keys: number, cause: 'expired' | 'orphaned'): Promise<void> {
     const payload = KvCommand.encode({ op: { $case: 'revoke', value: due } }).finish();
     const before = due.expiry;
     due.expiry = 'in-flight';
@@ -154,7 +156,7 @@ export class LeaseClock {
     try {
       await this.node.propose({ kind: CommandKind.MACHINE, payload });
       due.expiry = 'sent';
-      this.expired++;
+      if (cause === 'expired') this.expired++;
     } catch (thrown) {
       due.expiry = thrown instanceof RaftctlError && thrown.changed === 'no' ? before : 'sent';
       this.#lacksSpace ||= thrown instanceof RaftctlError && thrown.code === 'E_NO_SPACE';
@@ -177,16 +179,18 @@ class Countdowns {
   #patrol = this.#bySerial.values();
   /** The grants and revocations up to this number have been followed. */
   #followed = 0;
+  /** The search for orphans: the countdowns that it has yet to visit, and the store's revision at its start. */
+  #search: { rest: Countdown[]; revision: number } = { rest: [], revision: 0 };
 
   constructor(
     readonly term: number,
     private readonly clock: MonotonicClock,
   ) {}
 
-  /** Undefined if the lease does not exist. A lease whose expiry is proposed is not renewed. */
+  /** Undefined if the lease has ended. A lease whose expiry is proposed is not renewed. */
   find(view: StateView, id: string, renew: boolean): Countdown | undefined {
     const lease = readLease(view, id);
-    const found = lease && this.#start(lease);
+    const found = lease === undefined || isOrphaned(view, lease) ? undefined : this.#start(lease);
     if (renew && found?.expiry === 'none') {
       found.ownEndMs = this.#fullTime(found.ttlSeconds);
       found.endMs = found.ownEndMs;
@@ -227,6 +231,19 @@ class Countdowns {
     if (lease?.serial === serial) return lease;
     this.#bySerial.delete(serial);
     return undefined;
+  }
+
+  /** Visits the next countdowns, and returns those of orphaned leases. Only a write makes a new round necessary. */
+  orphans(view: StateView, visitsMax: number): Countdown[] {
+    const { revision, leaseChanges } = readRevisions(view);
+    if (this.#search.rest.length === 0 && this.#search.revision !== revision) {
+      // A round that begins before all grants are followed must be repeated.
+      this.#search = { rest: [...this.#bySerial.values()], revision: this.#followed === leaseChanges ? revision : 0 };
+    }
+    return this.#search.rest.splice(0, visitsMax).filter((one) => {
+      const lease = one.expiry === 'none' ? this.verify(view, one) : undefined;
+      return lease !== undefined && isOrphaned(view, lease);
+    });
   }
 
   /** The countdowns that have ended, except those whose expiry is in flight. */

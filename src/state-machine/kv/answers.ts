@@ -20,6 +20,7 @@ import { encode } from '../../wire/index.js';
 import { checkRevision, endOf, type Found, type KeyRange, keysBefore, keyValueOf } from './history.js';
 import { type Change, leaseKeys, NO_BYTES, readChange, readLeases, readRevisions } from './records.js';
 import { KvError } from './refusals.js';
+import { isOrphaned } from './ttl-leases.js';
 import { checkTxnRevision, holdsFor, holdsForNoKey } from './txn.js';
 
 /**
@@ -101,12 +102,14 @@ export function* answerLeases(view: StateView): Sliced<{ leases: { ID: string }[
   const { leaseChanges } = readRevisions(view);
   const leases: { ID: string }[] = [];
   for (let after = 0; ;) {
-    const goal = leases.length + SLICE_WORK / RECORD_WORK;
-    for (const { id, serial } of readLeases(view, after)) {
-      after = serial;
-      if (serial > leaseChanges || leases.push({ ID: id }) === goal) break;
+    let left = SLICE_WORK / RECORD_WORK;
+    for (const lease of readLeases(view, after)) {
+      after = lease.serial;
+      if (after > leaseChanges) break;
+      if (!isOrphaned(view, lease)) leases.push({ ID: lease.id });
+      if (--left === 0) break;
     }
-    if (leases.length < goal) return { leases };
+    if (left > 0) return { leases };
     yield leases.length * PAIR_BYTES;
   }
 }

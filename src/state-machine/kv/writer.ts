@@ -20,13 +20,12 @@ import {
   writeVersion,
 } from './records.js';
 import { KvError } from './refusals.js';
+import { ttlLeaseId } from './ttl-leases.js';
 
 /** A read of the past follows at most this many links of a key. An entry point for each put would slow writes down. */
 const LINKS_MAX = 32;
 /** etcd's limit. */
 const LEASE_TTL_SECONDS_MAX = 9_000_000_000;
-/** Far from the small ids that people choose, and exact in JavaScript. */
-const CHOSEN_LEASE_ID_MIN = 2 ** 52;
 
 /** Whether a change that makes this version gets a record in `Table.ended`. A deletion makes version 0. */
 export function isEntryPoint({ version }: KvVersion): boolean {
@@ -81,9 +80,9 @@ export class Writer {
     this.txn.put(grantKey(serial), Buffer.from(id));
   }
 
-  /** Grants a lease under an unused id, and returns the id. */
+  /** Grants a lease for the put that follows, under an unused id, and returns the id. */
   grantUnused(ttlSeconds: number): string {
-    let id = CHOSEN_LEASE_ID_MIN + this.revision;
+    let id = ttlLeaseId(this.revision + 1);
     while (readLease(this.txn, String(id)) !== undefined) id++;
     this.grant({ id: String(id), ttlSeconds });
     return String(id);
