@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { assess } from '../../src/cli/findings/assess.js';
+import { toHealthData } from '../../src/cli/health/health.js';
 import { toOkToStopData, toWhatIfData } from '../../src/cli/health/what-if.js';
 import { toCheckNetData } from '../../src/cli/measure/net-check.js';
 import type { ClusterView, NodeStatus } from '../../src/client/index.js';
@@ -17,6 +18,16 @@ function hiding(view: ClusterView, ...ids: number[]): ClusterView {
   const nodes = view.nodes.map((node) => (ids.includes(node.id) ? { ...node, status: undefined } : node));
   return { ...view, nodes, leader: ids.includes(1) ? undefined : view.leader };
 }
+
+test.each([
+  [{ drained: true }, 'n2 is drained'],
+  [{ electionsPaused: true }, 'elections are paused on n2'],
+])('cluster health names a voter that does not want to lead, and still passes: %o', (state, words) => {
+  const view = steady();
+  Object.assign(statusOf(view, 2), state);
+  const { verdict, checks } = toHealthData(assess(view));
+  expect([verdict, checks[0]?.message]).toEqual(['healthy', expect.stringContaining(words)]);
+});
 
 test('a voter that has just stopped does not count, although the leader heard it a moment ago', () => {
   const view = steady();

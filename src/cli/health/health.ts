@@ -59,7 +59,10 @@ function* measurements(assessment: Assessment): Iterable<Measurement> {
   const { leader, quorum, config, change, changeState } = assessment.data;
   const leads = leader ? `${nameOf(leader.id, view)} leads in term ${leader.term}` : '';
   const forMs = leader?.forMs ?? null;
-  yield { id: 'leader', ok: leads, value: leader?.id ?? null, nodes: leader ? [leader.id] : [], forMs };
+  // An operator has chosen these states, so the check names them and still passes.
+  const declining = findings.filter(({ code }) => code === 'W_DRAINED' || code === 'W_ELECTIONS_PAUSED');
+  const ok = [leads, ...declining.map(({ what }) => what)].join('; ');
+  yield { id: 'leader', ok, value: leader?.id ?? null, nodes: leader ? [leader.id] : [], forMs };
 
   const margin = quorum.available ? quorum.tolerates : null;
   const sets = quorum.sets.map((set) => `${set.name}: ${set.live} of ${set.size} live, ${set.needed} needed`);
