@@ -27,6 +27,7 @@ const checks = {
   'feature-compat': nodes.featureCompat,
   'tls-identity': nodes.tlsIdentity,
   'zone-spof': nodes.zoneSpof,
+  'preferred-zone': cluster.preferredZone,
   'election-timeout': electionTimeout,
   'disk-space': nodes.diskSpace,
   'leader-removed': cluster.leaderRemoved,

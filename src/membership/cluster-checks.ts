@@ -209,29 +209,27 @@ export function leaderRemoved(input: CheckInput): Verdict {
   const { leader } = facts;
   if (leader === 0) return ok('there is no leader to be removed');
   const stays = target.voters.includes(leader);
-  const does = `the leader, ${nodeName(facts, leader)}, ${stays ? 'stays a voter' : 'leaves the voters'}`;
   const transferee = successor(input);
-  const losses = zoneLosses(input);
-  const warnOfAll = (message: string) => warn([message, ...losses].join('; '));
-  const pass = (message: string) => (losses.length > 0 ? warnOfAll(message) : ok(message));
+  const asVoter = transferee === undefined ? 'stays a voter' : 'is to become a follower';
+  const does = `the leader, ${nodeName(facts, leader)}, ${stays ? asVoter : 'leaves the voters'}`;
   if (transferee !== undefined) {
     const name = nodeName(facts, transferee);
     if (!awaited.includes(transferee) && !facts.live.has(transferee))
       return fail(`${does}; ${name}, the successor, ${whyNotLive(facts, transferee)}`);
     if (facts.said.get(transferee)?.declinesLeadership) {
       const message = `${does}; ${name}, the successor, declines leadership`;
-      return stays ? warnOfAll(message) : fail(message);
+      return stays ? warn(message) : fail(message);
     }
     const obstacle = handOverObstacle(input, transferee);
     if (obstacle !== undefined) {
       const message = `${does}; ${obstacle}`;
-      return transferee === input.request.leaderAfter ? fail(message) : warnOfAll(message);
+      return transferee === input.request.leaderAfter ? fail(message) : warn(message);
     }
-    return pass(
+    return ok(
       `${does}; it hands over to ${name} ${changes.joint ? 'before the joint configuration is left' : 'first'}`,
     );
   }
-  if (stays) return pass(does);
+  if (stays) return ok(does);
   return fail(`${does}, and none of those that could take over, ${listIds(target.voters)}, is live and willing`);
 }
 
@@ -249,11 +247,15 @@ function handOverObstacle(input: CheckInput, id: number): string | undefined {
   return `${name}, lags more than ${formatDuration(facts.electionTimeoutMs)} behind; another voter may lead instead`;
 }
 
-function zoneLosses(input: CheckInput): string[] {
+/** Warns if the change takes the last voter from the zone that the leader should be in. */
+export function preferredZone(input: CheckInput): Verdict {
   const { facts, now, target } = input;
-  const hadPreferred = idsIn(facts, facts.preferredZone).some((id) => now.voters.includes(id));
-  if (!hadPreferred || preferredVoters(input).length > 0) return [];
-  const loss = `no voter remains in the preferred zone ${facts.preferredZone}`;
-  const unplaced = target.members.filter(({ id, zone }) => !zone && target.voters.includes(id)).map(({ id }) => id);
-  return unplaced.length === 0 ? [loss] : [loss, `no zone is set for ${nounWithIds('voter', unplaced)}`];
+  const zone = facts.preferredZone;
+  if (zone === '') return ok('no zone is preferred');
+  if (preferredVoters(input).length > 0) return ok(`the preferred zone ${zone} has a voter`);
+  if (!idsIn(facts, zone).some((id) => now.voters.includes(id)))
+    return ok(`the preferred zone ${zone} has no voter, as now`);
+  const loss = `no voter remains in the preferred zone ${zone}`;
+  const unplaced = target.members.filter((one) => !one.zone && target.voters.includes(one.id)).map(({ id }) => id);
+  return warn(unplaced.length === 0 ? loss : `${loss}; no zone is set for ${nounWithIds('voter', unplaced)}`);
 }

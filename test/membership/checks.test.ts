@@ -248,7 +248,7 @@ const table: CheckRow[] = [
     three,
     declining(2),
     { voters: [1, 2], leaderAfter: 2 },
-    'warn: the leader, n1, stays a voter; n2, the successor, declines leadership',
+    'warn: the leader, n1, is to become a follower; n2, the successor, declines leadership',
   ],
   [
     'leader-removed',
@@ -262,14 +262,14 @@ const table: CheckRow[] = [
     three,
     {},
     { voters: [1, 2], leaderAfter: 2 },
-    'ok: the leader, n1, stays a voter; it hands over to n2 first',
+    'ok: the leader, n1, is to become a follower; it hands over to n2 first',
   ],
   [
     'leader-removed',
     three,
     live(1, 3),
     { voters: [1, 2], leaderAfter: 2 },
-    'fail: the leader, n1, stays a voter; n2, the successor, is not live',
+    'fail: the leader, n1, is to become a follower; n2, the successor, is not live',
   ],
 ];
 
