@@ -3,6 +3,7 @@ import { ofOneCluster } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { fileFlag } from '../../src/cli/command/flags.js';
 import { typedConnection } from '../../src/cli/command/hints.js';
+import { assess } from '../../src/cli/findings/assess.js';
 import { differenceError, diffMembers, type MemberDiffData, memberDiffText } from '../../src/cli/member/member-diff.js';
 import { readSpec } from '../../src/cli/member/member-file.js';
 import { toMemberListData } from '../../src/cli/member/members.js';
@@ -31,6 +32,10 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
     if (list.phase === 'joint') {
       const message = 'the configuration is joint: the file is compared with its target. Finish that change first';
       this.caution({ code: 'W_JOINT', message });
+    }
+    // A file cannot show that a member has lost its data.
+    for (const { code, what } of assess(view).findings) {
+      if (code === 'W_WIPED') this.caution({ code, message: `${what}; see raftctl doctor` });
     }
     // Scripts run these commands, so they must name the same cluster.
     const commands = diff.commands.map((line) => `${line} ${typedConnection(this.raw)}`.trimEnd());

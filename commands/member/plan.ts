@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { RaftctlError } from '../../src/base/errors.js';
 import { fileFlag, overwriteFlag } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, writeDocumentFile } from '../../src/cli/files/write-file.js';
-import { planRefusal } from '../../src/cli/member/change-data.js';
+import { checkWarnings, planRefusal } from '../../src/cli/member/change-data.js';
 import { planFlags, promotionFlags, spareFlag, toRequest } from '../../src/cli/member/change-flags.js';
 import { makePlan } from '../../src/cli/member/plan.js';
 import { planText } from '../../src/cli/member/plan-text.js';
@@ -56,6 +56,8 @@ export default class MemberPlan extends MemberCommand<typeof MemberPlan> {
     );
     const refusal = planRefusal(data);
     if (refusal === undefined) for (const line of startHint) this.progress(line);
+    // A plan without steps is not shown.
+    if (data.unchanged) for (const warning of checkWarnings(data)) this.caution(warning);
     const text = await planText(data, { ...this.tableOptions, style: this.style });
     return { data, file, refusal, text, names: [`change/${data.id}`] };
   }

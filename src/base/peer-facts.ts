@@ -66,6 +66,17 @@ export function isInstance(text: string): boolean {
   return /^[0-9a-f]{32}$/.test(text);
 }
 
+/** Whether a node has the id of one of the members, but another data directory. Such a node is not that member. */
+export function isNamesake(node: NodeIdentity, members: readonly NodeIdentity[]): boolean {
+  const known = members.find(({ id }) => id === node.id)?.instance;
+  return !!known && !!node.instance && known !== node.instance;
+}
+
+interface NodeIdentity {
+  readonly id: number;
+  readonly instance?: string | undefined;
+}
+
 /** The id of the check for a removed voter that returns with another data directory. */
 export const ID_REUSE = 'id-reuse';
 

@@ -1,11 +1,13 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../base/errors.js';
+import { isNamesake } from '../base/peer-facts.js';
 import { nameOrDefault } from '../base/words.js';
 import { ConfState } from '../gen/raft/v1/raft.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import type { Member } from '../gen/raftctl/v1/member.js';
 import type { ClientContext } from './routing/context.js';
+import { foundersOf, mayShareBootstrap } from './routing/directory.js';
 import { explainAbsence, ofRunningNode } from './routing/no-leader.js';
 import type { Answer, LedBy, Probe } from './routing/survey.js';
 import {
@@ -57,6 +59,8 @@ export interface Stranger {
   readonly hasLeader?: boolean;
   /** Whether it is a voter that an interrupted bootstrap has left without a cluster. */
   readonly hasMissedBootstrap?: boolean;
+  /** Whether it has the id of a member, but another data directory. */
+  readonly isNamesake?: boolean;
 }
 
 /** A whole cluster as this client sees it, whether there is a leader or not. */
@@ -235,8 +239,10 @@ function sightOf(probes: readonly Probe[], { settings, directory }: ClientContex
   const { clusterId, incarnation } = newest;
   // Only a learner can join: peers refuse a voter without data.
   const learners = newest.members.filter(({ id }) => newest.confState?.learners.includes(id));
+  const isOwn = (status: NodeStatus) =>
+    status.clusterId === clusterId && status.incarnation === incarnation && !isNamesake(status, newest.members);
   const belongs = ({ address, status, isForeign }: Answer) =>
-    (!isForeign && status.clusterId === clusterId && status.incarnation === incarnation) ||
+    (!isForeign && isOwn(status)) ||
     learners.some((member) => member.id === status.id && member.address === address && isJoining(status, member));
   const answers = probes.filter(isAnswer).filter(belongs);
   const strangers = probes.filter(isAnswer).filter((answer) => !belongs(answer));
@@ -272,6 +278,8 @@ function toStranger({ address, status }: Answer, known: NodeStatus): Stranger {
     incarnation,
     hasLeader: leader !== 0,
     hasMissedBootstrap: missedBootstrap(status, known),
+    // An endpoint of a second bootstrap has other directories too, but is another cluster.
+    isNamesake: isNamesake(status, known.members) && mayShareBootstrap(foundersOf(status), foundersOf(known)),
   };
 }
 

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { normalizeMemberAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
-import { formatMismatch, ID_REUSE, sameReleaseHint } from '../base/peer-facts.js';
+import { formatMismatch, ID_REUSE, isNamesake, sameReleaseHint } from '../base/peer-facts.js';
 import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import { type ListMembersResponse, type Member, MemberServiceService } from '../gen/raftctl/v1/member.js';
 import { type ClusterView, viewCluster } from './cluster-view.js';
@@ -74,10 +74,38 @@ async function checkJoiner(
   }
   const mismatch = formatMismatch(`node ${id}`, status.dataFormat, 'the cluster', dataFormat);
   if (mismatch !== undefined) throw new RaftctlError('E_REFUSED', mismatch, { hint: sameReleaseHint });
+  await checkMove(context, { ...status, address }, status.saysAddress ?? status.address, cluster);
   if (!acceptRisks.includes(ID_REUSE)) checkReturning({ ...status, address }, cluster);
   if (status.clusterId !== '') await checkHistory(context, status, cluster);
   else if (clusterId !== '' && !hasHadData(id, cluster)) await checkSeeds(context, { ...status, address }, clusterId);
   return true;
+}
+
+/**
+ * A member may get a new address only if that member runs there: with its data directory, and not as a second process.
+ * @param advertised the address that the node gives its peers
+ */
+async function checkMove(context: ClientContext, status: NodeStatus, advertised: string, cluster: ListMembersResponse) {
+  const { id, address } = status;
+  const listed = cluster.members.find((member) => member.id === id)?.address;
+  if (listed === undefined || listed === address) return;
+  const isWiped = isNamesake(status, cluster.members);
+  if (!isWiped) {
+    const old = await getStatus(context.connect(listed), context.dialDeadline()).catch(() => undefined);
+    const isSameData = old?.id === id && old.instance === status.instance;
+    if (!isSameData || (old.saysAddress ?? old.address) === advertised) return;
+  }
+  const cause = isWiped ? 'has another data directory' : 'runs on a copy of its data directory';
+  throw new RaftctlError('E_WRONG_NODE', `the node at ${address} has the id of member ${id}, but ${cause}`, {
+    facts: [`member ${id} has the address ${listed}`],
+    hint: `to use it as a new node, restart it with --id ${freshId(cluster)} and a new --data-dir`,
+  });
+}
+
+/** An id above all that are in use, were in use, or were announced. */
+export function freshId({ members, announced, removed }: ListMembersResponse): number {
+  const taken = [...members, ...announced, ...removed.flatMap(({ member }) => member ?? [])];
+  return Math.max(0, ...taken.map(({ id }) => id)) + 1;
 }
 
 /** The leader checks this too, but knows the directory of a new node only if that was started with `--join`. */

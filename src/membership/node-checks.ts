@@ -2,7 +2,14 @@
 
 import { describeSkew, trustedClock, ZERO_CLOCK } from '../base/clock-skew.js';
 import { ANNOUNCE_TIMEOUT_MS } from '../base/limits.js';
-import { DATA_FORMAT, describeFormat, type Feature, formatMismatch, sameReleaseHint } from '../base/peer-facts.js';
+import {
+  DATA_FORMAT,
+  describeFormat,
+  type Feature,
+  formatMismatch,
+  replaceCommand,
+  sameReleaseHint,
+} from '../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../base/words.js';
 import type { ChangeMembersRequest } from '../gen/raftctl/v1/member.js';
 import { addedIds, type CheckInput, fail, ok, type Verdict, warn } from './check-input.js';
@@ -40,9 +47,12 @@ export function idReuse(input: CheckInput): Verdict {
   return ok(`${ids} was a voter before: it may return with its own data directory only`);
 }
 
-/** Whether new nodes belong to another cluster, or to an incarnation of this one from before a recovery. */
+/**
+ * Whether new nodes belong to another cluster, or to an incarnation of this one from before a recovery. It also names
+ * the members whose data is gone, and warns if they stay.
+ */
 export function nodeIdentity(input: CheckInput): Verdict {
-  const { facts } = input;
+  const { facts, now, target } = input;
   const problems = saidByAdded(input).flatMap(({ id, said }) => {
     const { clusterId = '', incarnation } = said;
     const name = nodeName(facts, id);
@@ -52,7 +62,13 @@ export function nodeIdentity(input: CheckInput): Verdict {
     return `${name} has incarnation ${incarnation}, but the cluster is at ${facts.incarnation}: reset it, and use a new id`;
   });
   if (problems.length > 0) return fail(problems.join('; '));
-  return okIfReported(input, 'clusterId', 'of no other cluster');
+  const wiped = memberIds(now).filter((id) => facts.said.get(id)?.isWiped);
+  const describe = (id: number) => `${nodeName(facts, id)} runs without its data directory`;
+  const staying = wiped.filter((id) => memberIds(target).includes(id));
+  const advice = (id: number) => `${describe(id)}: start it with the old one, or run ${replaceCommand(id)}`;
+  if (staying.length > 0) return warn(staying.map(advice).join('; '));
+  const { message } = okIfReported(input, 'clusterId', 'of no other cluster');
+  return ok([message, ...wiped.map((id) => `${describe(id)}, and leaves`)].join('; '));
 }
 
 /** Nodes of the same data format and state machine are compatible, whatever their versions. */

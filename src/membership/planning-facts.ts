@@ -16,6 +16,8 @@ interface PeerFacts {
 /** Facts that a node has reported about itself, on connecting or in an announcement. */
 export interface SaidFacts {
   readonly instance?: string | undefined;
+  /** Only a node with the id of this member and another data directory answers. */
+  readonly isWiped?: boolean | undefined;
   readonly version?: string | undefined;
   /** Cluster that it belongs to; empty: none yet. */
   readonly clusterId?: string | undefined;

@@ -141,7 +141,7 @@ export function changedFields(before: Member, after: Member) {
 export function addressConflict({ id, address }: Member, wanted: string): RaftctlError {
   return new RaftctlError('E_CONFLICT', `node ${id} has the address ${address}`, {
     facts: [`wanted ${wanted}`],
-    hint: `to move it there: raftctl member update ${id} --address ${wanted}`,
+    hint: `a new node needs an unused id; if node ${id} has moved with its data: raftctl member update ${id} --address ${wanted}`,
   });
 }
 

@@ -78,7 +78,7 @@ export class NodeParts {
     });
     this.roster = new Roster(context);
     this.peers = new KnownPeers(context);
-    this.updates = new MemberUpdates(context, this.proposing);
+    this.updates = new MemberUpdates(context, this.proposing, this.roster.announcements);
     this.fencing = new Fencing(context);
     this.joining = new Joining(context, this.driver, () => {
       this.candidacy.enforce();

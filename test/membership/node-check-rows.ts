@@ -150,6 +150,20 @@ export const nodeCheckRows: CheckRow[] = [
   ],
 
   ['node-identity', three, {}, { voters: [1, 3] }, 'ok: 0 new nodes, of no other cluster'],
+  [
+    'node-identity',
+    three,
+    says(3, { isWiped: true }),
+    { voters: [1, 2, 3] },
+    'warn: n3 runs without its data directory: start it with the old one, or run raftctl member replace 3 --with HOST:PORT',
+  ],
+  [
+    'node-identity',
+    three,
+    says(3, { isWiped: true }),
+    { voters: [1, 2] },
+    'ok: 0 new nodes, of no other cluster; n3 runs without its data directory, and leaves',
+  ],
   ['node-identity', three, {}, { learners: [4], peers: [4] }, 'ok: 4 did not report this yet'],
   [
     'node-identity',
@@ -209,12 +223,20 @@ export const nodeCheckRows: CheckRow[] = [
   ],
 
   [
+    'preferred-zone',
+    three,
+    { ...zones({ 1: 'a', 2: 'b', 3: 'c' }), preferredZone: 'c' },
+    { voters: [1, 2, 4], peers: [4] },
+    'warn: no voter remains in the preferred zone c; no zone is set for voter 4',
+  ],
+  [
     'leader-removed',
     three,
     { ...zones({ 1: 'a', 2: 'b', 3: 'c' }), preferredZone: 'c' },
     { voters: [1, 2, 4], peers: [4] },
-    'warn: the leader, n1, stays a voter; no voter remains in the preferred zone c; no zone is set for voter 4',
+    'ok: the leader, n1, stays a voter',
   ],
+  ['preferred-zone', three, {}, { voters: [1, 3] }, 'ok: no zone is preferred'],
   ['zone-spof', three, {}, { voters: [1, 3] }, 'ok: the zones of the new voters are not known'],
   [
     'zone-spof',

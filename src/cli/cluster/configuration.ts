@@ -113,12 +113,15 @@ export function shortageOf(view: ClusterView) {
 export function situationOf({ confState, leader, ledBy, nodes, strangers, etcd }: ClusterView): Situation {
   const takesPart = (status: NodeStatus) =>
     status.lost === undefined && status.supersededBy === undefined && (!ledBy || status.leader === ledBy.id);
-  const isEmpty = (id: number) => strangers.some((node) => node.id === id && node.clusterId === '');
+  const isEmpty = (id: number, address: string) =>
+    strangers.some((node) => node.id === id && node.address === address && node.clusterId === '');
   // A fenced node keeps its links, so the leader still hears it.
   const isFenced = (id: number) => nodes.some((node) => node.id === id && node.status?.supersededBy !== undefined);
   const live = leader
     ? [leader, ...leader.progress.filter((peer) => isActive(peer, leader) && !isFenced(peer.id))]
-    : nodes.filter(({ id, isRunning, status }) => isRunning && (status ? takesPart(status) : !isEmpty(id)));
+    : nodes.filter(
+        ({ id, address, isRunning, status }) => isRunning && (status ? takesPart(status) : !isEmpty(id, address)),
+      );
   // The leader knows the logs of the nodes that do not answer this client.
   const matched = (leader?.progress ?? []).flatMap(({ id, match }) =>
     match === undefined ? [] : [[id, { term: leader?.log?.lastTerm ?? 0, index: match }] as const],

@@ -8,7 +8,7 @@ import {
   replaceCommand,
   sameReleaseHint,
 } from '../../base/peer-facts.js';
-import type { ClusterView } from '../../client/index.js';
+import type { ClusterView, Stranger } from '../../client/index.js';
 import { areSiblings } from '../../recovery/later-incarnation.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn } from '../cluster/configuration.js';
@@ -137,7 +137,7 @@ export const identityRules: Rules = {
 
   *strangers(facts) {
     const { view, data } = facts;
-    const reported = [...data.copies, ...rivalsOf(view), ...membersOfCopies(facts)];
+    const reported = [...data.copies, ...rivalsOf(view), ...membersOfCopies(facts), ...namesakesOf(view)];
     for (const { address, id, clusterId, incarnation, hasMissedBootstrap } of view.strangers) {
       if (reported.some((node) => node.address === address)) continue;
       const member = data.nodes.find((node) => node.address === address || (node.id === id && !node.reachable));
@@ -193,18 +193,31 @@ export const identityRules: Rules = {
     }
   },
 
+  /** The member is not at fault, so no hint may move or replace it. */
+  *secondNodeWithId({ view }) {
+    for (const { id, address } of namesakesOf(view).filter((node) => isBesideMember(node, view))) {
+      yield {
+        id: 'duplicate-id',
+        code: 'W_DUPLICATE_ID',
+        severity: 'warning',
+        what: `the node at ${address} has the id of ${nameOf(id, view)}, but another data directory`,
+        evidence: ['it is not a member, and the members refuse it'],
+        next: [`stop the node at ${address}, or restart it with an unused --id and a new --data-dir`],
+      };
+    }
+  },
+
   *otherDataDirectory({ view }) {
-    for (const { id, name, member, status } of membersIn(view)) {
-      if (view.strangers.some((stranger) => stranger.id === id && ['', view.clusterId].includes(stranger.clusterId)))
-        continue;
+    for (const { id, name, address } of membersIn(view)) {
+      const others = view.strangers.filter((node) => node.id === id && !isBesideMember(node, view));
+      const namesake = namesakesOf(view).find((node) => others.includes(node));
+      if (!namesake && others.some(({ clusterId }) => ['', view.clusterId].includes(clusterId))) continue;
       const evidence = view.nodes.flatMap((peer) =>
         (peer.status?.links ?? [])
           .filter((link) => link.id === id && refusalOf(link) === 'peer-wiped')
           .map(({ error }) => `${peer.name}: ${error}`),
       );
-      if (member?.instance && status?.instance !== undefined && member.instance !== status.instance) {
-        evidence.unshift(`expected ${member.instance}, found ${status.instance}`);
-      }
+      if (namesake) evidence.unshift(`an earlier node ${id} answers at ${address}`);
       if (evidence.length === 0) continue;
       const what = `${name} has a different data directory than before`;
       const next = [replaceCommand(id), 'or start it with its old directory'];
@@ -283,6 +296,21 @@ export const identityRules: Rules = {
     }
   },
 };
+
+/** Nodes with the id of a member and another data directory. An empty one that stands in for the member is left out. */
+function namesakesOf(view: ClusterView): Stranger[] {
+  const isOwn = ({ clusterId, incarnation }: Stranger) =>
+    clusterId === view.clusterId && incarnation === view.incarnation;
+  return view.strangers.filter(
+    (node) => node.isNamesake && (isOwn(node) || (node.clusterId === '' && isBesideMember(node, view))),
+  );
+}
+
+/** Whether a node is not at the address of the member with its id, and cannot be that member after a wipe. */
+function isBesideMember({ id, address, clusterId }: Stranger, view: ClusterView): boolean {
+  const member = view.nodes.find((node) => node.id === id);
+  return member !== undefined && member.address !== address && (member.isRunning || clusterId !== '');
+}
 
 /** What to do about the node at this address, which has the `other` incarnation. */
 function incarnationAdvice(address: string, other: number, own: number): string[] {

@@ -234,6 +234,11 @@ export function checkWarning({ id, message }: { readonly id: string; readonly me
   return { code: `W_${id.replaceAll('-', '_').toUpperCase()}`, message: `${id}: ${message}` };
 }
 
+/** The warnings of a plan. */
+export function checkWarnings({ checks }: ChangeData) {
+  return checks.filter(({ status }) => status === 'warn').map(checkWarning);
+}
+
 /** Hints for failed checks that may pass later. The first match counts. */
 const refusalHints = [
   ['no-change-in-flight', 'see what the running change waits for: raftctl member change status'],

@@ -8,6 +8,7 @@ import {
   type ListMembersResponse,
   type Member,
 } from '../../client/index.js';
+import { freshId } from '../../client/joiners.js';
 import { memberIds, settledSets, wantedSets } from '../../membership/index.js';
 import type { ChangeTarget } from './change-flags.js';
 
@@ -25,7 +26,8 @@ export interface Joiner {
  * Completes a new member. A missing id comes from the node itself, or else from the member or announced node at
  * its address. Otherwise the node gets an unused id.
  * A replacement at the same address inherits the zone and the priority.
- * @throws RaftctlError E_CONFLICT if the node is a member that has lost its data
+ * @throws RaftctlError E_CONFLICT if the node is a member that has lost its data; as `Client.checkJoiners` if it only
+ * has the id of a member
  */
 export async function resolveJoiner(client: Client, given: Joiner, current: ListMembersResponse): Promise<Member> {
   const { address } = given;
@@ -38,6 +40,7 @@ export async function resolveJoiner(client: Client, given: Joiner, current: List
   const resident = current.members.find((member) => member.id !== given.replaces && member.address === address);
   const id = given.id ?? status?.id ?? resident?.id ?? announcedId(address, current) ?? freshId(current);
   const known = current.members.find((member) => member.id === id);
+  if (status && known && known.address !== address) await client.checkJoiners([{ id, address }]);
   if (status?.id === id && status.clusterId === '' && known?.address === address && !isJoining(status, known)) {
     throw new RaftctlError('E_CONFLICT', `node ${id} at ${address} is a member, but its data is gone`, {
       facts: [
@@ -113,10 +116,4 @@ function announcedId(address: string, { announced }: ListMembersResponse): numbe
     `nodes ${ids.join(', ')} have asked to join from ${address}`,
     `name the one that runs: ID=${address}`,
   );
-}
-
-/** An id above all that are in use, were in use, or were announced. */
-function freshId({ members, announced, removed }: ListMembersResponse): number {
-  const taken = [...members, ...announced, ...removed.flatMap(({ member }) => member ?? [])];
-  return Math.max(0, ...taken.map(({ id }) => id)) + 1;
 }

@@ -1,7 +1,7 @@
 import { isEndpoint, isLocalAddress, normalizeAddress } from '../../base/address.js';
 import { type EndpointCluster, RaftctlError, twoClusters } from '../../base/errors.js';
 import { isLinkAlive } from '../../base/limits.js';
-import { BOOTSTRAP_INDEX, FIRST_INCARNATION } from '../../base/peer-facts.js';
+import { BOOTSTRAP_INDEX, FIRST_INCARNATION, isNamesake } from '../../base/peer-facts.js';
 import type { NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
 import type { Settings } from './options.js';
@@ -41,6 +41,8 @@ export class Directory {
   /** The configured addresses, in canonical form. */
   readonly endpoints: readonly string[];
   readonly #addressOf = new Map<number, string>();
+  /** The data directory of the node that has last answered under each id. */
+  readonly #instanceOf = new Map<number, string | undefined>();
   /** Nodes without a cluster, by id. They are kept apart, because a wiped machine may have the id of a member. */
   readonly #emptyNodes = new Map<number, { address: string; instance: string }>();
   /** The members to which the last node that answered was connected. */
@@ -234,7 +236,10 @@ export class Directory {
     for (const [id, known] of this.#addressOf) if (known === address) this.#addressOf.delete(id);
     this.#learnMembers(status);
     if (this.settings.discover) this.#learnAdvertised(status);
+    // A removed learner may still run, while a new member has its id.
+    if (isNamesake(status, [...this.#listed.members.values()])) return true;
     this.#addressOf.set(status.id, address);
+    this.#instanceOf.set(status.id, status.instance);
     return true;
   }
 
@@ -268,6 +273,7 @@ export class Directory {
     const isNewer = index > this.#listed.index;
     for (const { id, address } of listed) {
       if (this.#joiners.get(address) === id) this.#joiners.delete(address);
+      if (isNewer && isNamesake({ id, instance: this.#instanceOf.get(id) }, listed)) this.#forget(id);
       if (!this.settings.discover) continue;
       const hasMoved = isNewer && (this.#listed.members.get(id)?.address ?? address) !== address;
       if (!this.#addressOf.has(id)) this.#add(id, address);
@@ -290,10 +296,15 @@ export class Directory {
     if (this.#addressOf.size < addressesMax) this.#addressOf.set(id, address);
   }
 
+  #forget(id: number): void {
+    this.#addressOf.delete(id);
+    this.#instanceOf.delete(id);
+  }
+
   /** A removed machine may be silent, and would then delay every survey. Endpoints are asked in any case. */
   #forgetRemoved(): void {
     for (const [id, address] of this.#addressOf) {
-      if (!this.#listed.members.has(id) && !this.hasEndpoint(address)) this.#addressOf.delete(id);
+      if (!this.#listed.members.has(id) && !this.hasEndpoint(address)) this.#forget(id);
     }
   }
 }

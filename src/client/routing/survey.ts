@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { hears, isLinkAlive, TIMEOUT_MS_MAX } from '../../base/limits.js';
-import { BOOTSTRAP_INDEX } from '../../base/peer-facts.js';
+import { BOOTSTRAP_INDEX, isNamesake } from '../../base/peer-facts.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
 import type { Connection } from './connection.js';
@@ -233,7 +233,7 @@ export function errorAt(address: string | undefined, probes: readonly Probe[]): 
 
 /**
  * The answers from the latest incarnation of the client's cluster. An incarnation with a leader takes precedence,
- * because a node of a restored copy may listen at a member's address. A member takes precedence over an empty node with
+ * because a node of a restored copy may listen at a member's address. A member takes precedence over another node with
  * its id.
  */
 export function answersOf(probes: readonly Probe[]): Answer[] {
@@ -242,7 +242,9 @@ export function answersOf(probes: readonly Probe[]): Answer[] {
   const own = answers.filter((answer) => hasCluster(answer) || !memberIds.has(answer.status.id));
   const led = own.filter(({ status }) => status.leader !== 0);
   const latest = Math.max(...(led.length > 0 ? led : own).map(({ status }) => status.incarnation));
-  return own.filter(({ status }) => status.incarnation === latest);
+  const current = own.filter(({ status }) => status.incarnation === latest);
+  const [newest] = current.map(({ status }) => status).sort((a, b) => b.configIndex - a.configIndex);
+  return current.filter((answer) => !hasCluster(answer) || !isNamesake(answer.status, newest?.members ?? []));
 }
 
 /** The leader and its term. */
@@ -290,8 +292,14 @@ export function locatesLeader(probes: readonly Probe[], directory: Directory): b
 export function locates(id: number, probes: readonly Probe[], directory: Directory): boolean {
   if (directory.addressOf(id) === undefined) return false;
   const isAsked = (endpoint: string) => probes.some(({ address }) => address === endpoint);
-  const hasAnswered = answersOf(probes).some((answer) => answer.status.id === id && hasCluster(answer));
-  return hasAnswered || directory.unknownEndpoints().every(isAsked);
+  const statuses = answersOf(probes)
+    .filter(hasCluster)
+    .map(({ status }) => status);
+  const own = statuses.find((status) => status.id === id);
+  // A node without any link may have been removed, and a new member may have its id.
+  const isDoubtful = statuses.length === 1 && own !== undefined && own.leader !== id && !own.links.some(isLinkAlive);
+  if (isDoubtful) return directory.endpoints.every(isAsked);
+  return own !== undefined || directory.unknownEndpoints().every(isAsked);
 }
 
 /** Errors that prove that the node is running. A closed connection does not: the proxy of a stopped node does that too. */

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { RaftctlError } from '../../base/errors.js';
-import { features } from '../../base/peer-facts.js';
+import { features, refusalOf } from '../../base/peer-facts.js';
 import {
   ChangeMembersRequest,
   ChangePhase,
@@ -90,8 +90,12 @@ function saidFacts(context: NodeContext, announcements: Announcements): Map<numb
   for (const [id, later] of context.seenInCopy) said.set(id, { clusterId, incarnation: later });
   for (const { id, connected, ...link } of transport.links()) {
     const hasBadCertificate = link.declineCause === DeclineCause.CERTIFICATE;
+    const isWiped = refusalOf({ id, error: link.error }) === 'peer-wiped' || announcements.namesakeOf(id) !== undefined;
     // A disconnected node is assumed to keep its features.
-    said.set(id, connected ? { ...link, clusterId, incarnation, hasBadCertificate } : { abilities: link.abilities });
+    said.set(
+      id,
+      connected ? { ...link, clusterId, incarnation, hasBadCertificate } : { abilities: link.abilities, isWiped },
+    );
   }
   for (const [id, announced] of announcements.said()) {
     const linked = said.get(id);

@@ -50,6 +50,7 @@ export class Roster {
     const isLeaderless = context.core.raft.leaderId === 0 && !context.stopping;
     if (known === undefined || !isLeaderless) context.requireLeader();
     if (instance !== undefined && known?.instance !== undefined && known.instance !== instance) {
+      this.announcements.addNamesake(id, announcement.member?.address ?? '');
       throw new RaftctlError('E_REFUSED', otherInstance(id, instance, known.instance));
     }
     // A node of another format is remembered too, so that a plan to add it fails with the reason.
@@ -81,6 +82,8 @@ interface Announcement {
 /** Nodes that ask to join. Kept only in memory, because they repeat the request every few seconds. */
 export class Announcements {
   private readonly byId = new Map<number, Announcement>();
+  /** Nodes that were refused, because they have the id of a member and another data directory. */
+  private readonly namesakes = new Map<number, { readonly address: string; readonly atMs: number }>();
 
   constructor(
     private readonly clock: MonotonicClock,
@@ -98,6 +101,16 @@ export class Announcements {
     const abilities = given ?? { features: [], certificateNames: [] };
     const said = { ...reported, instance: member.instance, abilities };
     this.byId.set(member.id, { member, said, atMs: this.clock(), wallClockMs });
+  }
+
+  addNamesake(id: number, address: string): void {
+    this.namesakes.set(id, { address, atMs: this.clock() });
+  }
+
+  /** The address of a node that has the id of this member, but another data directory. */
+  namesakeOf(id: number): string | undefined {
+    this.forgetOld();
+    return this.namesakes.get(id)?.address;
   }
 
   /** The nodes' reports about themselves. */
@@ -124,6 +137,8 @@ export class Announcements {
 
   private forgetOld(): void {
     const now = this.clock();
-    for (const [id, { atMs }] of this.byId) if (now - atMs > keptMs) this.byId.delete(id);
+    for (const nodes of [this.byId, this.namesakes]) {
+      for (const [id, { atMs }] of nodes) if (now - atMs > keptMs) nodes.delete(id);
+    }
   }
 }

@@ -7,6 +7,7 @@ import type { Proposing } from '../calls/proposing.js';
 import type { NodeContext } from '../context.js';
 import type { Control } from '../state/keyspace.js';
 import { updatedMember } from '../state/member-records.js';
+import type { Announcements } from './roster.js';
 
 /**
  * Updates member records without changing the configuration: on an operator's request, when a node restarts at a new
@@ -21,12 +22,13 @@ export class MemberUpdates {
   constructor(
     private readonly context: NodeContext,
     private readonly proposing: Proposing,
+    private readonly announcements: Announcements,
   ) {}
 
   /**
    * Changes a member's address, name, zone or priority.
    * @throws RaftctlError E_USAGE, E_NOT_FOUND, as `Proposing.propose`; E_CONFLICT if another member has the address or
-   * name, or the configuration index differs
+   * name, or the configuration index differs; E_WRONG_NODE if a node with another data directory asks to join from there
    */
   async update(request: UpdateMemberRequest, call: CallOptions = {}): Promise<UpdateMemberResponse> {
     const change = changeOf(request);
@@ -39,10 +41,20 @@ export class MemberUpdates {
     const updated = updatedMember(this.context.members, change);
     if ('code' in updated) throw new RaftctlError(updated.code, updated.message, { hint: 'raftctl member list' });
     if (updated.text === '') return { member: updated.member, changed: false };
+    this.refuseNamesake(change);
     const { by, reason } = request;
     const value = { member: change, by, reason, atMs: this.context.clusterTimeMs() };
     await this.proposing.proposeControl({ $case: 'setMember', value }, call);
     return { member: this.context.memberById(request.id), changed: true };
+  }
+
+  /** The caller may be unable to reach the new address, and so cannot always tell which node runs there. */
+  private refuseNamesake({ id, address }: Member): void {
+    const { context } = this;
+    const present = id === context.options.id ? context.options.address : context.linkTo(id)?.saysAddress;
+    if (this.announcements.namesakeOf(id) !== address || present === address) return;
+    const message = `the node at ${address} has the id of member ${id}, but has another data directory`;
+    throw new RaftctlError('E_WRONG_NODE', message, { hint: 'restart it with an unused --id and a new --data-dir' });
   }
 
   /** Whether this node has moved, and the member list still has its old address. */
