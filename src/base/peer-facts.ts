@@ -54,6 +54,8 @@ export const features = [
   'taken-addresses',
   /** The entry that keeps a removed voter from returning. */
   'forgotten-instances',
+  /** A change record says which change it reverts. */
+  'revert-marks',
 ] as const;
 
 export type Feature = (typeof features)[number];

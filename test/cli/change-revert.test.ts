@@ -151,6 +151,24 @@ describe('member change revert', () => {
     expect((await revert(changeId)).exitCode).toBe(0);
   });
 
+  test.each([
+    ['is marked as a revert', changeId, 10],
+    ['has no mark, and has undone a change', undefined, 10],
+    ['is marked as no revert', '', 0],
+  ])('without an id, if the last change %s', async (_, reverts, exitCode) => {
+    const first = { ...doneRecord(), members: [] };
+    const request = { ...first.request!, reverts };
+    const back = { ...first, id: 'BACK', request, from: first.to, to: first.from };
+    nodes[0].on('getChange', () => answer(back));
+    nodes[0].on('listChanges', () => ({ changes: [back, first] }));
+    nodes[0].on('listMembers', () => listing([1, 2, 3], []));
+    nodes[0].onStream('changeMembers', () => telling(...storyOf()));
+    const run = await revert();
+    expect([run.exitCode, run.stderr.includes('raftctl member change revert BACK')]).toEqual([exitCode, exitCode > 0]);
+    expect((await revert('BACK')).exitCode).toBe(0);
+    expect(nodes[0].requests('changeMembers').at(-1)).toMatchObject({ reverts: 'BACK' });
+  });
+
   test('refuses a running change, and suggests abort', async () => {
     nodes[0].on('getChange', () => answer(record()));
     nodes[0].on('listMembers', () => listing([1, 2, 3], []));

@@ -4,12 +4,13 @@ import { ChangeCommand } from '../../../src/cli/member/change-command.js';
 import { recordedChange, retriedWith } from '../../../src/cli/member/change-data.js';
 import { promotionFlags, toRequest } from '../../../src/cli/member/change-flags.js';
 import { fetchChange } from '../../../src/cli/member/change-status.js';
-import { begunReversal, requireSameOptions, reversal, reversalLine } from '../../../src/cli/member/target.js';
+import { begunReversal, refuseRevert, reversal, reversalLine } from '../../../src/cli/member/reversal.js';
+import { requireSameOptions } from '../../../src/cli/member/target.js';
 
 export default class MemberChangeRevert extends ChangeCommand<typeof MemberChangeRevert> {
   static override summary = 'undo a finished membership change';
   static override description =
-    'Starts a new change back to the old voters and learners. Without an id, it undoes the last change, even if that was a revert. So scripts should give the id. A removed voter can only return with its old data directory. Names, zones and priorities stay as they are.';
+    'Starts a new change back to the old voters and learners. Without an id, it undoes the last change, unless that was a revert. So running it twice is safe. A removed voter can only return with its old data directory. Names, zones and priorities stay as they are.';
   static override examples = [
     'raftctl member change revert --dry-run',
     'raftctl member change revert 01HZX3P2QK7V',
@@ -31,14 +32,16 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
     const current = await client.listMembersOfLeader();
     const target = this.#reversal(record, current, await client.changes.list());
     this.progress(reversalLine(record, current));
-    const request = toRequest(target, this.flags, this.flags['dry-run']);
+    const request = { ...toRequest(target, this.flags, this.flags['dry-run']), reverts: record.id };
     return this.send(request).catch(retriedWith(`raftctl member change revert ${record.id}`, request));
   }
 
   /** In a dry run, a refusal exits with 9, like a failed check. */
-  #reversal(...facts: Parameters<typeof reversal>) {
+  #reversal(...[record, current, changes]: Parameters<typeof reversal>) {
     try {
-      return reversal(...facts);
+      const target = reversal(record, current, changes);
+      if (this.args.id === undefined) refuseRevert(record, changes);
+      return target;
     } catch (thrown) {
       if (!this.flags['dry-run'] || !(thrown instanceof RaftctlError)) throw thrown;
       throw new RaftctlError('E_REFUSED', thrown.message, { facts: thrown.facts, hint: thrown.hint });

@@ -26,7 +26,7 @@ import { type ChangeFlagValues, type ChangeTarget, changeFlags, toRequest } from
 import { fetchChange, silentVoterWarnings } from './change-status.js';
 import { beginTimeoutMs, followChange, reportFor, restingPhases } from './follow.js';
 import { checkNewNodes, type Joiner, resolveJoiner } from './joiner.js';
-import { changeLine, planText } from './plan-text.js';
+import { changeLine, emptyLearnersLine, planText } from './plan-text.js';
 import { MemberCommand } from './single-steps/member-command.js';
 import { targetFrom } from './target.js';
 
@@ -89,7 +89,10 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
   /** The output for a change. For a dry run, this also sets the exit code. */
   protected output(data: ChangeData): Output {
     const names = [`change/${data.id}`];
-    if (!data.dryRun) return { data, text: changeLine(data, this.tableOptions.width), names };
+    if (!data.dryRun) {
+      const empty = data.phase === 'done' ? this.suggest(emptyLearnersLine(data)) : '';
+      return { data, text: `${changeLine(data, this.tableOptions.width)}\n${empty}`.trimEnd(), names };
+    }
     this.fail(planRefusal(data) ?? toleranceError(data, this.#changeFlags['require-tolerance']));
     return { data, text: async () => `${await this.#planText(data)}\nDry run: nothing was changed.`, names };
   }

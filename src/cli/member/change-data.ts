@@ -30,6 +30,8 @@ export function toChangeData(plan: ChangePlan, last: ChangeMembersResponse, requ
     /** The cluster already had the target configuration. */
     unchanged: last.unchanged,
     ...outlineOf(plan),
+    /** The learners of the target that have no data yet. */
+    emptyLearners: last.emptyLearners.filter((id) => plan.to?.learners.includes(id)),
     checks: plan.checks.map(({ id, status, message, accepted }) => ({
       id,
       status: checkNames[status],
@@ -100,6 +102,7 @@ export function recordedChange(record: ChangeRecord): ChangeData {
     dryRun: false,
     unchanged: resultNames[record.result] === 'done',
     ...outlineOf(record),
+    emptyLearners: [],
     checks: [],
     safety: [],
     latency: null,

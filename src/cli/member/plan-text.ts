@@ -54,6 +54,14 @@ export function changeLine({ id, from, to, phase, unchanged, configIndexAfter }:
   return fitParts(parts, width, '   ', '  ');
 }
 
+/** The line that keeps `done` from promising more than membership. Empty if all learners have data. */
+export function emptyLearnersLine({ emptyLearners, members }: ChangeData): string {
+  if (emptyLearners.length === 0) return '';
+  const names = escapeControl(emptyLearners.map((id) => nameIn(members, id)).join(', '));
+  const wait = `raftctl wait ${emptyLearners.map((id) => `node=${id}:caught-up`).join(' ')}`;
+  return `${names} ${emptyLearners.length === 1 ? 'has' : 'have'} no data yet; to wait: ${wait}`;
+}
+
 function memberRows({ from, to, members }: ChangeData): string[][] {
   const ids = [...new Set([...from.voters, ...from.learners, ...to.voters, ...to.learners])].sort((a, b) => a - b);
   return ids.map((id) => {

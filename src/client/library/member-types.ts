@@ -126,6 +126,8 @@ export interface ChangeProgress extends AppliedConfiguration {
   readonly unchanged: boolean;
   /** The nodes that are catching up. `lag` is in entries. */
   readonly catchUp: { readonly id: number; readonly lag: number; readonly etaMs: number | undefined }[];
+  /** The learners that have no data yet. A change that adds learners is done before they catch up. */
+  readonly emptyLearners: number[];
 }
 
 /** The options of a call that waits for a change. The signal and the timeout end the wait, but not the change. */

@@ -94,7 +94,7 @@ export function toPlan({ from, to, steps, checks, latency, hash } = member.Chang
 }
 
 export function toProgress(event: member.ChangeMembersResponse): ChangeProgress {
-  const { changeId, phase, text, unchanged, configIndex, confState, catchUp } = event;
+  const { changeId, phase, text, unchanged, configIndex, confState, catchUp, emptyLearners } = event;
   return {
     id: changeId,
     phase: unchanged ? 'done' : (phaseNames[phase] ?? 'unknown'),
@@ -103,6 +103,7 @@ export function toProgress(event: member.ChangeMembersResponse): ChangeProgress 
     configIndex,
     ...toConfiguration(confState),
     catchUp: catchUp.map(({ id, lag, etaMs }) => ({ id, lag, etaMs })),
+    emptyLearners,
   };
 }
 

@@ -144,6 +144,7 @@ function checkChange(request: ChangeMembersRequest): void {
   checkMembers('peers', request.peers);
   checkBytes('request_id', request.requestId, requestIdBytesMax);
   checkBytes('joined_change_id', request.joinedChangeId ?? '', requestIdBytesMax);
+  checkBytes('reverts', request.reverts ?? '', requestIdBytesMax);
   checkBytes('reason', request.reason, reasonBytesMax);
   for (const risk of request.acceptRisks) checkName('accept_risks', risk);
   if (request.maxRounds === 0) throw badField('max_rounds', 'must be 1 or more');

@@ -10,6 +10,7 @@ import type { CallOptions } from '../api.js';
 import type { Proposing } from '../calls/proposing.js';
 import type { NodeContext } from '../context.js';
 import type { Announcements } from '../members/roster.js';
+import { allSupport } from '../members/updates.js';
 import { AppliedChanges } from './applied-changes.js';
 import { ChangeEvents, type ChangeStream } from './events.js';
 import { ChangeExecutor } from './executor.js';
@@ -101,7 +102,11 @@ export class MembershipChanges {
     const watcher = events.subscribe(id);
     try {
       // A request with nothing to change is recorded too, so that a late retry cannot undo a later change.
-      const faster = await this.begin(newChange(id, request, planned, context.clusterTimeMs()), request, call);
+      const faster = await this.begin(
+        newChange(id, this.marked(request), planned, context.clusterTimeMs()),
+        request,
+        call,
+      );
       if (faster !== undefined) return yield* this.join(faster, id, request, call);
       yield first;
       if (!planned.unchanged) yield* events.follow(watcher, call, isPaused);
@@ -133,6 +138,11 @@ export class MembershipChanges {
   /** The unreachable nodes that the running change waits for. */
   absent(): string[] {
     return absentNodes(this.context, this.executor.execution?.catchUp);
+  }
+
+  /** The request as it is recorded. A member without the feature would drop the mark, and its state would differ. */
+  private marked(request: ChangeMembersRequest): ChangeMembersRequest {
+    return { ...request, reverts: allSupport(this.context, 'revert-marks') ? (request.reverts ?? '') : undefined };
   }
 
   private refusal(running: ChangeRecord, request: ChangeMembersRequest): RaftctlError {
@@ -171,7 +181,7 @@ export class MembershipChanges {
     if (ended?.result !== ChangeResult.DONE || this.records.find(id) !== undefined || call.signal?.aborted) return;
     const { to, configIndex, updatedMs, members } = ended;
     const plan = ChangePlan.fromPartial({ from: to, to, configIndex, members });
-    const record = newChange(id, request, { plan, unchanged: true }, updatedMs);
+    const record = newChange(id, this.marked(request), { plan, unchanged: true }, updatedMs);
     await this.proposing.proposeControl({ $case: 'beginChange', value: { record } }, call).catch((thrown) => {
       // The caller already has its answer.
       if (!(thrown instanceof RaftctlError)) throw thrown;

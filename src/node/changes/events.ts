@@ -106,7 +106,14 @@ export class ChangeEvents {
 
   private event({ id, phase, text }: Stage, details?: Partial<ChangeMembersResponse>): ChangeMembersResponse {
     const { configIndex, confState } = this.context.applied;
-    return { ...ChangeMembersResponse.create({ changeId: id, phase, text, configIndex, confState }), ...details };
+    const emptyLearners = confState.learners.filter((learner) => this.isEmpty(learner));
+    const state = { changeId: id, phase, text, configIndex, confState, emptyLearners };
+    return { ...ChangeMembersResponse.create(state), ...details };
+  }
+
+  /** The leader records the data directory of a member soon after its first acknowledgement. */
+  private isEmpty(id: number): boolean {
+    return this.context.memberById(id)?.instance === undefined && this.context.matchOf(id) === 0;
   }
 }
 

@@ -110,7 +110,14 @@ function saidFacts(context: NodeContext, announcements: Announcements): Map<numb
 export function sameChange(first: ChangeMembersRequest | undefined, retry: ChangeMembersRequest): boolean {
   // A retry may say less about the new nodes, because the cluster knows them by now.
   if (!retry.peers.every((peer) => first?.peers.some((named) => agrees(peer, named)))) return false;
-  const ignored = { peers: [], ifConfigIndex: 0, planHash: undefined, by: undefined, refuseWarnings: undefined };
+  const ignored = {
+    peers: [],
+    ifConfigIndex: 0,
+    planHash: undefined,
+    by: undefined,
+    refuseWarnings: undefined,
+    reverts: undefined,
+  };
   const bytes = (request: ChangeMembersRequest) => ChangeMembersRequest.encode({ ...request, ...ignored }).finish();
   return first !== undefined && Buffer.compare(bytes(first), bytes(retry)) === 0;
 }

@@ -131,13 +131,16 @@ export function unrecordedInstance(context: NodeContext): Control | undefined {
 
 /** The command that keeps a removed voter out, if it was last seen in a copy. Later leaders may never have met it. */
 function copiedInstance(context: NodeContext): Control | undefined {
-  const { removed, seenInCopy, members, options } = context;
+  const { removed, seenInCopy } = context;
   const id = removed.find(({ member }) => member?.instance && seenInCopy.has(member.id))?.member?.id;
   if (id === undefined) return undefined;
-  const feature: Feature = 'forgotten-instances';
-  const peers = members.filter((member) => member.id !== options.id);
-  const isSupported = peers.every((peer) => context.linkTo(peer.id)?.abilities?.features.includes(feature));
-  return isSupported ? { $case: 'forgetInstance', value: { id } } : undefined;
+  return allSupport(context, 'forgotten-instances') ? { $case: 'forgetInstance', value: { id } } : undefined;
+}
+
+/** Whether every other member has shown that it can apply a feature. */
+export function allSupport(context: NodeContext, feature: Feature): boolean {
+  const peers = context.members.filter((member) => member.id !== context.options.id);
+  return peers.every((peer) => context.linkTo(peer.id)?.abilities?.features.includes(feature));
 }
 
 function isLocal(address: string): boolean {
