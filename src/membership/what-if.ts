@@ -4,6 +4,9 @@ import type { EntryId } from '../gen/raftctl/v1/transport.js';
 import { ascending, except } from './target.js';
 import { combinations, liveOf, minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets } from './tolerance.js';
 
+/** With more live voters, the losses that matter because of broken links are not all searched. */
+const SEARCHED_VOTERS_MAX = 9;
+
 /** The real or assumed state of a cluster, as far as elections and writes depend on it. */
 export interface Situation {
   readonly sets: VoterSets;
@@ -73,8 +76,21 @@ export function toleratedFailures(situation: Situation): number {
   return toleranceWith(leaderlessLosses(situation), situation);
 }
 
-function toleranceWith(losses: readonly number[][], { sets, live }: Situation): number {
-  return Math.min(tolerance(sets, live), ...losses.map(({ length }) => Math.max(0, length - 1)));
+function toleranceWith(losses: readonly number[][], situation: Situation): number {
+  const { sets, live } = situation;
+  const found = Math.min(tolerance(sets, live), ...losses.map(({ length }) => Math.max(0, length - 1)));
+  const ends = brokenEnds(withSteadyLinks(situation));
+  if (found <= 0 || ends.length === 0 || liveVoters(situation).length <= SEARCHED_VOTERS_MAX) return found;
+  // The search may have missed a loss. A smaller cluster tolerates no more, so count the worst voter as down.
+  const linksOf = (id: number) => ends.filter((end) => end === id).length;
+  const worst = ends.reduce((one, other) => (linksOf(other) > linksOf(one) ? other : one));
+  return Math.min(found, Math.max(0, toleratedFailures(without(situation, [worst]))));
+}
+
+/** Both ends of each broken link between live voters. */
+function brokenEnds(situation: Situation): number[] {
+  const voters = liveVoters(situation);
+  return (situation.brokenLinks ?? []).filter((pair) => pair.every((id) => voters.includes(id))).flat();
 }
 
 /** The sets of voters whose loss leaves no possible leader. If no voter can lead now, only the empty set. */
@@ -114,13 +130,13 @@ function electableCore(situation: Situation): number[] {
   return weak.length === 0 ? voters : electableCore(without(situation, weak));
 }
 
-/** The losses that leave a majority, but stop writes because of broken links. For over nine voters, only some. */
+/** The losses that leave a majority, but stop writes because of broken links. For many voters, only some. */
 function dividingLosses(situation: Situation, tolerates: number): number[][] {
   const voters = liveVoters(situation);
-  const broken = (situation.brokenLinks ?? []).filter((pair) => pair.every((id) => voters.includes(id))).flat();
+  const broken = brokenEnds(situation);
   if (broken.length === 0) return [];
   // A full search is too slow for many voters. There it assumes the loss of all possible leaders with no broken link.
-  const isLarge = voters.length > 9;
+  const isLarge = voters.length > SEARCHED_VOTERS_MAX;
   const first = isLarge ? except(possibleLeaders(situation), broken) : [];
   const sizes = isLarge ? [0, 1] : [1, 2, 3, 4];
   return sizes

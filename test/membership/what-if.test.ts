@@ -1,3 +1,4 @@
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { EntryId } from '../../src/gen/raftctl/v1/transport.js';
 import { except } from '../../src/membership/target.js';
@@ -148,3 +149,23 @@ describe('compared with brute force, for every configuration of up to seven node
     );
   }
 });
+
+test('with many voters and broken links, no loss within the tolerance stops writes', async () => {
+  const voters = Array.from({ length: 11 }, (_, at) => at + 1);
+  const links = fc.subarray([...combinations(voters, 2)] as [number, number][], { minLength: 1, maxLength: 14 });
+  const check = fc.asyncProperty(links, async (brokenLinks) => {
+    const now = situation([voters], voters, { leader: 1, brokenLinks });
+    const losses = [...combinations(voters, judgeSituation(now).tolerates)];
+    expect(losses.filter((lost) => isLeaderless(without(now, lost)))).toEqual([]);
+  });
+  await fc.assert(check, { seed: 1, numRuns: 25 });
+  expect(judgeSituation(situation([voters], voters, { leader: 1, brokenLinks: [[4, 5]] })).tolerates).toBe(4);
+});
+
+/** Whether no leader is left, or the old one has no majority and no other can be elected. */
+function isLeaderless(left: Situation): boolean {
+  const isCut = (id: number) => left.brokenLinks?.some((link) => link.includes(id) && link.includes(left.leader));
+  const followers = [...left.live].filter((id) => id !== left.leader && !isCut(id));
+  const keepsLeader = left.live.has(left.leader) && 2 * (followers.length + 1) > left.sets.flat().length;
+  return !keepsLeader && !judgeSituation({ ...left, leader: 0 }).writes;
+}
