@@ -109,6 +109,19 @@ test.each([
   expect(renewalsAt(nodes[1])).toBe(0);
 });
 
+test('a held lease is lost in a restore, because its keys may be gone', async () => {
+  const client = createClient({ endpoints: nodes.map(({ address }) => address) });
+  afterThisTest(() => client.close());
+  await client.leader();
+  answerRenewals(nodes[0], async () => {
+    for (const node of nodes) node.status.incarnation = 3;
+    await client.leader();
+    return 1;
+  });
+  const held = (await client.store()).leases.keepAlive({ id: '7', ttlSeconds: 1, sentMs: performance.now() }, () => {});
+  await expect(held).rejects.toMatchObject({ code: 'E_NOT_FOUND', message: expect.stringContaining('restored') });
+});
+
 test('a client that is bound to a node asks no other', async () => {
   answerRenewals(nodes[0], () => new Promise((resolve) => setTimeout(resolve, 1.5 * silenceMs, 1)));
   await holdUntilConfirmed({ node: 1 });

@@ -8,7 +8,8 @@ import type { Runner } from './runner.js';
 export interface HeldLease extends Lease {
   /**
    * Aborted when the lease must be treated as lost. The code of its reason is E_NOT_FOUND if the lease has ended,
-   * E_CONN_TIMEOUT if no renewal was confirmed in time, and E_STOPPED after `release` or `close`.
+   * or if the cluster was restored or recovered. It is E_CONN_TIMEOUT if no renewal was confirmed in time, and
+   * E_STOPPED after `release` or `close`.
    */
   readonly signal: AbortSignal;
   /** Stops the renewals, and revokes the lease. */

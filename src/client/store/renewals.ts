@@ -41,6 +41,11 @@ export function hasEnded(thrown: unknown): boolean {
   return thrown instanceof RaftctlError && thrown.code === 'E_NOT_FOUND';
 }
 
+/** The lease may have survived without the keys that were written since, such as that of a lock. */
+function restoredError(id: string): RaftctlError {
+  return new RaftctlError('E_NOT_FOUND', `lease ${id} may have lost its keys: the cluster was restored or recovered`);
+}
+
 /**
  * Keeps one lease alive. The client's other calls may fill its connection to the leader. So a renewal that takes
  * `silenceMs` also goes to the other nodes, which forward it as soon as they have a leader.
@@ -58,12 +63,16 @@ export class LeaseKeeper {
   async run(onOverdue: (reason: RaftctlError) => void): Promise<never> {
     const message = `lease ${this.granted.id} could not be renewed in time, and may have expired`;
     const reportOverdue = () => onOverdue(new RaftctlError('E_CONN_TIMEOUT', message));
+    const { directory } = this.context;
+    let { incarnation } = directory;
     for (let last = this.granted; ;) {
       const leftMs = Math.max(0, Math.min(last.sentMs + 1000 * last.ttlSeconds - performance.now(), TIMEOUT_MS_MAX));
       const overdue = setTimeout(reportOverdue, leftMs).unref();
       try {
         await sleep(leftMs / 3, undefined, { signal: this.context.signal });
         last = await this.#renewThroughOutage();
+        incarnation ||= directory.incarnation;
+        if (directory.incarnation > incarnation) throw restoredError(this.granted.id);
       } finally {
         clearTimeout(overdue);
       }
