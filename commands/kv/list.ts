@@ -7,7 +7,7 @@ import { afterFlagFor, hexFlag, keyNames, pairsTable } from '../../src/cli/kv/va
 export default class KvList extends ClusterCommand<typeof KvList> {
   static override summary = 'list keys in order';
   static override description =
-    'On a terminal, long values are cut unless you give -o wide. A list ends after 1 MiB of values, and says how to continue. -q prints all keys, which may come from several revisions. --json also shows the revision of the list.';
+    'On a terminal, long values are cut unless you give -o wide. A list ends after 1 MiB of values, and says how to continue. -q prints all keys, as they were at one revision. --json also shows the revision of the list.';
   static override examples = [
     'raftctl kv list',
     'raftctl kv list --prefix ships/',

@@ -18,6 +18,8 @@ export interface KvListOptions {
   readonly limit?: number;
   /** List only keys after this one. */
   readonly after?: string | Uint8Array;
+  /** Default: the current one. */
+  readonly revision?: number | undefined;
   readonly consistency?: ReadConsistency;
 }
 
@@ -59,10 +61,11 @@ export class KvClient {
   }
 
   /** Returns one page, in key order. */
-  list({ prefix = '', limit = 0, after = '', consistency = 'quorum' }: KvListOptions = {}): Promise<kv.ListResponse> {
+  list(options: KvListOptions = {}): Promise<kv.ListResponse> {
+    const { prefix = '', limit = 0, after = '', revision, consistency = 'quorum' } = options;
     const cursor: Pick<kv.ListRequest, 'after' | 'rawAfter'> =
       typeof after === 'string' ? { after } : { after: '', rawAfter: after };
-    return read(this.context, Kv.list, { prefix, limit, ...cursor }, consistency);
+    return read(this.context, Kv.list, { prefix, limit, revision, ...cursor }, consistency);
   }
 }
 

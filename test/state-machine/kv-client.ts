@@ -49,7 +49,7 @@ export class Kv {
     return this.#ask({ op: { $case: 'get', value: { key } } }).pairs[0];
   }
 
-  list(prefix: string, page: { limit?: number; after?: string } = {}): KvAnswer {
+  list(prefix: string, page: { limit?: number; after?: string; revision?: number | undefined } = {}): KvAnswer {
     return this.#ask({ op: { $case: 'list', value: { prefix, limit: 0, after: '', ...page } } });
   }
 

@@ -125,6 +125,17 @@ describe('a listing', () => {
     expect(kv.list('p/', { after: 'z' })).toEqual({ pairs: [], more: false, revision: 5 });
   });
 
+  it('shows the revision of its first page, if that is given', () => {
+    const kv = new Kv();
+    for (const key of ['b', 'c', 'd']) kv.put(key, 'old');
+    const { revision } = kv.list('', { limit: 1 });
+    kv.delete('c');
+    for (const key of ['d', 'e']) kv.put(key, 'new');
+    const pairs = ['c', 'd'].map((key) => ({ key, value: 'old' }));
+    expect(kv.list('', { after: 'b', revision })).toMatchObject({ pairs, more: false, revision });
+    expect(() => kv.list('', { revision: 99 })).toThrow(expect.objectContaining({ code: 'E_NO_REVISION' }));
+  });
+
   it('is limited in pairs and in bytes', () => {
     const kv = new Kv();
     for (let key = 0; key <= KV_LIST_LIMIT_MAX; key += 1) kv.put(`k${key}`, '0');

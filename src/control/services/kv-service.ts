@@ -85,11 +85,11 @@ export function kvService(node: NodeApi): Handlers<KvServiceService> {
       const { index, term, duplicate, result } = await command(op, session);
       return { index, term, swapped: result.applied, version: result.version, prev: result.prev, duplicate };
     }),
-    list: unary('reads', async ({ prefix, limit, after, rawAfter, consistency }, call) => {
+    list: unary('reads', async ({ prefix, limit, after, rawAfter, revision, consistency }, call) => {
       check('prefix', keyPartProblem(prefix));
       check('after', keyPartProblem(after));
       const { index, answer } = await query(
-        { $case: 'list', value: { prefix, limit, after, rawAfter } },
+        { $case: 'list', value: { prefix, limit, after, rawAfter, revision } },
         consistency,
         call,
       );

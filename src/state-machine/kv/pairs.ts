@@ -4,7 +4,7 @@ import { checkKey, checkKeyPart, KV_LIST_BYTES_MAX, KV_LIST_LIMIT_MAX } from '..
 import { type KvAnswer, type KvListQuery, type KvPair, KvQuery } from '../../gen/raftctl/v1/kv.js';
 import type { StateView } from '../../node/ports.js';
 import { tryDecode } from '../../wire/index.js';
-import { type Found, type KeyRange, liveKeys } from './history.js';
+import { checkRevision, endOf, type Found, type KeyRange, keysBefore } from './history.js';
 import { NO_BYTES, readChange, readRevisions, readVersion } from './records.js';
 
 const text = new TextDecoder('utf-8', { ignoreBOM: true });
@@ -41,8 +41,12 @@ export function answerQuery(view: StateView, bytes: Uint8Array): KvAnswer {
       const at = readVersion(view, key);
       return { pairs: at === undefined ? [] : [readPair(view, { key, at })], more: false };
     }
-    case 'list':
-      return { ...list(view, op.value), revision: readRevisions(view).revision };
+    case 'list': {
+      const revisions = readRevisions(view);
+      const revision = op.value.revision || revisions.revision;
+      checkRevision(revisions, revision);
+      return { ...list(view, op.value, revision), revision };
+    }
     case 'barrier':
       return { pairs: [], more: false };
     case undefined:
@@ -51,16 +55,18 @@ export function answerQuery(view: StateView, bytes: Uint8Array): KvAnswer {
 }
 
 /** One page of the keys with a prefix, limited in pairs and in bytes. */
-function list(view: StateView, { prefix, after, rawAfter, limit }: KvListQuery): KvAnswer {
+function list(view: StateView, { prefix, after, rawAfter, limit }: KvListQuery, revision: number): KvAnswer {
   checkKeyPart(prefix);
   checkKeyPart(after);
   const pairsMax = limit === 0 ? KV_LIST_LIMIT_MAX : Math.min(limit, KV_LIST_LIMIT_MAX);
   const pairs: KvPair[] = [];
   let bytes = 0;
-  for (const found of liveKeys(view, listRange(Buffer.from(prefix), rawAfter ?? Buffer.from(after)))) {
+  const range = listRange(Buffer.from(prefix), rawAfter ?? Buffer.from(after));
+  for (const { key, at } of keysBefore(view, range, endOf(revision), (change) => readChange(view, change))) {
+    if (at === undefined) continue;
     if (pairs.length === pairsMax || bytes >= KV_LIST_BYTES_MAX) return { pairs, more: true };
-    pairs.push(readPair(view, found));
-    bytes += found.key.length + found.at.valueBytes;
+    pairs.push(readPair(view, { key, at }));
+    bytes += key.length + at.valueBytes;
   }
   return { pairs, more: false };
 }
