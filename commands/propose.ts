@@ -7,7 +7,7 @@ import { readProposals } from '../src/cli/kv/payload.js';
 export default class Propose extends ClusterCommand<typeof Propose> {
   static override summary = 'append an entry to the log, and wait until it is applied';
   static override description =
-    'If you repeat a batch with the same --request-id, it is recognised by its first line. The other lines are matched by position, so do not add or remove any. Correct refused lines in another batch. Only the latest results are kept, at most 1024. If the leader is overloaded or changes, lines may be applied out of order.';
+    'If you repeat a batch with the same --request-id, it is recognised by its first line. The other lines are matched by position, so do not add or remove any. Correct refused lines in another batch. Only the latest results are kept, at most 1024. Lines are applied in their order.';
   static override examples = [
     'raftctl propose "hello"',
     'raftctl propose @payload.bin --request-id job-42',

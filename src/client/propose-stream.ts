@@ -36,8 +36,8 @@ const messageBytesMax = 256 * 1024;
 
 /**
  * Pipelines proposals over one stream, and yields outcomes as they arrive. If the stream breaks or the leader changes,
- * it resends the unanswered proposals with the same sessions, so none is applied twice. A proposal that is refused and
- * resent, as under overload, may be applied after later ones.
+ * it resends the unanswered proposals with the same sessions, so none is applied twice. They are applied in the order
+ * of the input.
  * @throws RaftctlError if it cannot continue; with `changed: 'unknown'` if a proposal without an outcome may be applied
  */
 export async function* proposeStream(
@@ -244,7 +244,7 @@ class Batch {
         commands.push(next);
       }
       this.#sent += Math.max(1, commands.length);
-      if (commands.length > 0) this.#stream.call.write({ firstTag, commands });
+      if (commands.length > 0) this.#stream.call.write({ firstTag, commands, ordered: true });
     }
   }
 

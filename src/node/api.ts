@@ -54,6 +54,14 @@ export interface ProposalResult {
   readonly duplicate: boolean;
 }
 
+/** Options for a batch of proposals. */
+export interface BatchOptions {
+  /** A follower waits to apply these proposals, so it must learn of their commit before the next tick. */
+  readonly isForwarded?: boolean;
+  /** After a refusal that the caller may retry, the later proposals are refused too. */
+  readonly isOrdered?: boolean;
+}
+
 /** Called once for each proposal of a batch. `position` counts from 0 in the order of the batch. */
 export type OutcomeListener = (outcome: ProposalResult | RaftctlError, position: number) => void;
 
@@ -122,11 +130,8 @@ export interface NodeApi {
 
   /** Resolves when the leader has applied the proposal. Concurrent proposals may share an entry and its index. */
   propose(proposal: Proposal, options?: CallOptions): Promise<ProposalResult>;
-  /**
-   * Proposes a batch. The listener may run before this returns. It must be fast and must not throw.
-   * @param isForwarded a follower waits to apply these proposals, so it must learn of their commit before the next tick
-   */
-  proposeMany(proposals: readonly Proposal[], onOutcome: OutcomeListener, isForwarded?: boolean): void;
+  /** Proposes a batch. The listener may run before this returns. It must be fast and must not throw. */
+  proposeMany(proposals: readonly Proposal[], onOutcome: OutcomeListener, options?: BatchOptions): void;
   query(query: Uint8Array, consistency: Consistency, options?: CallOptions): Promise<QueryResult>;
   /** Name of the state machine. */
   readonly stateMachine: string;

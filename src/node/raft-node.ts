@@ -133,9 +133,9 @@ export class RaftNode implements NodeApi {
   bootstrap: NodeApi['bootstrap'] = (spec, id) => this.parts.joining.bootstrap(spec, id);
 
   propose: NodeApi['propose'] = (proposal, call) => this.parts.proposing.proposeOne(proposal, call);
-  proposeMany: NodeApi['proposeMany'] = (batch, onOutcome, isForwarded) => {
-    if (isForwarded) this.parts.driver.announceCommits();
-    this.parts.proposing.proposeMany(batch, onOutcome);
+  proposeMany: NodeApi['proposeMany'] = (batch, onOutcome, options) => {
+    if (options?.isForwarded) this.parts.driver.announceCommits();
+    this.parts.proposing.proposeMany(batch, onOutcome, options?.isOrdered);
   };
   query: NodeApi['query'] = (query, consistency, call) =>
     this.context.calls.run(() => this.parts.reading.query(query, consistency, call));

@@ -122,6 +122,24 @@ test('a proposal of the wrong shape fails alone', async () => {
   stream.end();
 });
 
+test.each([
+  { ordered: true, taken: 2 },
+  { ordered: false, taken: 3 },
+])('a proposal overtakes a retry only if it is not ordered: %o', async ({ ordered, taken }) => {
+  stream.on('data', (answer) => answers.push(answer));
+  const answerNext = async (firstTag: number, outcome: RaftctlError) => {
+    stream.write({ firstTag, commands: [command(firstTag)], ordered });
+    await until(() => asked.length > firstTag || answers.length > firstTag);
+    asked[firstTag]?.answer(outcome);
+    await until(() => answers.length > firstTag);
+  };
+  await answerNext(0, new RaftctlError('E_TOO_LARGE', 'it is not retried'));
+  for (const tag of [1, 2]) await answerNext(tag, new RaftctlError('E_OVERLOADED', 'busy', { retryable: true }));
+  expect(asked).toHaveLength(taken);
+  expect(answers[2]?.failed).toMatchObject([{ firstTag: 2, error: { code: 'E_OVERLOADED', changed: Changed.NO } }]);
+  stream.end();
+});
+
 test('refusals with the same reason share a run', async () => {
   stream.on('data', (answer) => answers.push(answer));
   const commands = Array.from({ length: 50 }, () => ({ ...command(1), kind: CommandKind.CONTROL }));

@@ -248,10 +248,17 @@ describe('a cluster', () => {
     const follower = cluster.at((node.id % 3) + 1);
     const startMs = cluster.clock.nowMs;
     for (let sequence = 1; sequence <= 20; sequence++) {
-      node.proposeMany([put(sequence, 1)], () => {}, true);
+      node.proposeMany([put(sequence, 1)], () => {}, { isForwarded: true });
       await cluster.until(() => versionsOf(follower).length === sequence || undefined);
     }
     expect((cluster.clock.nowMs - startMs) / tickMs).toBeLessThan(19);
+  });
+
+  it('lets no small proposal overtake a large one that the log has refused', async () => {
+    cluster = await MemoryCluster.bootstrapped([1], { uncommittedBytesMax: 3000, messageBytesMax: 1 });
+    const sized = (bytes: number, at: number) => ({ ...raw(`c${at}`, 1), payload: new Uint8Array(bytes) });
+    const outcomes = await proposeAll(await cluster.leader(), [2000, 2000, 1].map(sized));
+    expect(outcomes).toMatchObject([{ duplicate: false }, { code: 'E_OVERLOADED' }, { code: 'E_OVERLOADED' }]);
   });
 
   it('puts a batch into one entry, and recognizes a retry of each proposal', async () => {

@@ -8,6 +8,7 @@ import { badField, checkSession, decodeStrictly } from '../request-checks.js';
 export interface ProposalBatch {
   readonly firstTag: number;
   readonly commands: readonly (Proposal | RaftctlError)[];
+  readonly ordered?: boolean | undefined;
 }
 
 /** Limits for one message, which blocks the event loop while it is decoded. Invalid commands cost most. */
@@ -15,7 +16,7 @@ export const commandsMax = 1024;
 const refusedMax = 64;
 
 /** Protobuf tags: field number and wire type. */
-const Tag = { firstTag: 0x08, commands: 0x12 } as const;
+const Tag = { firstTag: 0x08, commands: 0x12, ordered: 0x18 } as const;
 
 /** @throws Error if the message is malformed or has too many commands */
 export function decodeProposalBatch(input: BinaryReader | Uint8Array): ProposalBatch {
@@ -24,9 +25,11 @@ export function decodeProposalBatch(input: BinaryReader | Uint8Array): ProposalB
   const commands: (Proposal | RaftctlError)[] = [];
   let refused = 0;
   let firstTag = 0;
+  let ordered: boolean | undefined;
   while (reader.pos < reader.len) {
     const tag = reader.uint32();
     if (tag === Tag.firstTag) firstTag = Number(reader.uint64());
+    else if (tag === Tag.ordered) ordered = reader.bool();
     else if (tag === Tag.commands) {
       if (commands.length === commandsMax) throw new Error(`more than ${commandsMax} commands in one message`);
       const command = readCommand(commandReader, reader.bytes());
@@ -37,7 +40,7 @@ export function decodeProposalBatch(input: BinaryReader | Uint8Array): ProposalB
     } else reader.skip(tag & 7, tag >>> 3);
   }
   if (!Number.isSafeInteger(firstTag + commands.length)) throw new Error('first_tag is out of range');
-  return { firstTag, commands };
+  return { firstTag, commands, ordered };
 }
 
 function readCommand(reader: CommandReader, data: Uint8Array): Proposal | RaftctlError {

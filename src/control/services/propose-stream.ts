@@ -50,6 +50,8 @@ class ProposeStream {
   #unsentResponses = 0;
   #unreadBytes = 0;
   #isFlushScheduled = false;
+  /** The first failure that the caller retries. No ordered proposal may overtake that retry. */
+  #retried: RaftctlError | undefined;
 
   constructor(
     private readonly call: Call<ProposeStreamResponse>,
@@ -76,24 +78,28 @@ class ProposeStream {
     return this.#finished.promise;
   }
 
-  #receive({ firstTag, commands }: ProposalBatch): void {
+  #receive({ firstTag, commands, ordered = false }: ProposalBatch): void {
     let run: Proposal[] = [];
     for (const [position, command] of commands.entries()) {
       if (command instanceof RaftctlError) {
-        this.#propose(firstTag + position - run.length, run);
+        this.#propose(firstTag + position - run.length, run, ordered);
         run = [];
         this.#report(firstTag + position, command);
       } else {
         run.push(command);
       }
     }
-    this.#propose(firstTag + commands.length - run.length, run);
+    this.#propose(firstTag + commands.length - run.length, run, ordered);
     this.#advance();
   }
 
-  #propose(firstTag: number, commands: readonly Proposal[]): void {
+  #propose(firstTag: number, commands: readonly Proposal[], isOrdered: boolean): void {
     if (commands.length === 0) return;
     if (this.isForwarded) requireMember(this.call, this.node);
+    if (isOrdered && this.#retried !== undefined) {
+      for (const position of commands.keys()) this.#report(firstTag + position, this.#retried);
+      return;
+    }
     const bytes = commands.reduce((sum, { payload }) => sum + payload.length, 0);
     const isSettled = commands.map(() => false);
     let waiting = commands.length;
@@ -113,11 +119,12 @@ class ProposeStream {
     }, this.timeoutMs).unref();
     this.#outstanding += waiting;
     this.#outstandingBytes += bytes;
-    this.node.proposeMany(commands, settle, this.isForwarded);
+    this.node.proposeMany(commands, settle, { isForwarded: this.isForwarded, isOrdered });
   }
 
   #report(tag: number, outcome: ProposalResult | RaftctlError): void {
     if (outcome instanceof RaftctlError) {
+      if (outcome.retryable || outcome.changed === 'unknown') this.#retried ??= outcome;
       this.#outcomes.failed(tag, outcome);
     } else if (this.#unreadBytes + outcome.result.length > unreadBytesMax) {
       this.#outcomes.failed(tag, outcomeUnknown(`the result was dropped: ${unreadBytesMax} bytes are still unread`));

@@ -29,7 +29,8 @@ export class Proposing {
   propose(proposal: Proposal, call?: CallOptions): Promise<ProposalResult> {
     return outcomeOf(call?.signal, (onOutcome) => {
       this.context.requireLeader();
-      this.offer(proposal, onOutcome);
+      const refusal = this.offer(proposal, onOutcome);
+      if (refusal !== undefined) onOutcome(refusal, 0);
       this.context.wake();
     });
   }
@@ -48,7 +49,7 @@ export class Proposing {
   }
 
   /** Like `proposeOne` for each proposal, with errors passed as outcomes. */
-  proposeMany(proposals: readonly Proposal[], onOutcome: OutcomeListener): void {
+  proposeMany(proposals: readonly Proposal[], onOutcome: OutcomeListener, isOrdered = false): void {
     const { metrics } = this.context.options;
     let end: (() => void) | undefined;
     const settle: OutcomeListener = (outcome, position) => {
@@ -65,11 +66,13 @@ export class Proposing {
       for (let position = 0; position < proposals.length; position++) settle(thrown, position);
       return;
     }
-    // Once the inbox is full, refuse the rest too, so that no proposal overtakes another.
-    let full: RaftctlError | undefined;
+    let refusalOfRest: RaftctlError | undefined;
     for (const [position, proposal] of proposals.entries()) {
-      if (full === undefined) full = this.offer(proposal, settle, position);
-      else settle(full, position);
+      const refusal = refusalOfRest ?? this.offer(proposal, settle, position);
+      if (refusal === undefined) continue;
+      // Once the inbox is full, refuse the rest too, so that no proposal overtakes another.
+      if (refusal.code === 'E_OVERLOADED' || (isOrdered && refusal.retryable)) refusalOfRest = refusal;
+      settle(refusal, position);
     }
     this.context.wake();
   }
@@ -88,10 +91,11 @@ export class Proposing {
     return entries;
   }
 
-  /** Fails the proposals of entries that the core did not append. */
+  /** Fails the proposals of entries that the core did not append, and those in the inbox, which would overtake them. */
   onDropped(entries: readonly ProposedEntry[], reason: string): void {
     const error = this.dropError(reason);
     for (const { context } of entries) this.pending.resolve(context, error);
+    this.refuseWaiting(error);
   }
 
   private dropError(reason: string): RaftctlError {
@@ -118,22 +122,16 @@ export class Proposing {
     notify(this.inbox.takeProposals(), () => reason);
   }
 
-  /** Queues a proposal for the next turn. If the inbox is full, the refusal is also returned. */
+  /** Queues a proposal for the next turn, or returns why not. */
   private offer(proposal: Proposal, onOutcome: OutcomeListener, position = 0): RaftctlError | undefined {
     const { kind, payload, session } = proposal;
     const startedMs = this.context.options.clock();
     const queued = { kind, payload, session, onOutcome, position, startedMs };
     const refusal =
       this.context.space.refusalOf(queued, this.context.quorum.blockingFullDisks) ?? this.refusalOf(queued);
-    if (refusal !== undefined) {
-      onOutcome(refusal, position);
-      return undefined;
-    }
-    if (this.inbox.offerProposal(queued)) return undefined;
+    if (refusal !== undefined || this.inbox.offerProposal(queued)) return refusal;
     const { inboxItemsMax: items, inboxBytesMax: bytes } = this.context.options.config;
-    const full = this.overloaded(`its inbox is full (--inbox-max ${items}, --inbox-size-max ${bytes} bytes)`);
-    onOutcome(full, position);
-    return full;
+    return this.overloaded(`its inbox is full (--inbox-max ${items}, --inbox-size-max ${bytes} bytes)`);
   }
 
   private refusalOf({ kind, payload, session }: Proposal): RaftctlError | undefined {

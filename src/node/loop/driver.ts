@@ -255,7 +255,7 @@ export class Driver {
     }
   }
 
-  /** Proposes in batches of about one message, because the core accepts or drops a batch as a whole. */
+  /** Proposes in batches of about one message. The core accepts or drops a whole batch, and none may overtake another. */
   private propose(entries: readonly ProposedEntry[]): void {
     let start = 0;
     let bytes = 0;
@@ -264,7 +264,10 @@ export class Driver {
       if (bytes < this.options.config.messageBytesMax && position < entries.length - 1) continue;
       const batch = entries.slice(start, position + 1);
       const dropped = dropReason(() => this.core.proposeBatch(batch));
-      if (dropped !== undefined) this.options.hooks.onEntriesDropped(batch, dropped);
+      if (dropped !== undefined) {
+        this.options.hooks.onEntriesDropped(entries.slice(start), dropped);
+        return;
+      }
       start = position + 1;
       bytes = 0;
     }
