@@ -1,9 +1,8 @@
 import { Flags } from '@oclif/core';
 import { ofOneCluster } from '../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
-import { fileFlag, idSetFlag, numberFlag, partitionFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
-import { readJsonFile } from '../src/cli/files/read-file.js';
-import { toSavedPlan } from '../src/cli/health/saved-plan.js';
+import { idSetFlag, inputFlag, numberFlag, partitionFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
+import { readPlanDocument, toSavedPlan } from '../src/cli/health/saved-plan.js';
 import { toWhatIfData, whatIfError, whatIfText } from '../src/cli/health/what-if.js';
 
 export default class WhatIf extends ClusterCommand<typeof WhatIf> {
@@ -22,7 +21,7 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
     partition: partitionFlag({ description: 'groups that cannot reach each other: 1,2/3' }),
     'leader-lost': Flags.boolean({ description: 'the leader fails' }),
     'add-dead': numberFlag({ description: 'add N voters that never start', max: 100, default: 0 }),
-    during: fileFlag({ description: 'check each phase of this plan from member plan --out' }),
+    during: inputFlag({ description: 'check each phase of this plan from member plan --out' }),
     matrix: Flags.boolean({ description: 'also try every further loss of one or two voters' }),
     'require-tolerance': numberFlag({ description: 'failures that must still be tolerated', default: 0 }),
   };
@@ -32,7 +31,7 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
     const { down = [], zone: zones = [], 'leader-lost': leaderLost, 'add-dead': addDead } = this.flags;
     const { partition = [], matrix, 'require-tolerance': requireTolerance } = this.flags;
     const file = this.flags.during;
-    const plan = file === undefined ? undefined : await readJsonFile(file);
+    const plan = file === undefined ? undefined : await readPlanDocument(file);
     const view = ofOneCluster(await this.view());
     const during = file === undefined ? undefined : toSavedPlan(file, plan, view);
     const assumption = { down, zones, leaderLost, addDead, partition, during };

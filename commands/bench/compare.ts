@@ -18,8 +18,8 @@ export default class BenchCompare extends BaseCommand<typeof BenchCompare> {
     'raftctl bench compare before.json after.json --fail-over 25%',
   ];
   static override args = {
-    before: Args.string({ description: 'file of the earlier run', required: true }),
-    after: Args.string({ description: 'file of the later run', required: true }),
+    before: Args.string({ description: 'file of the earlier run, or - for standard input', required: true }),
+    after: Args.string({ description: 'file of the later run, or -', required: true }),
   };
   static override flags = {
     'fail-over': shareFlag({ description: 'allowed regression', default: 0.1, defaultHelp: async () => '10%' }),

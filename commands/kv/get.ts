@@ -2,7 +2,7 @@ import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { consistencyFlag, numberFlag } from '../../src/cli/command/flags.js';
 import { noSuchKey, toKvValueData } from '../../src/cli/kv/kv.js';
-import { printable, rawFlag } from '../../src/cli/kv/values.js';
+import { printable, rawFlag, storedText } from '../../src/cli/kv/values.js';
 
 export default class KvGet extends ClusterCommand<typeof KvGet> {
   static override summary = 'read a key';
@@ -33,6 +33,6 @@ export default class KvGet extends ClusterCommand<typeof KvGet> {
     const data = toKvValueData(key, pair);
     if (pair === undefined) return { data, text: '' };
     const value = pair.rawValue ?? pair.value;
-    return { data, text: '', content: this.flags.raw ? value : printable(value), names: [`key/${key}`] };
+    return { data, text: '', content: this.flags.raw ? value : printable(value), names: [`key/${storedText(key)}`] };
   }
 }

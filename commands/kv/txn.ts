@@ -1,10 +1,8 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { proposalIdFlag } from '../../src/cli/command/flags.js';
-import { decodeText } from '../../src/cli/files/read-file.js';
 import { comparisonFailed, txnOutput } from '../../src/cli/kv/kv.js';
-import { readPayload } from '../../src/cli/kv/payload.js';
-import { parseTxn } from '../../src/cli/kv/txn-input.js';
+import { readTxn } from '../../src/cli/kv/txn-input.js';
 
 export default class KvTxn extends ClusterCommand<typeof KvTxn> {
   static override summary = 'compare and change several keys at once';
@@ -25,7 +23,7 @@ export default class KvTxn extends ClusterCommand<typeof KvTxn> {
   async execute() {
     const { file } = this.args;
     if (file === '-' && process.stdin.isTTY) this.progress('type the transaction, and end it with Ctrl-D');
-    const txn = parseTxn(decodeText(await readPayload(file === '-' ? file : `@${file}`), 'the transaction'));
+    const txn = await readTxn(file);
     const client = await this.session();
     const result = await (await client.store()).txn(txn);
     if (!result.succeeded) this.answer(comparisonFailed(result));

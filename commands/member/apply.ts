@@ -1,11 +1,10 @@
 import { Args } from '@oclif/core';
 import { localUser } from '../../src/cli/command/connection.js';
-import { readInputText } from '../../src/cli/files/read-file.js';
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
 import {
   earlierResult,
-  parsePlanFile,
   plannedRequest,
+  readPlanFile,
   refusePlanFlags,
   requireCluster,
 } from '../../src/cli/member/plan.js';
@@ -19,11 +18,13 @@ export default class MemberApply extends ChangeCommand<typeof MemberApply> {
     'raftctl member apply plan.json --yes --reason OPS-412',
     'raftctl member apply plan.json --dry-run',
   ];
-  static override args = { file: Args.string({ description: 'the plan file', required: true }) };
+  static override args = {
+    file: Args.string({ description: 'the plan file, or - for standard input', required: true }),
+  };
 
   async execute() {
     refusePlanFlags(this.flags);
-    const file = parsePlanFile(this.args.file, await readInputText(this.args.file));
+    const file = await readPlanFile(this.args.file);
     await requireCluster(await this.adapter(), file, this.args.file);
     if (file.kind === 'StepPlanFile') return this.applyInSteps(file);
     const client = await this.connect();

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { ofOneCluster } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { fileFlag } from '../../src/cli/command/flags.js';
+import { inputFlag } from '../../src/cli/command/flags.js';
 import { typedConnection } from '../../src/cli/command/hints.js';
 import { assess } from '../../src/cli/findings/assess.js';
 import { differenceError, diffMembers, type MemberDiffData, memberDiffText } from '../../src/cli/member/member-diff.js';
@@ -18,7 +18,7 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
     "raftctl member diff -f members.yaml --json | jq -r '.data.commands[]'",
   ];
   static override flags = {
-    file: fileFlag({ char: 'f', description: 'the member file', required: true }),
+    file: inputFlag({ char: 'f', description: 'the member file', required: true }),
     'detailed-exitcode': Flags.boolean({ description: 'exit with 13 if there are differences; needs a leader' }),
   };
   static override kind = 'MemberDiff';

@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RaftctlError } from '../../src/base/errors.js';
 import { findContext } from '../../src/cli/files/contexts.js';
-import { readJsonFile } from '../../src/cli/files/read-file.js';
-import { toSavedPlan } from '../../src/cli/health/saved-plan.js';
+import { readPlanDocument, toSavedPlan } from '../../src/cli/health/saved-plan.js';
 import { readJsonLines } from '../../src/cli/kv/payload.js';
 import { toChangeData } from '../../src/cli/member/change-data.js';
 import { readSpec, specText } from '../../src/cli/member/member-file.js';
@@ -70,7 +69,7 @@ async function kindsOf(): Promise<Readonly<Record<string, Kind>>> {
       (bytes) => asJson(inOrder(parsePlanFile('plan', text(bytes)))),
       asJson(inOrder(planFile)),
     ),
-    phases: of(asJson(plan), async (_, path) => toSavedPlan(path, await readJsonFile(path), steady())),
+    phases: of(asJson(plan), async (_, path) => toSavedPlan(path, await readPlanDocument(path), steady())),
     facts: of(asJson(facts), (bytes) => asJson(openDocument('RecoveryFacts', text(bytes), 'facts')), asJson(facts)),
     recovery: of(asJson(sealed), (bytes) => asJson(openDocument('RecoveryPlan', text(bytes), 'plan')), asJson(sealed)),
     members: of(spec, (_, path) => readSpec(path)),

@@ -2,6 +2,7 @@ import type { Interfaces } from '@oclif/core';
 import * as Args from '@oclif/core/args';
 import * as Flags from '@oclif/core/flags';
 import { normalizeAddress } from '../../base/address.js';
+import { usageError } from '../../base/errors.js';
 import { colorChoices } from '../terminal/style.js';
 import {
   type AmountRange,
@@ -73,7 +74,13 @@ export const addressListFlag = flagType('HOST:PORT,…', parseAddressList);
 export const joinerFlag = nodeType('[ID=]HOST:PORT', parseJoinerAddress);
 export const requestIdFlag = flagType('ID', parseRequestId);
 export const shareFlag = flagType('PERCENT', parseShare);
-export const fileFlag = flagType('FILE', String);
+/** A file that is written, or read several times. */
+export const fileFlag = flagType('FILE', (path) => {
+  if (path !== '-') return path;
+  throw usageError('this must be a file, and not standard input or output', 'for a file called -, write ./-');
+});
+/** A file that is read once, or `-` for standard input. */
+export const inputFlag = flagType('FILE|-', String);
 export const dirFlag = flagType('DIR', String);
 export const nameFlag = flagType('NAME', String);
 export const zoneFlag = flagType('ZONE', parseZone);

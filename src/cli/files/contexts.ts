@@ -2,7 +2,7 @@ import { constants, existsSync, type Stats } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { RaftctlError, usageError } from '../../base/errors.js';
-import { endpointAt, fieldsOf, isMapping, type Place, type Refuse, readYaml, textOf } from './yaml-file.js';
+import { booleanOf, endpointAt, fieldsOf, isMapping, type Place, type Refuse, readYaml, textOf } from './yaml-file.js';
 
 /** A named cluster in the configuration file. */
 export interface Context {
@@ -36,8 +36,11 @@ export interface ConfigFiles {
   readonly folder?: string;
 }
 
-/** The configuration files. RAFTCTL_CONFIG replaces all of them. */
+const configFormat = { name: 'a file of contexts' };
+
+/** The configuration files. RAFTCTL_CONFIG replaces all of them. @throws RaftctlError E_USAGE */
 export function configFiles(env: NodeJS.ProcessEnv, cwd: string | undefined): ConfigFiles {
+  if (env['RAFTCTL_CONFIG'] === '-') throw usageError('RAFTCTL_CONFIG must name a file, and not standard input');
   if (env['RAFTCTL_CONFIG']) return { own: [env['RAFTCTL_CONFIG']] };
   const home = env['XDG_CONFIG_HOME'] || join(homedir(), '.config');
   const own = [join(home, 'raftctl', 'config.yaml'), '/etc/raftctl/config.yaml'];
@@ -76,7 +79,11 @@ export async function findContext(
 /** Reads `currentContext` from the file in the working directory. */
 async function readChoice(path: string): Promise<string | undefined> {
   const hint = 'define contexts in ~/.config/raftctl/config.yaml; RAFTCTL_CONFIG=FILE trusts a whole file';
-  const { value, refuse } = await readYaml(path, { hint, check: (stats) => refuseOthersFile(path, stats) });
+  const { value, refuse } = await readYaml(path, {
+    wanted: configFormat,
+    hint,
+    check: (stats) => refuseOthersFile(path, stats),
+  });
   const top = fieldsOf(value ?? {}, ['apiVersion', 'kind', 'currentContext', 'contexts'], [], refuse);
   if (top['contexts'] !== undefined) refuse(['contexts'], 'the file of a folder may only choose one of your contexts');
   return textOf(top['currentContext'], ['currentContext'], refuse);
@@ -102,7 +109,10 @@ export function refuseOthersFile(
 }
 
 async function readConfig(path: string) {
-  const { value, refuse } = await readYaml(path, { check: (stats) => refuseOthersFile(path, stats) });
+  const { value, refuse } = await readYaml(path, {
+    wanted: configFormat,
+    check: (stats) => refuseOthersFile(path, stats),
+  });
   const top = fieldsOf(value ?? {}, ['apiVersion', 'kind', 'currentContext', 'contexts'], [], refuse);
   const version = textOf(top['apiVersion'], ['apiVersion'], refuse);
   if (version !== undefined && version !== 'raftctl/v1') {
@@ -119,8 +129,8 @@ function toContext(name: string, value: unknown, file: string, refuse: Refuse): 
   const context = fieldsOf(value, ['endpoints', 'kind', 'clusterId', 'tls', 'auth', 'protected'], place, refuse);
   const auth = fieldsOf(context['auth'] ?? {}, ['tokenFile'], [...place, 'auth'], refuse);
   const tokenFile = textOf(auth['tokenFile'], [...place, 'auth', 'tokenFile'], refuse);
-  const isProtected = context['protected'] ?? false;
-  if (typeof isProtected !== 'boolean') return refuse([...place, 'protected'], 'protected must be true or false');
+  const isProtected = booleanOf(context['protected'] ?? 'false');
+  if (isProtected === undefined) return refuse([...place, 'protected'], 'protected must be true or false');
   const kind = textOf(context['kind'], [...place, 'kind'], refuse);
   if (kind !== undefined && kind !== 'raftctl' && kind !== 'etcd')
     return refuse([...place, 'kind'], 'kind must be etcd or raftctl');

@@ -1,23 +1,68 @@
-import { RaftctlError } from '../../base/errors.js';
-import { type InputFileRules, inputName, readInputFile } from '../../input/read-input.js';
-
-export type { InputFileRules };
+/** Text files that people write or pass on. A refusal names the cause, such as another format or a paste. */
+import { RaftctlError, usageError } from '../../base/errors.js';
+import { binaryFormatOf, documentFormatOf, type Format, peek, wrongFormat } from '../../input/formats.js';
+import { type InputFileRules, inputChunks, inputName, readWhole } from '../../input/read-input.js';
 
 /** Size limit of a plan or a similar document. */
 const documentBytesMax = 16 * 1024 * 1024;
 
-/** Reads a UTF-8 file. @throws RaftctlError as `readInputFile` and `decodeText` */
-export async function readInputText(path: string, rules: InputFileRules = { bytesMax: documentBytesMax }) {
-  return decodeText(await readInputFile(path, rules), inputName(path));
+/**
+ * Reads a UTF-8 file, or standard input for `-`.
+ * @param wanted what the file should be, with its article
+ * @throws RaftctlError E_USAGE or E_TOO_LARGE, naming the file
+ */
+export async function readInputText(path: string, wanted: string, { bytesMax, check }: InputFileRules) {
+  const { head, chunks } = await peek(inputChunks(path, check));
+  const format = binaryFormatOf(head);
+  if (format !== undefined) {
+    await chunks.return?.();
+    throw wrongFormat(path, format, wanted);
+  }
+  return decodeText(await readWhole(chunks, inputName(path), bytesMax), inputName(path));
 }
 
-/** Reads a JSON file. @throws RaftctlError as `readInputText`, and E_USAGE for invalid JSON */
-export async function readJsonFile(path: string): Promise<unknown> {
-  const text = await readInputText(path);
+/**
+ * Reads a JSON document that a command has written. If `parse` refuses it, the error says what the file is instead.
+ * @throws RaftctlError as `readInputText` and `parse`
+ */
+export async function readDocument<Document>(
+  path: string,
+  wanted: Format,
+  parse: (text: string, name: string) => Document,
+  bytesMax = documentBytesMax,
+): Promise<Document> {
+  const name = inputName(path);
+  const text = await readInputText(path, wanted.name, { bytesMax });
+  if (text.trim() === '') throw usageError(`${name} is empty`);
+  try {
+    return parse(text, name);
+  } catch (thrown) {
+    if (!(thrown instanceof RaftctlError)) throw thrown;
+    const isBroken = !isJson(text);
+    const format = isBroken && text.startsWith('{') ? undefined : documentFormatOf(text);
+    if (format !== undefined && format !== wanted) throw wrongFormat(path, format, wanted.name);
+    const stray = isBroken ? strayIn(text) : undefined;
+    if (stray === undefined) throw thrown;
+    throw usageError(`${name}, line ${lineOf(text, stray.offset)}: ${stray.problem}`);
+  }
+}
+
+/** @throws RaftctlError E_USAGE for invalid JSON */
+export function parseJson(text: string, name: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    throw new RaftctlError('E_USAGE', `${path} is not JSON, or is truncated`, { cause });
+    throw new RaftctlError('E_USAGE', `${name} is not JSON, or is truncated`, { cause });
+  }
+}
+
+/** Whether a text is one JSON value. */
+export function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
   }
 }
 
@@ -26,6 +71,33 @@ export function decodeText(bytes: Uint8Array, name: string): string {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch (cause) {
-    throw new RaftctlError('E_USAGE', `${name} is not valid UTF-8`, { cause });
+    const hint = 'save it as UTF-8; Windows PowerShell writes UTF-16 with >';
+    throw new RaftctlError('E_USAGE', `${name} is not valid UTF-8`, { cause, hint });
   }
+}
+
+/** Web pages, chats and word processors put these into pasted text. Most look like the right character. */
+const strays = [
+  [/^ *```/m, 'this is a code fence (```); delete it'],
+  [/[\u00a0\u2007\u202f]/, 'it has a no-break space; type a plain space'],
+  [/[\u200b\u2060\ufeff]/, 'it has an invisible character, such as a zero-width space; type the line again'],
+  [/[\u2018-\u201f]/, 'it has a typographic quote; type " or \''],
+  [/^ *[\u2013\u2014\u2022] /m, 'it has a long dash or a bullet; type -'],
+  [/\r(?!\n)/, 'it ends with a carriage return alone; save the file with LF or CRLF line ends'],
+] as const;
+
+/** A trace of pasting, as the likely cause if the text cannot be parsed. */
+export function strayIn(text: string): { readonly offset: number; readonly problem: string } | undefined {
+  for (const [pattern, problem] of strays) {
+    const offset = text.search(pattern);
+    if (offset !== -1) return { offset, problem };
+  }
+  return undefined;
+}
+
+/** The number of the line with this offset, from 1. */
+export function lineOf(text: string, offset: number): number {
+  let line = 1;
+  for (let at = 0; at < offset; at++) if (text[at] === '\n') line++;
+  return line;
 }

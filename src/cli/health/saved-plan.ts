@@ -1,8 +1,11 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { isWideId, standInFor, standInForName } from '../../base/wide-ids.js';
 import type { ClusterView } from '../../client/index.js';
+import { documents } from '../../input/formats.js';
+import { inputName } from '../../input/read-input.js';
 import { ascending } from '../../membership/target.js';
 import { type VoterSets, voterSets } from '../../membership/tolerance.js';
+import { parseJson, readDocument } from '../files/read-file.js';
 import { isMapping } from '../files/yaml-file.js';
 import { escapeControl } from '../terminal/style.js';
 
@@ -22,15 +25,24 @@ export interface Phase {
 
 type Fields = Readonly<Record<string, unknown>>;
 
+/** No list of a real plan is longer. The work of `what-if` grows faster than the lists. */
+const itemsMax = 256;
+
+/** Reads the input of `toSavedPlan`. @throws RaftctlError E_USAGE, E_TOO_LARGE */
+export function readPlanDocument(path: string): Promise<unknown> {
+  return readDocument(path, documents.ChangePlanFile, parseJson);
+}
+
 /**
  * Reads a plan file, or the JSON output of a dry run. Phases that the cluster has already passed are left out.
  * @throws RaftctlError E_USAGE if it is not a plan; E_WRONG_CLUSTER; E_CONFLICT if no phase has the present voters
  */
-export function toSavedPlan(file: string, document: unknown, view: ClusterView): SavedPlan {
+export function toSavedPlan(path: string, document: unknown, view: ClusterView): SavedPlan {
+  const file = inputName(path);
   const { data = document } = fieldsOf(document);
   const { clusterId, plan = data } = fieldsOf(data);
   const { safety, members } = fieldsOf(plan);
-  const phases = Array.isArray(safety) ? safety.map(toPhase) : phasesOfSteps(fieldsOf(plan), view);
+  const phases = isList(safety) ? safety.map(toPhase) : phasesOfSteps(fieldsOf(plan), view);
   const hint = 'make a new one: raftctl member plan --help';
   if (phases.length === 0 || !phases.every((phase) => phase !== undefined)) {
     throw usageError(`${file} holds no plan of a membership change`, hint);
@@ -66,7 +78,7 @@ function toPhase(row: unknown): Phase | undefined {
 
 /** A plan of single steps has one phase before them, and one after each. */
 function phasesOfSteps({ members, steps }: Fields, view: ClusterView): (Phase | undefined)[] {
-  if (!Array.isArray(steps)) return [];
+  if (!isList(steps)) return [];
   const wideIdOf = ({ id }: Fields) => (typeof id === 'string' && isWideId(id) ? standInFor(`0x${id}`) : undefined);
   const added = view.nodes.filter(({ id }) => !listOf(members).some((member) => wideIdOf(member) === id));
   // etcd chooses the id of a new member. Once it is added, its peer URL identifies it.
@@ -90,10 +102,14 @@ function fieldsOf(value: unknown): Fields {
   return isMapping(value) ? value : {};
 }
 
+function isList(value: unknown): value is unknown[] {
+  return Array.isArray(value) && value.length <= itemsMax;
+}
+
 function listOf(value: unknown): Fields[] {
-  return Array.isArray(value) ? value.map(fieldsOf) : [];
+  return isList(value) ? value.map(fieldsOf) : [];
 }
 
 function isIdList(value: unknown): value is number[] {
-  return Array.isArray(value) && value.length > 0 && value.every((id) => Number.isSafeInteger(id) && id > 0);
+  return isList(value) && value.length > 0 && value.every((id) => Number.isSafeInteger(id) && Number(id) > 0);
 }

@@ -1,12 +1,20 @@
 /** The input of `kv txn`. Source of the format: etcd, `etcdctl/README.md`, "TXN". */
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { KV_TXN_OPS_MAX } from '../../base/kv-limits.js';
 import type { KvComparison, KvKeys, KvOperation, KvTxn } from '../../client/index.js';
 import { parseWholeNumber } from '../command/flag-values.js';
+import { readInputText, strayIn } from '../files/read-file.js';
 
 const helpHint = 'raftctl kv txn --help';
-const quoted = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`;
-const comparisonPattern = new RegExp(String.raw`^(\w+)\((${quoted})\)\s*(=|!=|<|>)\s*(${quoted}|\w+)$`, 's');
-const wordPattern = new RegExp(String.raw`(${quoted}|'[^']*'|[^\s"']\S*)(?:\s+|$)`, 'gsy');
+/** A message has at most 4 MiB, and a byte takes up to four characters. */
+const bytesMax = 16 * 1024 * 1024;
+/** The longest valid operation has fewer words. */
+const wordsMax = 16;
+
+/** Reads a transaction from a file, or from standard input for `-`. @throws RaftctlError E_USAGE, E_TOO_LARGE */
+export async function readTxn(path: string): Promise<KvTxn> {
+  return parseTxn(await readInputText(path, 'a transaction', { bytesMax }));
+}
 
 /**
  * Parses comparisons, operations for success and operations for failure. An empty line ends each part.
@@ -16,26 +24,68 @@ export function parseTxn(text: string): KvTxn {
   const compare: KvComparison[] = [];
   const success: KvOperation[] = [];
   const failure: KvOperation[] = [];
-  let part = 0;
-  for (const [at, typed] of text.split('\n').entries()) {
-    const line = typed.trim();
+  let [part, number] = [0, 0];
+  for (const [line, index] of linesOf(text)) {
+    part += index - number - 1;
+    number = index;
     try {
-      if (line === '') part++;
-      else if (part === 0) compare.push(parseComparison(line));
-      else if (part <= 2) (part === 1 ? success : failure).push(parseOperation(line));
-      else throw usageError('the transaction has ended: each empty line ends one of its three parts');
+      const items = [compare, success, failure][part];
+      if (items === undefined)
+        throw usageError('the transaction has ended: each empty line ends one of its three parts');
+      if (items.length === KV_TXN_OPS_MAX) {
+        const hint = 'split it into several transactions';
+        throw usageError(`a part of the transaction has more than ${KV_TXN_OPS_MAX} items`, hint);
+      }
+      if (part === 0) compare.push(parseComparison(line));
+      else (part === 1 ? success : failure).push(parseOperation(line));
     } catch (thrown) {
       if (!(thrown instanceof RaftctlError)) throw thrown;
-      throw usageError(`line ${at + 1}: ${thrown.message}`, thrown.hint ?? helpHint);
+      const facts = [strayIn(line)?.problem ?? []].flat();
+      throw new RaftctlError('E_USAGE', `line ${number}: ${thrown.message}`, { facts, hint: thrown.hint ?? helpHint });
     }
   }
   if (compare.length + success.length + failure.length === 0) throw usageError('the transaction is empty', helpHint);
   return { compare, success, failure };
 }
 
+/** The lines that are not empty, trimmed, with their numbers. A refusal leaves the rest of the text unread. */
+function* linesOf(text: string): Generator<[line: string, number: number]> {
+  let [number, counted] = [1, 0];
+  for (const { 0: line, index } of text.matchAll(/\S[^\n]*/g)) {
+    for (; counted < index; counted++) if (text[counted] === '\n') number++;
+    counted += line.length;
+    yield [line.trimEnd(), number];
+  }
+}
+
+/** The offset after the word in double quotes that begins at `start`; past the end if the quote is not closed. */
+function quotedEnd(line: string, start: number): number {
+  let at = start + 1;
+  while (at < line.length && line[at] !== '"') at += line[at] === '\\' ? 2 : 1;
+  return at + 1;
+}
+
+/** Splits a line at white space. Words keep their quotes. */
+function wordsOf(line: string): string[] {
+  const words: string[] = [];
+  for (let rest = line; rest !== '';) {
+    if (words.length === wordsMax) throw usageError('the line has too many words; quote a value with spaces');
+    const end = rest.startsWith('"') ? quotedEnd(rest, 0) : (/^(?:'[^']*'|[^\s']\S*)/.exec(rest)?.[0].length ?? 0);
+    if (end > rest.length || /\S/.test(rest.charAt(end))) throw usageError('quotes must enclose a whole word');
+    // It would be stored with the quotes.
+    if (/^[\u2018-\u201f]/.test(rest)) throw usageError('a word must begin with a plain quote, or with none');
+    words.push(rest.slice(0, end));
+    rest = rest.slice(end).trimStart();
+  }
+  return words;
+}
+
 function parseComparison(line: string): KvComparison {
-  const [, target, key = '', operator, operand = ''] = comparisonPattern.exec(line) ?? [];
-  if (target === undefined) {
+  const [start = '', target] = /^(\w+)\((?=")/.exec(line) ?? [];
+  const key = line.slice(start.length, quotedEnd(line, start.length));
+  const [, operator, operand = ''] = /^\)\s*(=|!=|<|>)\s*(.*)$/s.exec(line.slice(start.length + key.length)) ?? [];
+  const isWord = operand.startsWith('"') ? quotedEnd(operand, 0) === operand.length : /^\w+$/.test(operand);
+  if (target === undefined || !isWord) {
     const hint = /^(?:put|get|del)/.test(line) ? 'put an empty line before the first operation' : undefined;
     throw usageError('expected a comparison, such as mod("KEY") = "7"', hint);
   }
@@ -58,9 +108,7 @@ const flagsOfVerb = new Map([
 ]);
 
 function parseOperation(line: string): KvOperation {
-  const matches = [...line.matchAll(wordPattern)];
-  if (matches.map(([whole]) => whole).join('') !== line) throw usageError('quotes must enclose a whole word');
-  const [verb = '', ...words] = matches.map(([, word = '']) => word);
+  const [verb = '', ...words] = wordsOf(line);
   const { args, flags } = splitFlags(verb, words);
   const [key, second] = args;
   if (verb === 'put') {
@@ -109,18 +157,35 @@ function toLease(word: Buffer | string): string {
 function unquote(word: string): Buffer {
   if (word.startsWith("'")) return Buffer.from(word.slice(1, -1));
   if (!word.startsWith('"')) return Buffer.from(word);
-  const parts = word
-    .slice(1, -1)
-    .split(/\\(x\p{AHex}{2}|[0-3][0-7]{2}|u\p{AHex}{4}|U00(?:0\p{AHex}|10)\p{AHex}{4}|.)/su);
-  return Buffer.concat(parts.map((part, at) => (at % 2 === 0 ? Buffer.from(part) : escapedBytes(part))));
+  // No escape is shorter than its bytes, so they replace it in place.
+  const bytes = Buffer.from(word.slice(1, -1));
+  let length = 0;
+  for (let at = 0; at < bytes.length;) {
+    if (bytes[at] !== backslash) {
+      bytes[length++] = bytes[at++]!;
+      continue;
+    }
+    const [size, value] = escapeAt(bytes, at + 1);
+    if (typeof value === 'number') bytes[length++] = value;
+    else length += bytes.write(value, length);
+    at += 1 + size;
+  }
+  return bytes.subarray(0, length);
 }
 
-/** @param code an escape without its backslash */
-function escapedBytes(code: string): Buffer {
-  if (/^x../.test(code)) return Buffer.from(code.slice(1), 'hex');
-  if (/^\d../.test(code)) return Buffer.of(Number.parseInt(code, 8));
-  if (/^u./i.test(code)) return Buffer.from(String.fromCodePoint(Number.parseInt(code.slice(1), 16)));
-  const character = '\x07\b\f\n\r\t\v\\"'['abfnrtv\\"'.indexOf(code)];
-  if (character === undefined) throw usageError(`\\${code} is not an escape; write a backslash as \\\\`);
-  return Buffer.from(character);
+const backslash = 0x5c;
+const simpleEscapes = new Map([...'abfnrtv\\"'].map((letter, at) => [letter, '\x07\b\f\n\r\t\v\\"'.charCodeAt(at)]));
+
+/** The length of the escape after a backslash, and its byte or character. `\u{1b}` is the form that listings show. */
+function escapeAt(bytes: Buffer, at: number): [length: number, value: number | string] {
+  const letter = String.fromCharCode(bytes[at]!);
+  const simple = simpleEscapes.get(letter);
+  if (simple !== undefined) return [1, simple];
+  const [code] = numericEscape.exec(bytes.toString('latin1', at, at + 9)) ?? [];
+  if (code === undefined) throw usageError(`\\${letter} is not an escape; write a backslash as \\\\`);
+  if (letter === 'x') return [3, Number.parseInt(code.slice(1), 16)];
+  if (letter <= '3') return [3, Number.parseInt(code, 8)];
+  return [code.length, String.fromCodePoint(Number.parseInt(code.slice(code[1] === '{' ? 2 : 1), 16))];
 }
+
+const numericEscape = /^(?:x\p{AHex}{2}|[0-3][0-7]{2}|u\p{AHex}{4}|u\{\p{AHex}{1,5}\}|U00(?:0\p{AHex}|10)\p{AHex}{4})/u;

@@ -33,7 +33,8 @@ export const hexFlag = flagType('HEX', (text) => {
 
 /** The flag of `kv list` that continues after a pair, in a form that can be typed. */
 export function afterFlagFor(pair: PlainPair): string {
-  if (keyText(pair) === pair.key && !/^-|\ufffd/.test(pair.key)) return `--after ${shellWord(pair.key)}`;
+  if (!pair.rawKey && escapeControl(pair.key) === pair.key && !/^-|\ufffd/.test(pair.key))
+    return `--after ${shellWord(pair.key)}`;
   return `--after-hex ${Buffer.from(pair.rawKey ?? pair.key).toString('hex')}`;
 }
 
@@ -63,9 +64,14 @@ export function valueData({ value, rawValue }: PlainPair) {
   return isEmbedded ? { value: new RawJson(value), valueEncoding: 'json' } : { value, valueEncoding: 'utf8' };
 }
 
+/** A key or a value on one line that is safe to show. A backslash is doubled, so that no two of them look alike. */
+export function storedText(stored: string | Uint8Array): string {
+  return typeof stored === 'string' ? escapeControl(stored.replaceAll('\\', '\\\\')) : escapeBytes(stored);
+}
+
 /** The key of a pair, on one line that is safe to show. */
 export function keyText({ key, rawKey }: PlainPair): string {
-  return rawKey ? escapeBytes(rawKey) : escapeControl(key);
+  return storedText(rawKey ?? key);
 }
 
 type Kv = Client['kv'];
@@ -84,7 +90,7 @@ export async function keyNames(kv: Kv, query: Parameters<Kv['list']>[0], limit =
 
 /** The value of a pair, on one line that is safe to show. */
 export function valueText({ value, rawValue }: PlainPair): string {
-  return rawValue ? escapeBytes(rawValue) : escapeControl(value);
+  return storedText(rawValue ?? value);
 }
 
 /** Beside long keys, a value still gets this many columns. */

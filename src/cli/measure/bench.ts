@@ -2,8 +2,9 @@ import { access, constants } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { counted, formatBytes } from '../../base/words.js';
+import { documents } from '../../input/formats.js';
 import type { LoadReport } from '../../load/index.js';
-import { readJsonFile } from '../files/read-file.js';
+import { parseJson, readDocument } from '../files/read-file.js';
 import { cannotWrite, refuseToOverwrite } from '../files/write-file.js';
 import { isMapping } from '../files/yaml-file.js';
 import { factsText } from '../terminal/style.js';
@@ -69,10 +70,14 @@ export async function checkBenchFile(path: string, overwrite: boolean): Promise<
 }
 
 /** Reads a result that was written with `--out` or printed with `--json`. @throws RaftctlError E_USAGE */
-export async function readBenchFile(path: string): Promise<BenchData> {
-  const document = await readJsonFile(path);
+export function readBenchFile(path: string): Promise<BenchData> {
+  return readDocument(path, documents.Bench, parseBench);
+}
+
+function parseBench(text: string, name: string): BenchData {
+  const document = parseJson(text, name);
   if (isMapping(document) && document['kind'] === 'Bench' && isComparable(document['data'])) return document['data'];
-  throw usageError(`${path} is not a result of raftctl bench run`, 'to write one: raftctl bench run --out FILE');
+  throw usageError(`${name} is not a result of raftctl bench run`, 'to write one: raftctl bench run --out FILE');
 }
 
 function isComparable(data: unknown): data is BenchData {

@@ -1,8 +1,9 @@
 import { isDialable, normalizeAddress, splitAddresses } from '../../base/address.js';
 import { nameProblem } from '../../base/limits.js';
 import { isWideId, shownId } from '../../base/wide-ids.js';
+import { documents } from '../../input/formats.js';
 import { priorityRange, zoneProblem } from '../command/flag-values.js';
-import { endpointAt, fieldsOf, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
+import { endpointAt, fieldsOf, needsQuotes, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
 import type { MemberData, MemberListData } from './members.js';
 
 /** The content of a member file, and a function to reject a part of it. */
@@ -33,18 +34,27 @@ export function specOf({ members }: MemberListData, clusterId: string): MemberSp
 
 /** The text of a member file. */
 export async function specText({ clusterId, voters, learners }: MemberSpec): Promise<string> {
-  const { stringify } = await import('yaml');
-  return stringify({ apiVersion: 'raftctl/v1', kind: 'MemberSpec', clusterId, voters, learners });
+  const { Document, visit } = await import('yaml');
+  const document = new Document({ apiVersion: 'raftctl/v1', kind: 'MemberSpec', clusterId, voters, learners });
+  visit(document, {
+    Scalar(_, scalar) {
+      if (needsQuotes(String(scalar.value))) scalar.type = 'QUOTE_DOUBLE';
+    },
+  });
+  return document.toString();
 }
 
 const hint = 'for a valid file: raftctl member export';
 
 const topFields = ['apiVersion', 'kind', 'clusterId', 'voters', 'learners'];
 const memberFields = ['id', 'name', 'address', 'zone', 'priority'];
+/** Far more than a cluster can have. Members are compared in pairs. */
+const listedMax = 256;
 
 /** Reads a member file. @throws RaftctlError E_USAGE with file and line */
 export async function readSpec(path: string) {
-  const { value, refuse } = await readYaml(path, { hint });
+  const { value, refuse } = await readYaml(path, { wanted: documents.MemberSpec, hint });
+  if (value === null) refuse([], 'it is empty');
   const top = fieldsOf(value, topFields, [], refuse);
   if (top['kind'] !== 'MemberSpec') refuse(['kind'], 'it must say "kind: MemberSpec"');
   if (top['apiVersion'] !== 'raftctl/v1') refuse(['apiVersion'], 'it must say "apiVersion: raftctl/v1"');
@@ -61,6 +71,7 @@ export async function readSpec(path: string) {
 function membersOf(value: unknown, set: string, refuse: Refuse): SpecMember[] {
   if (value === undefined || value === null) return [];
   if (!Array.isArray(value)) return refuse([set], `${set} must be a list of members`);
+  if (value.length > listedMax) refuse([set], `${set} has more than ${listedMax} members`);
   const members = value.map((item, place) => memberOf(item, [set, place], refuse));
   for (const [place, { id }] of members.entries()) {
     const first = members.findIndex((member) => member.id === id);
@@ -73,11 +84,13 @@ function memberOf(value: unknown, place: Place, refuse: Refuse) {
   const fields = fieldsOf(value, memberFields, place, refuse);
   const name = textOf(fields['name'], [...place, 'name'], refuse);
   const address = textOf(fields['address'], [...place, 'address'], refuse);
-  const { id = name, priority } = fields;
-  if (!(isWhole(id) && id >= 1) && !(typeof id === 'string' && (isWideId(id) || fields['id'] === undefined)))
-    return refuse([...place, 'id'], 'a member needs an id: a number from 1 to 2^53-1');
+  const idText = textOf(fields['id'], [...place, 'id'], refuse);
+  const id = idText === undefined ? name : idOf(idText);
+  if (id === undefined) return refuse([...place, 'id'], 'a member needs an id: a number from 1 to 2^53-1');
   const { min, max } = priorityRange;
-  if (priority !== undefined && !(isWhole(priority) && priority >= min && priority <= max))
+  const priorityText = textOf(fields['priority'], [...place, 'priority'], refuse);
+  const priority = priorityText === undefined ? undefined : wholeNumberOf(priorityText);
+  if (priority !== undefined && !(priority >= min && priority <= max))
     return refuse([...place, 'priority'], `a priority is a whole number from ${min} to ${max}`);
   return {
     id,
@@ -91,8 +104,16 @@ function memberOf(value: unknown, place: Place, refuse: Refuse) {
   };
 }
 
-function isWhole(value: unknown): value is number {
-  return Number.isSafeInteger(value);
+/** A long run of digits stays text, because only the cluster can tell whether it is hexadecimal. */
+function idOf(text: string): SpecId | undefined {
+  if (isWideId(text)) return text;
+  const id = wholeNumberOf(text);
+  return id >= 1 ? id : undefined;
+}
+
+/** NaN unless the text is a safe integer in decimal. */
+function wholeNumberOf(text: string): number {
+  return /^[+-]?\d+$/.test(text) && Number.isSafeInteger(Number(text)) ? Number(text) : Number.NaN;
 }
 
 /** The fields of a member that are compared. */
@@ -137,10 +158,11 @@ export function isEtcd(members: readonly MemberData[]): boolean {
 }
 
 function normalizeForRaftctl(member: SpecMember, refuse: RefuseField): SpecMember {
-  const { id, address } = member;
-  if (typeof id === 'string') refuse('id', `member ${id} needs an id: a number from 1 to 2^53-1`);
+  const { name, address } = member;
+  const id = typeof member.id === 'string' && member.id !== name ? wholeNumberOf(member.id) : member.id;
+  if (typeof id === 'string' || !(id >= 1)) refuse('id', `member ${member.id} needs an id: a number from 1 to 2^53-1`);
   if (address?.includes(',')) refuse('address', 'a member has only one address');
-  return { ...member, address: address && normalizeAddress(address) };
+  return { ...member, id, address: address && normalizeAddress(address) };
 }
 
 function normalizeForEtcd(member: SpecMember, refuse: RefuseField, members: readonly MemberData[]): SpecMember {

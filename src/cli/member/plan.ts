@@ -1,8 +1,10 @@
 import { createHash } from 'node:crypto';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import type { ChangeMembersRequest, Client } from '../../client/index.js';
+import { documents } from '../../input/formats.js';
 import { sameSets, settledSets, wantedSets } from '../../membership/index.js';
 import type { Adapter } from '../command/adapter.js';
+import { readDocument } from '../files/read-file.js';
 import { isDeeperThan, isMapping } from '../files/yaml-file.js';
 import { type ChangeData, endOf, recordedChange, toChangeData } from './change-data.js';
 import { planFlags } from './change-flags.js';
@@ -86,6 +88,11 @@ export function plannedRequest({ request, configIndex, planHash }: PlanFile, by:
     by,
     dryRun: false,
   };
+}
+
+/** Reads a plan file. @throws RaftctlError E_USAGE, E_TOO_LARGE */
+export function readPlanFile(path: string): Promise<PlanFile | StepPlanFile> {
+  return readDocument(path, documents.ChangePlanFile, (text, name) => parsePlanFile(name, text));
 }
 
 /** Parses a plan file. @throws RaftctlError E_USAGE if it is truncated, edited or not a plan */

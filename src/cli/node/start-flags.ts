@@ -1,6 +1,7 @@
 import { Flags, type Interfaces } from '@oclif/core';
 import { type RaftctlError, usageError } from '../../base/errors.js';
 import { etcdRoles } from '../../base/permissions.js';
+import { inputName } from '../../input/read-input.js';
 import { closest } from '../command/errors.js';
 import {
   addressFlag,
@@ -10,16 +11,17 @@ import {
   fileFlag,
   idFlag,
   inGroup,
+  inputFlag,
   nameFlag,
   numberFlag,
   sizeFlag,
 } from '../command/flags.js';
-import { isMapping, readYaml } from '../files/yaml-file.js';
+import { booleanOf, isMapping, readYaml } from '../files/yaml-file.js';
 
 const identity = {
   id: idFlag({ description: 'permanent id of the node', required: true }),
   join: addressListFlag({ description: 'announce this node to an existing cluster' }),
-  config: fileFlag({ description: 'YAML file with these flags; flags and variables override it' }),
+  config: inputFlag({ description: 'YAML file with these flags; flags and variables override it' }),
   name: nameFlag({ description: 'name of the node', defaultHelp: async () => 'n and the id' }),
   'data-dir': dirFlag({ description: 'data directory; created if it is missing', required: true }),
   'state-machine': Flags.string({
@@ -145,8 +147,7 @@ export function unparsedSetting(name: keyof typeof nodeFlags, argv: readonly str
  */
 export async function settingsArguments(file: string, argv: readonly string[]): Promise<string[]> {
   const named = new Set(argv.flatMap((argument) => /^--(?:no-)?([a-z-]+)/.exec(argument)?.[1] ?? []));
-  // As a number, `data-dir: 001` would name another folder.
-  const settings = (await readYaml(file, { schema: 'failsafe' })).value || {};
+  const settings = (await readYaml(file, { wanted: { name: 'a file of settings' } })).value ?? {};
   if (!isMapping(settings)) throw refusal(file, 'it must be "name: value" lines');
   return Object.entries(settings).flatMap(([name, value]) => {
     if (!Object.hasOwn(nodeFlags, name) || name === 'config') throw refusal(file, `there is no setting "${name}"`);
@@ -156,9 +157,9 @@ export async function settingsArguments(file: string, argv: readonly string[]): 
 
 function toArguments(file: string, name: string, value: unknown): string[] {
   if (nodeFlags[name as keyof typeof nodeFlags].type === 'boolean') {
-    if (typeof value !== 'string' || !/^(?:true|false)$/i.test(value))
-      throw refusal(file, `"${name}" must be true or false`);
-    return value.toLowerCase() === 'true' ? [`--${name}`] : [];
+    const isOn = booleanOf(value);
+    if (isOn === undefined) throw refusal(file, `"${name}" must be true or false`);
+    return isOn ? [`--${name}`] : [];
   }
   const parts = Array.isArray(value) ? value : [value];
   if (parts.length === 0 || !parts.every((part) => typeof part === 'string' && !/^(?:|null|true|false)$/i.test(part))) {
@@ -169,5 +170,5 @@ function toArguments(file: string, name: string, value: unknown): string[] {
 }
 
 function refusal(file: string, why: string): RaftctlError {
-  return usageError(`cannot use the settings in ${file}: ${why}`);
+  return usageError(`cannot use the settings in ${inputName(file)}: ${why}`);
 }

@@ -1,9 +1,10 @@
 import { type Command, Flags, type Interfaces } from '@oclif/core';
 import { usageError } from '../../base/errors.js';
+import { documents } from '../../input/formats.js';
 import { type Documents, openDocument } from '../../recovery/index.js';
 import { BaseCommand, type Output } from '../command/base-command.js';
 import { confirmFlag, fileFlag, reasonFlag } from '../command/flags.js';
-import { readInputText } from '../files/read-file.js';
+import { readDocument } from '../files/read-file.js';
 import { refuseExisting, writeDocumentFile } from '../files/write-file.js';
 import { canAsk, confirmName } from '../terminal/confirm.js';
 
@@ -59,7 +60,7 @@ const bytesMax = 256 * 1024 * 1024;
 
 /** Reads and verifies a file of a recovery or a restore. @throws RaftctlError E_USAGE */
 export async function readSealed<Kind extends keyof Documents>(kind: Kind, path: string) {
-  return openDocument(kind, await readInputText(path, { bytesMax }), path);
+  return readDocument(path, documents[kind], (text, name) => openDocument(kind, text, name), bytesMax);
 }
 
 /** Keeps the result of the first call. An input may be large, or a pipe, so it is read only once. */
