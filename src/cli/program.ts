@@ -2,7 +2,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { Hook } from '@oclif/core';
+import { ExitCode } from '../base/error-codes.js';
 import { reasonOf, usageError } from '../base/errors.js';
+import { writtenFiles } from './files/write-file.js';
 
 /** Runs the command that the arguments name, and exits. @param root folder of the package */
 export async function runProgram(root: string): Promise<never> {
@@ -12,8 +14,9 @@ export async function runProgram(root: string): Promise<never> {
   // A broken stderr must not change the exit code.
   process.stderr.on('error', () => undefined);
   endOnFailure(process.stdout, (sentence) => {
-    process.stderr.write(`${sentence}\n`);
-    process.exit(1);
+    const written = writtenFiles.map(({ path }) => `  ${path} is written\n`);
+    process.stderr.write(`${sentence}\n${written.join('')}`);
+    process.exit(written.length > 0 ? ExitCode.partial : ExitCode.error);
   });
   const argv = process.argv.slice(2);
   // The name of a command has up to three words, so a later flag never needs to move.

@@ -1,11 +1,21 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { type FileHandle, open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { cannotWrite, refuseToOverwrite, writeNewFile, writeWholeFile } from '../../src/cli/files/write-file.js';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
+import {
+  cannotWrite,
+  refuseToOverwrite,
+  writeDocumentFile,
+  writeNewFile,
+  writeWholeFile,
+} from '../../src/cli/files/write-file.js';
 import { saveSnapshotFile } from '../../src/cli/snapshot/save.js';
 import { SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
 import { SaveSnapshotResponse } from '../../src/gen/raftctl/v1/snapshot.js';
+import { documentOf, runCommand } from './run-command.js';
 
 let folder: string;
 beforeEach(() => {
@@ -68,5 +78,45 @@ describe('saving a snapshot', () => {
     const message = `${path} cannot be replaced: it is a directory`;
     await expect(saveSnapshotFile(path, partsOf('text'), verify)).rejects.toMatchObject({ code: 'E_USAGE', message });
     expect(readdirSync(folder)).toEqual(['folder']);
+  });
+});
+
+describe('the exit code says whether the file is there', () => {
+  afterEach(() => vi.restoreAllMocks());
+
+  /** Makes the nth flush fail. The file is flushed first, and then its folder. */
+  async function failFlush(nth: number): Promise<void> {
+    await using handle = await open(folder, 'r');
+    const sync = vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, 'sync');
+    if (nth === 2) sync.mockResolvedValueOnce();
+    sync.mockRejectedValueOnce(Object.assign(new Error('EIO'), { code: 'EIO', syscall: 'fsync' }));
+  }
+
+  class Write extends BaseCommand<typeof Write> {
+    async execute() {
+      await writeDocumentFile(join(folder, 'plan.json'), {});
+      return { data: null, text: 'written' };
+    }
+  }
+
+  test('1 if its content cannot be flushed', async () => {
+    await failFlush(1);
+    const run = await runCommand(Write, 'write', []);
+    expect(run).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('plan.json cannot be written') });
+    expect(readdirSync(folder)).toEqual([]);
+  });
+
+  test('0, with a warning, if only its folder cannot be flushed', async () => {
+    await failFlush(2);
+    const run = await runCommand(Write, 'write', ['--json']);
+    expect(documentOf(run)).toMatchObject({ exitCode: 0, warnings: [{ code: 'W_NOT_FLUSHED' }] });
+    expect(readdirSync(folder)).toEqual(['plan.json']);
+  });
+
+  test.runIf(existsSync('/dev/full'))('12 if only the result cannot be printed', () => {
+    const token = join(folder, 'token');
+    const argv = ['bin/raftctl.js', 'auth', 'token', 'ci', '--role', 'viewer', '--out', token];
+    const run = spawnSync('sh', ['-c', '"$@" >/dev/full', 'sh', process.execPath, ...argv], { encoding: 'utf8' });
+    expect(run).toMatchObject({ status: 12, stderr: expect.stringContaining(`${token} is written`) });
   });
 });

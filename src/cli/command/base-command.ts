@@ -3,6 +3,7 @@ import { Command } from '@oclif/core/command';
 import { type RaftctlError, usageError } from '../../base/errors.js';
 import { isWideId, withShownIds } from '../../base/wide-ids.js';
 import type { Context } from '../files/contexts.js';
+import { writtenFiles } from '../files/write-file.js';
 import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../terminal/style.js';
 import { fitMessage, type TableOptions } from '../terminal/table.js';
 import {
@@ -120,7 +121,12 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   }
 
   async run(): Promise<void> {
+    writtenFiles.length = 0;
     const output = await this.execute();
+    for (const { path, unflushed } of writtenFiles) {
+      const message = `${path} is written, but a power cut may still undo that: its folder was not flushed: ${unflushed}`;
+      if (unflushed !== undefined) this.caution({ code: 'W_NOT_FLUSHED', message });
+    }
     if (output !== undefined) await this.#print(output);
   }
 

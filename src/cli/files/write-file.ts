@@ -1,5 +1,4 @@
-import { randomBytes } from 'node:crypto';
-import { closeSync, fchmodSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, fchmodSync, fsyncSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { type FileHandle, lstat, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { codeOf, isDiskFault, RaftctlError, reasonOf, usageError } from '../../base/errors.js';
@@ -37,9 +36,19 @@ async function refuseSpecialFile(path: string): Promise<void> {
   throw usageError(`${path} cannot be replaced: it is ${found.isDirectory() ? 'a directory' : 'not a regular file'}`);
 }
 
+/** A file that is complete and has its name. */
+interface WrittenFile {
+  readonly path: string;
+  /** Why its name could not be flushed. */
+  readonly unflushed?: string | undefined;
+}
+
+/** The files that the running command has written. From here on, no failure may claim that they are missing. */
+export const writtenFiles: WrittenFile[] = [];
+
 /**
  * Replaces a file atomically: `fill` writes a temporary file, which is flushed and renamed. An error or a signal
- * removes the temporary file.
+ * removes the temporary file. Nothing fails after the rename, so an error always means that `path` is unchanged.
  * @throws RaftctlError E_USAGE if the file cannot be created or replaced; E_DISK
  */
 export async function writeWholeFile<Result>(
@@ -49,36 +58,39 @@ export async function writeWholeFile<Result>(
 ): Promise<Result> {
   await refuseSpecialFile(path);
   // A unique name keeps concurrent writers from corrupting each other's file.
-  const partial = `${path}.${randomBytes(6).toString('hex')}.partial`;
+  const partial = `${path}.${crypto.randomUUID().slice(-12)}.partial`;
   const file = await open(partial, 'wx', mode).catch(cannotWrite(path));
   const removeHandler = onFatalSignal((signal) => {
     rmSync(partial, { force: true });
     process.exit(endings[signal]);
   });
+  let result: Result;
   try {
-    const result = await fill(file, partial);
-    await file
-      .sync()
-      .then(() => rename(partial, path))
-      .catch(cannotWrite(path));
-    await syncFolderOf(path);
-    return result;
+    result = await fill(file, partial);
+    await file.sync();
+    // A network file system may report a failed write only here.
+    await file.close();
+    await rename(partial, path);
+  } catch (thrown) {
+    await Promise.allSettled([file.close(), rm(partial, { force: true })]);
+    if (thrown instanceof Error && 'syscall' in thrown) cannotWrite(path)(thrown);
+    throw thrown;
   } finally {
     removeHandler();
-    await file.close();
-    await rm(partial, { force: true });
   }
+  writtenFiles.push({ path, unflushed: await flushFolderOf(path) });
+  return result;
 }
 
-/** Some network and FUSE file systems cannot flush a folder. */
-async function syncFolderOf(path: string): Promise<void> {
-  const folder = await open(dirname(path), 'r');
+/** Returns the reason if it fails, as in a folder that may be written but not read. */
+async function flushFolderOf(path: string): Promise<string | undefined> {
   try {
-    await folder.sync();
+    const folder = await open(dirname(path), 'r');
+    await folder.sync().finally(() => folder.close());
+    return undefined;
   } catch (thrown) {
-    if (codeOf(thrown) !== 'EINVAL' && codeOf(thrown) !== 'ENOTSUP') throw thrown;
-  } finally {
-    await folder.close();
+    // Some network and FUSE file systems have no such flush.
+    return codeOf(thrown) === 'EINVAL' || codeOf(thrown) === 'ENOTSUP' ? undefined : reasonOf(thrown);
   }
 }
 
@@ -91,15 +103,11 @@ export function writeNewFile(path: string, text: string, mode: 0o600 | 0o644): v
   try {
     const file = openSync(path, 'wx', mode);
     try {
-      // Ignore the umask: the owner must be able to read the key.
-      fchmodSync(file, mode);
-      writeFileSync(file, text);
+      fillAndClose(file, text, mode);
     } catch (thrown) {
-      // An empty file would block the next attempt.
+      // An incomplete file would block the next attempt.
       rmSync(path, { force: true });
       throw thrown;
-    } finally {
-      closeSync(file);
     }
   } catch (thrown) {
     if (codeOf(thrown) === 'EEXIST') {
@@ -107,12 +115,24 @@ export function writeNewFile(path: string, text: string, mode: 0o600 | 0o644): v
     }
     cannotWrite(path)(thrown);
   }
+  writtenFiles.push({ path });
+}
+
+function fillAndClose(file: number, text: string, mode: number): void {
+  try {
+    // Ignore the umask: the owner must be able to read the key.
+    fchmodSync(file, mode);
+    writeFileSync(file, text);
+    fsyncSync(file);
+  } finally {
+    closeSync(file);
+  }
 }
 
 /** Replaces a JSON file atomically. @throws RaftctlError E_USAGE, E_DISK */
 export function writeDocumentFile(path: string, document: object, mode: 0o600 | 0o644 = 0o600): Promise<void> {
   const text = `${JSON.stringify(document, null, 2)}\n`;
-  return writeWholeFile(path, mode, (file) => file.writeFile(text).catch(cannotWrite(path)));
+  return writeWholeFile(path, mode, (file) => file.writeFile(text));
 }
 
 /** A handler that turns a file system error into E_DISK, or into E_USAGE if the path is at fault. */
