@@ -211,3 +211,15 @@ test('a listed key is unambiguous: a transaction reads the same bytes back', asy
     seeded,
   );
 });
+
+test('a large file is not parsed unless it says that it is a collected file', async () => {
+  const { stderr } = await run('recover:plan', '% --lost 2 --dry-run', fileWith(`[${'{},'.repeat(1e6)}{}]`));
+  expect(stderr).toContain('is other text, and not a file of recover collect');
+});
+
+test.each(['x4', 'xg0', '400', '08', 'u12', 'u{}', 'u{1', 'u{110000}', 'U00110000', 'q'])(
+  '\\%s is not an escape',
+  (code) => {
+    expect(() => parseTxn(`\nget "\\${code}"`)).toThrow('is not an escape');
+  },
+);

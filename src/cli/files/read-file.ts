@@ -3,8 +3,8 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import { binaryFormatOf, documentFormatOf, type Format, peek, wrongFormat } from '../../input/formats.js';
 import { type InputFileRules, inputChunks, inputName, readWhole } from '../../input/read-input.js';
 
-/** Size limit of a plan or a similar document. */
-const documentBytesMax = 16 * 1024 * 1024;
+/** Size limit of a plan or a similar document. `JSON.parse` may need 60 times the size in memory. */
+const documentBytesMax = 2 * 1024 * 1024;
 
 /**
  * Reads a UTF-8 file, or standard input for `-`.
@@ -23,6 +23,7 @@ export async function readInputText(path: string, wanted: string, { bytesMax, ch
 
 /**
  * Reads a JSON document that a command has written. If `parse` refuses it, the error says what the file is instead.
+ * @param bytesMax a higher limit, which applies only to a file that says it has the wanted kind
  * @throws RaftctlError as `readInputText` and `parse`
  */
 export async function readDocument<Document>(
@@ -34,6 +35,9 @@ export async function readDocument<Document>(
   const name = inputName(path);
   const text = await readInputText(path, wanted.name, { bytesMax });
   if (text.trim() === '') throw usageError(`${name} is empty`);
+  if (text.length > documentBytesMax && documentFormatOf(text) !== wanted) {
+    throw wrongFormat(path, documentFormatOf(text) ?? { name: 'other text' }, wanted.name);
+  }
   try {
     return parse(text, name);
   } catch (thrown) {

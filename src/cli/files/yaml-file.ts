@@ -89,7 +89,9 @@ function* tokensOf(yaml: Yaml, text: string, refusal: Refusal): Generator<CST.To
   let count = 0;
   let previous = '';
   for (const token of new yaml.Lexer().lex(text)) {
-    if (++count > tokensMax) throw refusal(parser.offset, `the file is too long: it has over ${tokensMax} YAML tokens`);
+    // Each escape may become an error of its own, so it counts too.
+    count += token.startsWith('"') ? token.split('\\').length : 1;
+    if (count > tokensMax) throw refusal(parser.offset, `the file is too long: it has over ${tokensMax} YAML tokens`);
     if (parser.stack.length > levelsMax) throw refusal(parser.offset, 'it is nested too deep');
     const stray = previous === yaml.CST.SCALAR && needsQuotes(token) ? strayIn(token) : undefined;
     if (stray !== undefined) throw refusal(parser.offset + stray.offset, stray.problem);

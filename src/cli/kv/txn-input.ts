@@ -41,7 +41,9 @@ export function parseTxn(text: string): KvTxn {
     } catch (thrown) {
       if (!(thrown instanceof RaftctlError)) throw thrown;
       const facts = [strayIn(line)?.problem ?? []].flat();
-      throw new RaftctlError('E_USAGE', `line ${number}: ${thrown.message}`, { facts, hint: thrown.hint ?? helpHint });
+      // The message may quote a word of any length.
+      const message = `line ${number}: ${thrown.message.slice(0, 200)}`;
+      throw new RaftctlError('E_USAGE', message, { facts, hint: thrown.hint ?? helpHint });
     }
   }
   if (compare.length + success.length + failure.length === 0) throw usageError('the transaction is empty', helpHint);
@@ -173,7 +175,8 @@ function unquote(word: string): Buffer {
   return bytes.subarray(0, length);
 }
 
-const backslash = 0x5c;
+const [backslash, openingBrace] = Buffer.from('\\{');
+const hexDigits = new Map(Object.entries({ x: 2, u: 4, U: 8 }));
 const simpleEscapes = new Map([...'abfnrtv\\"'].map((letter, at) => [letter, '\x07\b\f\n\r\t\v\\"'.charCodeAt(at)]));
 
 /** The length of the escape after a backslash, and its byte or character. `\u{1b}` is the form that listings show. */
@@ -181,11 +184,22 @@ function escapeAt(bytes: Buffer, at: number): [length: number, value: number | s
   const letter = String.fromCharCode(bytes[at]!);
   const simple = simpleEscapes.get(letter);
   if (simple !== undefined) return [1, simple];
-  const [code] = numericEscape.exec(bytes.toString('latin1', at, at + 9)) ?? [];
-  if (code === undefined) throw usageError(`\\${letter} is not an escape; write a backslash as \\\\`);
-  if (letter === 'x') return [3, Number.parseInt(code.slice(1), 16)];
-  if (letter <= '3') return [3, Number.parseInt(code, 8)];
-  return [code.length, String.fromCodePoint(Number.parseInt(code.slice(code[1] === '{' ? 2 : 1), 16))];
+  const isBraced = letter === 'u' && bytes[at + 1] === openingBrace;
+  const digits = isBraced ? bytes.subarray(at + 2, at + 9).indexOf('}') : hexDigits.get(letter);
+  const start = at + (isBraced ? 2 : 1);
+  const value = digits === undefined ? numberAt(bytes, at, 3, 8) : numberAt(bytes, start, digits, 16);
+  const isByte = digits === undefined || letter === 'x';
+  if (!(value <= (isByte ? 0xff : 0x10ffff))) {
+    throw usageError(`\\${letter} is not an escape; write a backslash as \\\\`);
+  }
+  return isByte ? [3, value] : [digits + (isBraced ? 3 : 1), String.fromCodePoint(value)];
 }
 
-const numericEscape = /^(?:x\p{AHex}{2}|[0-3][0-7]{2}|u\p{AHex}{4}|u\{\p{AHex}{1,5}\}|U00(?:0\p{AHex}|10)\p{AHex}{4})/u;
+/** The number in `count` digits; NaN if one is missing. */
+function numberAt(bytes: Buffer, start: number, count: number, radix: number): number {
+  let value = count > 0 ? 0 : Number.NaN;
+  for (let at = start; at < start + count; at++) {
+    value = value * radix + Number.parseInt(String.fromCharCode(bytes[at] ?? 0), radix);
+  }
+  return value;
+}
