@@ -2,15 +2,15 @@ import { Flags } from '@oclif/core';
 import { optional, usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { isClusterNamed } from '../../src/cli/command/connection.js';
-import { backupDirFlag, confirmFlag, dataDirFlag, riskFlag } from '../../src/cli/command/flags.js';
-import { checkRemoved, resetText } from '../../src/cli/recovery/reset.js';
+import { backupDirFlag, confirmFlag, dataDirFlag, idFlag, riskFlag } from '../../src/cli/command/flags.js';
+import { checkMeant, checkRemoved, resetText } from '../../src/cli/recovery/reset.js';
 import { confirmName } from '../../src/cli/terminal/confirm.js';
 import type { ClusterView } from '../../src/client/index.js';
 
 export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   static override summary = 'empty the data directory of a removed, stopped node';
   static override description =
-    "The machine can then join again with a new id. The old id is blocked, because a node that forgets its votes and entries can break the cluster. Exits with 9 if the node may still be a member; give --endpoints or use a context to ask the cluster. Makes a backup of the node's files first. Other files in the directory stay.";
+    "The machine can then join again with a new id. The old id is blocked, because a node that forgets its votes and entries can break the cluster. Exits with 9 if the node may still be a member; give --endpoints or use a context to ask the cluster. Makes a backup of the node's files first. Other files in the directory stay. Running it again changes nothing.";
   static override examples = [
     'raftctl node reset --data-dir data/3 --endpoints 10.0.0.1:7400',
     'raftctl node reset --data-dir data/3 --endpoints 10.0.0.1:7400 --confirm prod --no-backup',
@@ -18,6 +18,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   ];
   static override flags = {
     'data-dir': dataDirFlag,
+    id: idFlag({ description: 'the node to reset; needed with --accept-risk if the directory was reset before' }),
     backup: Flags.boolean({ description: 'back up the directory first', default: true, allowNo: true }),
     'backup-dir': backupDirFlag,
     'accept-risk': riskFlag({ description: 'accept this risk: still-member' }),
@@ -27,15 +28,21 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   static override mutating = true;
 
   async execute() {
-    const { 'data-dir': dataDir, 'backup-dir': folder, 'accept-risk': accepted = [], backup, confirm } = this.flags;
+    const { 'data-dir': dataDir, 'backup-dir': folder, 'accept-risk': accepted = [], id, backup, confirm } = this.flags;
     if (!backup && folder !== undefined) throw usageError('--backup-dir cannot be used with --no-backup');
-    const { resetNode } = await import('../../src/daemon/offline/index.js');
+    const { finishedReset, resetNode } = await import('../../src/daemon/offline/index.js');
+    const nodeId = await finishedReset(dataDir, id);
+    if (nodeId !== undefined) {
+      const text = `node ${nodeId}: already removed from ${dataDir}`;
+      return { data: { nodeId, dataDir, backup: null, already: true }, text, names: [`node/${nodeId}`] };
+    }
     let view: ClusterView | undefined;
     const data = await resetNode({
       dataDir,
       backupDir: backup ? folder : null,
       now: new Date(),
       permit: async (facts) => {
+        checkMeant(facts, id, accepted);
         await checkRemoved(facts, async () => (view = await this.#askCluster(facts.clusterId)), accepted);
         if (facts.isHalfEmpty) return;
         // A damaged directory may have lost the name.
@@ -43,7 +50,11 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
         await confirmName(name, `empty ${dataDir} of node ${facts.nodeId}`, confirm);
       },
     });
-    return { data, text: resetText(data, view, this.suggest), names: [`node/${data.nodeId}`] };
+    return {
+      data: { ...data, already: false },
+      text: resetText(data, view, this.suggest),
+      names: [`node/${data.nodeId}`],
+    };
   }
 
   /** The current context may be meant for something else. So it counts only if the node's own cluster answers. */

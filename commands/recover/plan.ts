@@ -34,7 +34,9 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
     'from-joint': Flags.option({ options: ['incoming', 'outgoing', 'survivors'] as const })({
       description: 'which voters of a joint configuration to keep (unsafe)',
     }),
-    'accept-risk': riskFlag({ description: 'accept this risk: not-latest-base, running-node, unidentified-node' }),
+    'accept-risk': riskFlag({
+      description: 'accept this risk: not-latest-base, running-node, unidentified-node, wrong-clock',
+    }),
   };
   static override kind = 'RecoveryPlan';
 

@@ -99,3 +99,24 @@ export const destroyedHint = 'only if their machines are destroyed: see docs/los
 
 /** A node may have missed a membership change. Only a leader is known to have them all. */
 export const mayBeOutdated = 'there is no leader, so the member list may be outdated';
+
+/**
+ * Why a recovered or restored cluster has no leader yet, and what helps.
+ * @param names the voters of its plan that have not met the others
+ */
+export function describeFirstElection(names: readonly string[]) {
+  const [all, them] = [names.join(' and '), names.length === 1 ? 'it' : 'them'];
+  return {
+    what: `the first election after a recovery or restore needs all voters of the plan, and waits for ${all}`,
+    next: [
+      `start or reconnect ${all}, with the same plan applied`,
+      `only if gone for good, make a new plan without ${them}: see docs/recovery.md`,
+    ],
+  };
+}
+
+/** The voters that hold up the first election. They are awaited, and are not among these nodes. */
+export function missingFounders(nodes: readonly { id: number; awaitedVoters: readonly number[] }[]): number[] {
+  const awaited = [...new Set(nodes.flatMap(({ awaitedVoters }) => awaitedVoters))].sort((a, b) => a - b);
+  return awaited.filter((id) => !nodes.some((node) => node.id === id));
+}

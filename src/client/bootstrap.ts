@@ -172,7 +172,9 @@ async function refuseClusterAtEndpoints(context: ClientContext, freshNodes: read
   }
   const others = endpoints.filter((endpoint) => !own.includes(endpoint));
   const limitMs = context.dialDeadline(deadlineMs);
-  const signs = await Promise.all(others.map((address) => signOfCluster(context, address, limitMs)));
+  const signs = await Promise.all(
+    others.map((address) => signOfCluster(context, address, [...planned, ...endpoints], limitMs)),
+  );
   const facts = signs.filter((sign) => sign !== undefined);
   if (facts.length > 0) throw secondClusterRisk(facts, own);
 }
@@ -211,11 +213,16 @@ async function resolve(address: string, deadlineMs: number): Promise<string[]> {
   return found.map(({ address: ip }) => formatAddress({ host: ip, port }));
 }
 
-/** Why a cluster may run at the address. Undefined for a fresh node, or an unused port of this machine. */
-async function signOfCluster(context: ClientContext, address: string, deadlineMs: number): Promise<string | undefined> {
+/**
+ * Why a cluster may run at the address, or behind it. Undefined for a fresh node, or an unused port of this machine.
+ * @param asked the addresses that the bootstrap checks itself
+ */
+async function signOfCluster(context: ClientContext, address: string, asked: readonly string[], deadlineMs: number) {
   try {
-    const { id, clusterId } = await getStatus(context.connect(address), deadlineMs);
-    return clusterId === '' ? undefined : `${address} is node ${id} of cluster ${clusterId}`;
+    const { id, clusterId, foundClusterAt } = await getStatus(context.connect(address), deadlineMs);
+    if (clusterId !== '') return `${address} is node ${id} of cluster ${clusterId}`;
+    const found = foundClusterAt.find((member) => !asked.includes(member));
+    return found && foundClusterText(id, found);
   } catch (error) {
     if (!(error instanceof RaftctlError)) throw error;
     return error.code === 'E_CONN_REFUSED' && !mayBeCutOff({ address, error }) ? undefined : error.message;

@@ -17,6 +17,7 @@ import { RunningCalls, Workload } from './health/workload.js';
 import { AppendBatcher } from './loop/append-batcher.js';
 import { Conditions, type WaitLimits } from './loop/conditions.js';
 import { newCore } from './loop/core.js';
+import { Founders } from './members/founders.js';
 import { electionTimeoutMs, type NodeOptions, type Timing } from './options.js';
 import type { AppliedMark, LinkStatus } from './ports.js';
 import { eventsAfter } from './state/history-records.js';
@@ -37,7 +38,7 @@ export class NodeContext {
   applied: AppliedMark;
   /** Members of the applied configuration, ascending by id. */
   members: readonly Member[] = [];
-  /** Addresses of members that `--join` has led to, or that have found this node wiped. Most recent first. */
+  /** Addresses of the members of a cluster that `--join` has led to, or that has found this node wiped. Most recent first. */
   foundClusterAt: string[] = [];
   /** The cluster that has last accepted this node's `--join`. */
   seedClusterId: string | undefined;
@@ -57,8 +58,8 @@ export class NodeContext {
   stopping = false;
   /** Set if the cluster was recovered to this incarnation without this node. */
   supersededBy: number | undefined;
-  /** While set, the node neither votes nor campaigns: its cluster may have been recovered without it. */
-  abstains = false;
+  /** Set while the cluster may have been recovered without this node. */
+  mayBeSuperseded = false;
   /** The offer of the snapshot that is being received. */
   incomingSnapshot: Message | undefined;
   /** Set once the node knows that it has lost entries. */
@@ -71,6 +72,7 @@ export class NodeContext {
   readonly space: SpaceWatch;
   readonly stalls: StallWatch;
   readonly quorum: QuorumWatch = new QuorumWatch(this);
+  readonly founders: Founders;
   readonly conditions = new Conditions();
   /** Snapshots being sent, by peer. */
   readonly snapshotTransfers = new Map<number, SnapshotTransfer>();
@@ -93,6 +95,7 @@ export class NodeContext {
     this.workload = new Workload(options.clock, options.cpuMs, options.memoryBytes);
     this.space = new SpaceWatch(options);
     this.stalls = new StallWatch(options);
+    this.founders = new Founders(this);
     this.progresses = new PeerProgresses(options, this.snapshotTransfers);
     this.batcher = new AppendBatcher(options.config.electionTicks, () => this.quorum.mayAnyLead);
   }
@@ -128,6 +131,11 @@ export class NodeContext {
       ? []
       : eventsAfter(this.options.store.view(), 0, undefined, { reverse: true, limit: 1 });
     return Math.max(this.#comparedTimeMs, newest?.atMs ?? 0);
+  }
+
+  /** Whether the node neither votes nor campaigns. */
+  get abstains(): boolean {
+    return this.mayBeSuperseded || this.founders.awaited.length > 0;
   }
 
   get isLeader(): boolean {
@@ -249,7 +257,7 @@ export class NodeContext {
       return new RaftctlError('E_NOT_BOOTSTRAPPED', `node ${id} belongs to no cluster yet`, { hint });
     }
     const { leaderId, term } = this.core.raft;
-    if (leaderId === 0 || leaderId === id) return this.quorum.error();
+    if (leaderId === 0 || leaderId === id) return this.founders.error() ?? this.quorum.error();
     return new RaftctlError('E_NOT_LEADER', `node ${id} is not the leader; node ${leaderId} is`, {
       retryable: true,
       leaderHint: { id: leaderId, address: this.memberById(leaderId)?.address ?? '', term },

@@ -116,7 +116,7 @@ export class NodeParts {
       onSuperseded: (by, incarnation, seen) => this.fencing.onSuperseded(by, incarnation, seen),
       onOutdated: (id, incarnation, address) => this.fencing.remember({ id, incarnation, address }),
       onLost: (lost) => recordLoss(this.context, lost),
-      onWiped: (address) => this.context.rememberClusterAt([address]),
+      onWiped: (addresses) => this.context.rememberClusterAt(addresses),
       // A follower learns commits from its leader. A fresh node cannot tell which peers to trust.
       onCommitted: (entry) => {
         const { core, members } = this.context;
@@ -201,6 +201,7 @@ export class NodeParts {
     this.context.ticks++;
     this.context.quorum.invalidate();
     this.fencing.onTick();
+    this.context.founders.onTick();
     this.context.stalls.onTick(this.driver.stalledTicks, this.context.applied.index, this.context.clusterCommit);
     if (this.context.space.refresh()) this.options.transport.announceIntent();
     // Record first: a leader with a full disk starts a transfer next, which blocks proposals.

@@ -1,7 +1,7 @@
 import type { ConfState, Entry, HardState, Message, SnapshotMetadata } from '../gen/raft/v1/raft.js';
 import type { BootstrapSpec, LostEntries, PeerLink, SnapshotInfo, StorageStatus } from '../gen/raftctl/v1/cluster.js';
 import type { Member, NodeAbilities, PeerMembers, SpaceLevel } from '../gen/raftctl/v1/member.js';
-import type { DeclineCause, EntryId, PeerDistance } from '../gen/raftctl/v1/transport.js';
+import type { DeclineCause, EntryId, PeerAddress, PeerDistance } from '../gen/raftctl/v1/transport.js';
 import type { Storage } from '../raft/storage.js';
 import type { Bytes } from '../wire/index.js';
 
@@ -105,6 +105,20 @@ export interface NodeIdentity {
   readonly copies?: readonly number[] | undefined;
   /** Set if the node has lost entries. The node is then out of service. */
   readonly lost?: LostEntries | undefined;
+  /** Set if a recovery or a restore has made this directory. */
+  readonly origin?: PlanOrigin | undefined;
+}
+
+/** The plan that a data directory starts from. */
+export interface PlanOrigin {
+  /** The checksum of the plan file. */
+  readonly planId: string;
+  /** The index at which the log of the plan starts. */
+  readonly index: number;
+  /** The newest incarnation that the plan knew; 0 for a new cluster. */
+  readonly previousIncarnation: number;
+  /** The other voters of the plan that this node has met. */
+  readonly met: readonly (readonly [id: number, instance: string])[];
 }
 
 /** Switches that an operator sets on a running node. */
@@ -208,7 +222,7 @@ export interface LogStore extends Storage {
   /** Durably makes a fresh node part of a cluster. `incarnation` defaults to the first. */
   adopt(clusterId: string, stateMachine: string, incarnation?: number): Promise<void>;
   /** Durably updates these fields of the identity, in the order of the calls. */
-  noteFindings(found: Pick<NodeIdentity, 'supersededBy' | 'copies' | 'lost'>): Promise<void>;
+  noteFindings(found: Pick<NodeIdentity, 'supersededBy' | 'copies' | 'lost' | 'origin'>): Promise<void>;
   /** Publishes the node's address to processes that find the directory locked. */
   serve(address: string): void;
   /** Queues a turn's writes: readable at once, durable when the promise resolves. A rejection stops the node. */
@@ -275,8 +289,8 @@ export interface TransportEvents {
   onOutdated?(id: number, incarnation: number, address: string): void;
   /** A member's hello shows that this node has lost entries. */
   onLost?(lost: LostEntries): void;
-  /** The peer at this address knows this node as a member with another data directory. */
-  onWiped?(address: string): void;
+  /** A peer knows this node as a member that has had other data. The peer's address comes before its members'. */
+  onWiped?(addresses: readonly string[]): void;
   /** An accepted member reports this entry as committed. */
   onCommitted?(entry: EntryId): void;
   /** An accepted peer reports its member list. */
@@ -301,6 +315,10 @@ export interface PeerIdentity {
   readonly seedClusterId?: string | undefined;
   /** The voters and learners of the bootstrap, as text. Undefined on a fresh node, and after a recovery. */
   readonly firstConfiguration?: string | undefined;
+  /** As in `PlanOrigin`. */
+  readonly planId?: string | undefined;
+  /** The addresses of the members of the applied configuration, by id. */
+  readonly memberAddresses?: PeerAddress[];
   readonly address: string;
   readonly version: string;
   readonly stateMachine: string;

@@ -73,6 +73,8 @@ export function nodeStatus(context: NodeContext) {
     removed: context.removed.slice(0, removedShownMax),
     supersededBy: context.supersededBy,
     lost: context.lost,
+    awaitedVoters: context.founders.awaited,
+    previousIncarnation: store.identity.origin?.previousIncarnation,
     ...context.options.credentials?.(),
   } satisfies Partial<NodeStatus>;
 }

@@ -56,6 +56,8 @@ export interface CollectedNode {
   readonly supersededBy?: number | undefined;
   /** Set if the node has found that it has lost entries. It no longer votes, but its log may still be the longest. */
   readonly hasLostEntries?: true;
+  /** The voters that the node must meet before it votes, after an earlier recovery or restore. */
+  readonly awaitedVoters?: readonly number[];
   readonly nodeId: number;
   /** Random id of the data directory. */
   readonly instance: string;

@@ -23,7 +23,7 @@ export type {
   PlacedNode,
   TermRange,
 } from './collected-node.js';
-export { areSiblings } from './later-incarnation.js';
+export { isRivalIncarnation, laterRevision, WRONG_CLOCK } from './later-incarnation.js';
 export { configurationsAlong } from './logs.js';
 export { contentDigest, planRecovery, type RecoveryRequest } from './plan-recovery.js';
 export { type NewCluster, planRestore, replacesCluster } from './plan-restore.js';

@@ -4,7 +4,7 @@ import type { ConfState } from '../gen/raft/v1/raft.js';
 import { emptyConfState } from '../raft/messages.js';
 import { chooseBase, NOT_LATEST_BASE } from './choose-base.js';
 import type { CollectedNode, ConfigurationAt } from './collected-node.js';
-import { laterIncarnation, laterIndex } from './later-incarnation.js';
+import { checkClock, laterStart, WRONG_CLOCK } from './later-incarnation.js';
 import { droppedEntries, isMoreUpToDate } from './logs.js';
 import type { JointChoice, Plan, RecoveryPlan } from './plans.js';
 import { checkAccountedFor, checkOneCluster, checkQuorumIsLost, quorumsOf } from './refusals.js';
@@ -40,9 +40,11 @@ export function planRecovery(collected: readonly CollectedNode[], request: Recov
   const confState = nextConfiguration(last.confState, survivors, request);
   checkRisks(base, survivors, request.acceptedRisks ?? []);
   const term = Math.max(...survivors.flatMap(({ hardState, log }) => [hardState.term, log.lastTerm])) + 1;
-  const start = { index: laterIndex(base.log.last, first.incarnation), term, confState };
-  const contents = survivors.map(contentDigest);
-  const after = laterIncarnation(first.incarnation, { base: base.nodeId, contents, start });
+  for (const { nodeId, collectedAt } of survivors) {
+    checkClock(request.createdAt, { name: `the file of node ${nodeId}`, at: collectedAt }, request.acceptedRisks);
+  }
+  const { index, incarnation: after } = laterStart(base.log.last, first.incarnation, request.createdAt);
+  const start = { index, term, confState };
   const known = new Map([...survivors, base].flatMap(({ members }) => members.map((member) => [member.id, member])));
   const naming = (id: number) => ({ address: '', ...known.get(id), name: nameOrDefault(id, known.get(id)?.name) });
   return {
@@ -116,7 +118,7 @@ function votersAfter({ voters, votersOutgoing }: ConfState, choice: JointChoice 
 function checkRisks(base: CollectedNode, survivors: readonly CollectedNode[], accepted: readonly string[]): void {
   const latest = chooseBase(survivors, undefined, []);
   const needed = isMoreUpToDate(latest.log, base.log) ? [NOT_LATEST_BASE] : [];
-  const idle = accepted.find((risk) => !needed.includes(risk));
+  const idle = accepted.find((risk) => risk !== WRONG_CLOCK && !needed.includes(risk));
   if (idle === undefined) return;
   throw new RaftctlError('E_REFUSED', `--accept-risk ${idle}: there is no such risk here`, {
     hint: needed.length > 0 ? `the risk here is ${needed.join(', ')}` : 'leave it out',

@@ -5,7 +5,7 @@ import { FIRST_INCARNATION } from '../base/peer-facts.js';
 import { nameIn } from '../base/words.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
 import type { PlacedNode } from './collected-node.js';
-import { laterIncarnation, laterIndex } from './later-incarnation.js';
+import { checkClock, laterStart } from './later-incarnation.js';
 import type { Plan, RestoredMember, RestorePlan, SnapshotFacts } from './plans.js';
 
 /** The identity of a cluster that is restored as a copy. */
@@ -24,6 +24,7 @@ interface RestoreRequest extends Pick<Plan, 'by' | 'reason' | 'createdAt'> {
   readonly newCluster?: NewCluster | undefined;
   /** The newest incarnation that the cluster ever had, if it is later than the snapshot's. */
   readonly latestIncarnation?: number | undefined;
+  readonly acceptedRisks?: readonly string[] | undefined;
 }
 
 /**
@@ -43,17 +44,18 @@ export function planRestore(facts: SnapshotFacts, request: RestoreRequest): Rest
   const { sha256, bytes, index, term, clusterId, incarnation } = facts;
   const known = incarnation ?? FIRST_INCARNATION;
   const before = Math.max(known, request.latestIncarnation ?? known);
+  if (newCluster === undefined)
+    checkClock(createdAt, { name: 'the snapshot', at: facts.createdAt }, request.acceptedRisks);
+  const later = laterStart(index, before, createdAt);
   // The term is new too, because the state differs from the snapshot's.
-  const start = { index: laterIndex(index, known, before), term: term + 1, confState };
+  const start = { index: later.index, term: term + 1, confState };
   return {
     clusterId: newCluster?.id ?? clusterId,
     clusterName: newCluster?.name ?? facts.clusterName,
     ...{ createdAt, by, reason, stateMachine },
     snapshot: { sha256, bytes, index, term, createdAt: facts.createdAt, clusterId, incarnation },
     incarnation:
-      newCluster === undefined
-        ? { before, after: laterIncarnation(before, { sha256, start, members, createdAt }) }
-        : { before: 0, after: FIRST_INCARNATION },
+      newCluster === undefined ? { before, after: later.incarnation } : { before: 0, after: FIRST_INCARNATION },
     lastConfiguration: configuration,
     members,
     dropped: facts.members.filter(({ id }) => !members.some((member) => member.id === id)),

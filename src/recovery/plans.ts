@@ -11,7 +11,7 @@ export interface Plan {
   readonly by: string;
   readonly reason: string;
   readonly stateMachine: string;
-  /** `before` is 0 for a new cluster. For `after`, see `laterIncarnation`. */
+  /** `before` is 0 for a new cluster. For `after`, see `laterStart`. */
   readonly incarnation: { readonly before: number; readonly after: number };
   /** The newest configuration in the base's log, or in the snapshot. */
   readonly lastConfiguration: ConfigurationAt;

@@ -79,11 +79,15 @@ export function checkAccountedFor(
   refuse(`${nodeList(forgotten)}: neither collected nor named as lost`, hint);
 }
 
-const canVote = ({ hasLostEntries }: CollectedNode) => !hasLostEntries;
+/** The survivors that could vote without a recovery. */
+function ableToVote(survivors: readonly CollectedNode[]): CollectedNode[] {
+  const survives = (id: number) => survivors.some(({ nodeId }) => nodeId === id);
+  return survivors.filter(({ hasLostEntries, awaitedVoters = [] }) => !hasLostEntries && awaitedVoters.every(survives));
+}
 
 /** The majorities of a configuration, and how many voters of each survive and can still vote. */
 export function quorumsOf({ voters, votersOutgoing }: ConfState, survivors: readonly CollectedNode[]) {
-  const alive = new Set(survivors.filter(canVote).map(({ nodeId }) => nodeId));
+  const alive = new Set(ableToVote(survivors).map(({ nodeId }) => nodeId));
   return [voters, votersOutgoing]
     .filter((set) => set.length > 0)
     .map((set) => ({
@@ -108,7 +112,7 @@ export function checkQuorumIsLost(committed: ConfigurationAt, survivors: readonl
     throw new RaftctlError('E_REFUSED', 'the survivors know of no configuration: they were never part of the cluster');
   }
   if (quorums.some(({ needed, surviving }) => surviving < needed)) return;
-  const terms = survivors.filter(canVote).map(({ hardState }) => hardState.term);
+  const terms = ableToVote(survivors).map(({ hardState }) => hardState.term);
   if (!isTermNear(Math.max(...terms), Math.min(...terms))) return;
   const facts = quorums.map(
     ({ voters, needed, surviving }) => `${surviving} of {${voters.join(',')}} survive, ${needed} are needed`,

@@ -10,14 +10,15 @@ export interface Documents {
   readonly RestorePlan: RestorePlan & RestoreResult;
 }
 
-const FORMAT_VERSION = 1;
+/** Raise the version of a plan if applying it gets another result. All nodes must start from the same state. */
+const formatVersions: Record<keyof Documents, number> = { RecoveryFacts: 1, RecoveryPlan: 2, RestorePlan: 2 };
 
 /** A document with the SHA-256 of all its other fields, as JSON without spaces. */
 type Sealed<Kind extends keyof Documents> = Documents[Kind] & { readonly sha256: string };
 
 /** Adds kind, version and checksum to a document, for writing it to a file. */
 export function sealDocument<Kind extends keyof Documents>(kind: Kind, content: Documents[Kind]): Sealed<Kind> {
-  const body = { kind, formatVersion: FORMAT_VERSION, ...content };
+  const body = { kind, formatVersion: formatVersions[kind], ...content };
   return { ...body, sha256: digestOf(body) };
 }
 
@@ -28,7 +29,7 @@ export function openDocument<Kind extends keyof Documents>(kind: Kind, text: str
   const { sha256, ...body } = { ...(typeof value === 'object' ? value : {}) } as Readonly<Record<string, unknown>>;
   if (typeof body['kind'] !== 'string') throw unusable('it is not a recovery or restore file');
   if (body['kind'] !== kind) throw unusable(`it holds a ${body['kind']}, not a ${kind}`);
-  if (body['formatVersion'] !== FORMAT_VERSION) throw unusable('it is from another version of raftctl');
+  if (body['formatVersion'] !== formatVersions[kind]) throw unusable('it is from another version of raftctl');
   if (!isSealedBy(sha256, body)) throw unusable('its checksum does not match: it was changed, or is cut short');
   // The checksum shows that `sealDocument` wrote it.
   return value as Sealed<Kind>;

@@ -1,7 +1,14 @@
 import { createHash } from 'node:crypto';
 import { type ServerInterceptingCallInterface, status } from '@grpc/grpc-js';
 import { type CertificateIdentity, certificateOf, identityIn } from '../base/certificate-identity.js';
-import { describeLoss, formatMismatch, type LostEntries, otherInstance, sameReleaseHint } from '../base/peer-facts.js';
+import {
+  BOOTSTRAP_INDEX,
+  describeLoss,
+  formatMismatch,
+  type LostEntries,
+  otherInstance,
+  sameReleaseHint,
+} from '../base/peer-facts.js';
 import type { EntryId, PeerHello } from '../gen/raftctl/v1/transport.js';
 import type { PeerIdentity, TransportEvents } from '../node/ports.js';
 
@@ -15,7 +22,7 @@ interface Refusal {
   readonly incarnations?: { readonly speaker: number; readonly hearer: number };
   /** The receiver's configuration index, if it shows that the sender was removed. */
   readonly removedAsOf?: number;
-  /** The sender knows the receiver with another data directory. */
+  /** The sender knows the receiver as a member that has had other data. */
   readonly isWiped?: boolean;
   /** Entries that the receiver has lost. */
   readonly lost?: LostEntries;
@@ -58,6 +65,8 @@ export function makeHello(identity: PeerIdentity, to: number, told?: ToldCommit)
     // The id may have been given to another node since.
     hearerCommitted: told !== undefined && told.instance === hearerInstance ? told : undefined,
     answersProbes: true,
+    members: identity.memberAddresses ?? [],
+    planId: identity.planId,
   };
 }
 
@@ -75,7 +84,7 @@ export function admit(hello: PeerHello, identity: PeerIdentity, events: Transpor
   } else if (verdict.lost !== undefined) {
     events.onLost?.(verdict.lost);
   } else if (verdict.isWiped) {
-    events.onWiped?.(address);
+    events.onWiped?.([address, ...hello.members.flatMap((member) => (member.id === hello.to ? [] : member.address))]);
   } else if (verdict.incarnations !== undefined && incarnation > identity.incarnation && identity.isKnown(from)) {
     events.onSuperseded?.(from, incarnation, { address, isDialled: facts.dialled !== undefined });
   } else if (verdict.incarnations !== undefined && incarnation > 0 && incarnation < identity.incarnation) {
@@ -150,6 +159,9 @@ function checkCluster(hello: PeerHello, identity: PeerIdentity): Refusal | undef
     return refused(`${own}, node ${hello.from} to ${quoted(hello.clusterId)}`);
   }
   if (hello.incarnation !== identity.incarnation) return otherIncarnation(hello, identity);
+  if (hello.planId !== undefined && identity.planId !== undefined && hello.planId !== identity.planId) {
+    return refused(`node ${identity.nodeId} and node ${hello.from} have applied different plans`);
+  }
   // The first log entry is the same in every cluster, so Raft itself cannot notice that two nodes began differently.
   const [own, other] = [identity.firstConfiguration, hello.firstConfiguration];
   if (own !== undefined && other !== undefined && own !== other) {
@@ -244,10 +256,12 @@ function checkFresh(hello: PeerHello, identity: PeerIdentity): Refusal | undefin
   const isSenderFresh = hello.clusterId === '';
   const isVoter = isSenderFresh ? identity.isVoter(hello.from) : hello.hearerIsVoter;
   if (!isVoter) return undefined;
-  return refused(
+  const refusal = refused(
     `voter ${isSenderFresh ? hello.from : identity.nodeId} has no data: ` +
       'it is not bootstrapped yet, or has lost its data; if so, remove it and add it again as a new member',
   );
+  // Only a cluster in its first configuration may still wait for the bootstrap of this node.
+  return { ...refusal, isWiped: !isSenderFresh && hello.configIndex > BOOTSTRAP_INDEX };
 }
 
 /** Refuses if this node knows that it has lost entries, or if the sender remembers a commit that it lacks. */

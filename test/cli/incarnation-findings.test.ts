@@ -71,7 +71,7 @@ describe('a later incarnation', () => {
     ['has missed the plan', 1, 'apply the plan to it'],
     ['has applied another plan', 69_000, 'two different plans'],
   ])('causes no advice to recover if a voter %s', (_, incarnation, wanted) => {
-    const view = leaderless();
+    const view = saying(leaderless(), 1, { incarnation: 70_000, previousIncarnation: 1 });
     const strangers = [{ id: 2, address: '10.0.0.2:7400', clusterId: view.clusterId, incarnation, hasLeader: false }];
     const advice = examined({ ...view, incarnation: 70_000, strangers }).findings.flatMap(({ next }) => next);
     expect(advice.join()).toContain(wanted);

@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { checkRemoved, resetText } from '../../src/cli/recovery/reset.js';
+import { checkMeant, checkRemoved, resetText } from '../../src/cli/recovery/reset.js';
 import type { ClusterView } from '../../src/client/index.js';
 import type { ResetFacts } from '../../src/daemon/offline/reset.js';
+import { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
 
 const facts: ResetFacts = {
   ...{ nodeId: 3, clusterId: 'c1', clusterName: 'prod', incarnation: 1, membership: 'voter', configIndex: 7 },
-  ...{ isBegun: false, isHalfEmpty: false, isFenced: false },
+  ...{ isBegun: false, isHalfEmpty: false, isFenced: false, earlierIds: [] },
 };
 
 /** A view of the running cluster. */
@@ -14,6 +15,11 @@ function view(voters: readonly number[], more: Partial<ClusterView> = {}): Clust
   const confState = { voters: [...voters], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
   const rest = { ledBy: { id: 1, term: 2 }, leader: undefined, nodes: [], absence: undefined, strangers: [] };
   return { clusterId: 'c1', name: 'prod', incarnation: 1, configIndex: 9, confState, ...rest, ...more };
+}
+
+function recoveredFrom(previousIncarnation: number): ClusterView {
+  const status = NodeStatus.create({ id: 1, incarnation: 90_000, previousIncarnation });
+  return view([1], { incarnation: 90_000, nodes: [{ id: 1, status } as ClusterView['nodes'][number]] });
 }
 
 async function outcome(of: Partial<ResetFacts>, seen?: ClusterView | Error, accepted: readonly string[] = []) {
@@ -37,7 +43,8 @@ test.each([
   ['a voter of a later incarnation than the endpoints', outcome({ incarnation: 70_000 }, view([1, 2])), 'E_REFUSED'],
   ['an unlisted voter, if there is no leader', outcome({}, view([1, 2], { ledBy: undefined })), 'E_REFUSED'],
   ['one of an earlier incarnation', outcome({}, view([1, 3], { incarnation: 70_000 })), 'permitted'],
-  ['a voter of a separate recovery', outcome({ incarnation: 70_000 }, view([1], { incarnation: 90_000 })), 'E_REFUSED'],
+  ['a voter of a separate recovery', outcome({ incarnation: 70_000 }, recoveredFrom(1)), 'E_REFUSED'],
+  ['a voter that the last recovery left out', outcome({ incarnation: 70_000 }, recoveredFrom(70_000)), 'permitted'],
   ['one that knows that it was removed', outcome({ membership: 'none' }), 'permitted'],
   ['one that was added again after it stopped', outcome({ membership: 'none' }, view([1, 2, 3])), 'E_REFUSED'],
   ['one that never joined', outcome({ membership: 'none', clusterId: '' }, view([1, 2])), 'permitted'],
@@ -69,4 +76,12 @@ test.each([
 ])('the next step names the cluster, and fits a node that %s', (_, seen, steps) => {
   const text = resetText({ ...facts, dataDir: 'data', backup: null }, seen, (command) => `${command} -e h:1`);
   expect(text.match(/(?<=raftctl member ).+/g)).toEqual(steps.map((step) => `${step} -e h:1`));
+});
+
+test('a repeated reset spares the node that has taken over the directory, unless it is named', () => {
+  const successor = { ...facts, earlierIds: [2] };
+  expect(() => checkMeant(successor, undefined, ['still-member'])).toThrow('node 3 has run since');
+  expect(() => checkMeant(successor, 7, [])).toThrow('not of node 7');
+  expect(() => checkMeant(successor, 3, ['still-member'])).not.toThrow();
+  expect(() => checkMeant(successor, undefined, [])).not.toThrow();
 });

@@ -74,9 +74,9 @@ test('wiped members are not bootstrapped while a member that they remember is do
     await daemon.stop();
     return daemons.start(id, { dataDir: join(daemons.folder, `wiped-${id}`), listen: daemon.address });
   };
-  const wiped = await wipe(3, third);
-  await daemons.until(wiped, ({ foundClusterAt }) => foundClusterAt.length === 2);
+  // The wiped node never meets the intact one, and hears of it only from the second.
   await intact.stop();
+  const wiped = await wipe(3, third);
   await daemons.until(wiped, ({ foundClusterAt }) => foundClusterAt[0] === second.address);
   await wipe(2, second);
 
@@ -84,6 +84,8 @@ test('wiped members are not bootstrapped while a member that they remember is do
   const hint = `raftctl doctor --endpoints ${intact.address}`;
   await expect(clientOf(wiped).bootstrap({ name: '', voters })).rejects.toMatchObject({ code: 'E_REFUSED', hint });
   await expect(clientOf(wiped, second).view()).rejects.toMatchObject({ code: 'E_NOT_BOOTSTRAPPED', hint });
+  const alone = clientOf(wiped, second).bootstrap({ name: '', voters: voters.slice(0, 1) });
+  await expect(alone).rejects.toThrow('may form a second cluster');
 });
 
 test('a node that asks to join one cluster refuses another, although both have a node 1', async () => {

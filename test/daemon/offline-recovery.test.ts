@@ -60,8 +60,7 @@ describe('a plan that is applied to both survivors', () => {
   test('leaves them at the same index and term, with the same state, in the next incarnation', async () => {
     const { base, other, plan } = await survivors();
     const { after } = plan.incarnation;
-    // The base has entries up to 7; the lost nodes may have given more numbers to clients.
-    const index = 1_000_000_007;
+    const { index } = plan.start;
     const first = await applyRecovery(plan, { dataDir: base, planId });
     expect(first).toMatchObject({ id: 1, isBase: true, already: false, incarnation: after, index, term: 7 });
     const second = await applyRecovery(plan, { dataDir: other, planId, snapshot: first.snapshot });
@@ -101,9 +100,8 @@ describe('a plan that is applied to both survivors', () => {
     const [txn, at] = [store.beginApply(), { ...store.applied, index: store.applied.index + 1, term: 8 }];
     expect(state.apply(txn, at, put(7, 2).data).outcomes[0]).toMatchObject({ index: 7, term: 2, duplicate: true });
     const next = state.apply(txn, at, put(8, 2).data).outcomes[0];
-    // Six keys were written before, from revision 2 on.
     expect(KvResult.decode(next && 'result' in next ? next.result : new Uint8Array())).toMatchObject({
-      version: 1_000_000_008,
+      version: plan.start.index + 1,
     });
     await store.close();
   });
@@ -275,7 +273,7 @@ describe('an interrupted recovery', () => {
     expect(await applyRecovery(plan, { dataDir: base, planId })).toMatchObject({ already: false });
     expect(await inside(base, 1)).toMatchObject({
       incarnation: plan.incarnation.after,
-      log: [1_000_000_008, 1_000_000_007, 7],
+      log: [plan.start.index + 1, plan.start.index, 7],
     });
   });
 

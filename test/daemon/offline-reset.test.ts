@@ -2,7 +2,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
-import { type ResetFacts, resetNode } from '../../src/daemon/offline/index.js';
+import { finishedReset, type ResetFacts, resetNode } from '../../src/daemon/offline/index.js';
 import { openStore } from '../../src/storage/index.js';
 import { stoppedNode, temporaryFolder } from './offline-fixture.js';
 
@@ -26,6 +26,16 @@ test('a reset directory accepts any node id but its old one', async () => {
   const store = await start(dataDir, 6);
   expect(store.identity).toMatchObject({ nodeId: 6, clusterId: '' });
   await store.close();
+});
+
+test('a finished reset is recognized, also after another node has taken the directory', async () => {
+  const dataDir = await stoppedNode(3, { terms: [1], commit: 2, term: 1 });
+  const finished = () => Promise.all([undefined, 3, 6].map((id) => finishedReset(dataDir, id)));
+  expect(await finished()).toEqual([undefined, undefined, undefined]);
+  await resetNode({ dataDir, now, permit });
+  expect(await finished()).toEqual([3, 3, undefined]);
+  await (await start(dataDir, 6)).close();
+  expect(await finished()).toEqual([undefined, 3, undefined]);
 });
 
 test('a damaged node comes back with a new id by following the hint', async () => {

@@ -16,10 +16,10 @@ import { KvMachine, readRevisions } from '../../src/state-machine/index.js';
 import { Environment } from '../../src/storage/database/environment.js';
 import { openStore } from '../../src/storage/index.js';
 import { LmdbStore } from '../../src/storage/lmdb-store.js';
-import { crashed, stoppedNode, temporaryFolder } from './offline-fixture.js';
+import { crashed, put, stoppedNode, temporaryFolder } from './offline-fixture.js';
 
 const planId = 'c0ffee'.padEnd(64, '0');
-const wish = { by: 'op@host', reason: 'bad deploy', createdAt: '2026-02-01T00:00:00.000Z' };
+const wish = { by: 'op@host', reason: 'bad deploy', createdAt: new Date().toISOString() };
 const members = { voters: [1, 2, 6].map((id) => ({ id, address: `10.0.1.${id}:7400` })) };
 
 interface Prepared {
@@ -38,7 +38,7 @@ async function prepared(): Promise<Prepared> {
   const { index, term } = await store.snapshots.create();
   await store.close();
   const file = join(dataDir, 'snapshots', `${index}-${term}.snap`);
-  const plan = planRestore(await readRestorable(file), { ...wish, ...members });
+  const plan = planRestore(await readRestorable(file), { ...wish, ...members, acceptedRisks: ['wrong-clock'] });
   return { file, plan: { ...plan, resultSha256: await restoredSha256(file, plan) } };
 }
 
@@ -110,8 +110,7 @@ describe('a restore', () => {
     await before.close();
     const fresh = join(temporaryFolder(), 'not', 'there yet');
 
-    // The snapshot is of index 4; the cluster may have given more numbers to clients since.
-    const index = 1_000_000_004;
+    const { index } = plan.start;
     expect(await restore(given, old)).toMatchObject({ id: 2, role: 'voter', already: false, index, term: 2 });
     expect(await restore(given, fresh, 6)).toMatchObject({ id: 6, already: false, backup: null });
     const [two, six] = [await inside(old, 2), await inside(fresh, 6)];
@@ -126,9 +125,8 @@ describe('a restore', () => {
       members: [1, 2, 6].map((id) => [id, `10.0.1.${id}:7400`, undefined]),
       tombstones: [3, 4, 5],
       events: [[index, 'restored', 'op@host (not verified)', 'bad deploy']],
-      // Three keys were written before.
-      revision: 1_000_000_003,
-      kv: expect.objectContaining({ revision: 1_000_000_004, compacted: 1_000_000_004 }),
+      revision: index,
+      kv: expect.objectContaining({ revision: index, compacted: index }),
     });
     expect((await offlineHash(old)).state).toEqual((await offlineHash(fresh)).state);
   });
@@ -240,16 +238,29 @@ describe('nothing is changed if', () => {
     const given = await prepared();
     const one = await stoppedNode(1, { terms: [1], commit: 2, term: 1 });
     await restore(given, one);
-    const older = await prepared();
-    const again = { ...older, plan: { ...older.plan, createdAt: '2026-03-01T00:00:00.000Z' } };
-    const error = await applyRestore(again.plan, {
-      ...{ dataDir: one, file: again.file, planId: 'd'.repeat(64), nodeId: undefined, backupDir: undefined },
-    }).catch((thrown) => thrown);
-    expect(error).toMatchObject({
-      code: 'E_REFUSED',
-      hint: expect.stringContaining(`--latest-incarnation ${given.plan.incarnation.after}`),
+    const running = await openAs(one, 1);
+    await running.write({
+      entries: [put(given.plan.start.index + 1, 3)],
+      hardState: { term: 3, vote: 1, commit: given.plan.start.index },
     });
+    await running.close();
+    for (const laterMs of [-10_000, 10_000]) {
+      const createdAt = new Date(Date.parse(wish.createdAt) + laterMs).toISOString();
+      const other = planRestore(await readRestorable(given.file), {
+        ...wish,
+        ...members,
+        createdAt,
+        acceptedRisks: ['wrong-clock'],
+      });
+      const options = { dataDir: one, file: given.file, planId: 'other', nodeId: undefined, backupDir: undefined };
+      await expect(applyRestore({ ...other, resultSha256: '' }, options)).rejects.toMatchObject({
+        code: 'E_REFUSED',
+        hint: expect.stringContaining(`--latest-incarnation ${given.plan.incarnation.after}`),
+      });
+    }
+    expect(await restore(given, one)).toMatchObject({ already: true });
     const store = await openAs(one, 1);
+    expect(store.lastIndex()).toBe(given.plan.start.index + 1);
     await expect(restore(given, one)).rejects.toMatchObject({ code: 'E_DATA_DIR_LOCKED', exitCode: 10 });
     await store.close();
   });

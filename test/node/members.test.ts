@@ -211,7 +211,14 @@ describe('the audit record of a recovery', () => {
     table.change(5, { voters: [3, 4, 5], votersOutgoing: [1, 2, 3] }, [member(4), member(5)]);
     const before = { index: 5, term: 2, configIndex: 5, confState: table.confState };
     const after = { index: 9, term: 3, configIndex: 9, confState: ConfState.create({ voters: [3, 4, 5] }) };
-    recoverRecords(table.keyspace, before, after, { atMs: 1, text: '', by: 'ops', reason: '', survivors: [] });
+    recoverRecords(table.keyspace, before, after, {
+      atMs: 1,
+      text: '',
+      by: 'ops',
+      reason: '',
+      survivors: [],
+      laterRevision: (last) => last + 1,
+    });
     expect([...eventsAfter(table.keyspace, 0)].at(-1)?.audit?.target).toBe('voters 1,2,3,4,5 -> 3,4,5');
   });
 });

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { contentDigest, planRecovery, type RecoveryRequest } from '../../src/recovery/index.js';
+import { contentDigest, planRecovery } from '../../src/recovery/index.js';
 import { collected, request, voters } from './collected.js';
 
 /** Code and message of the refusal. Fails the test if planning succeeds. */
@@ -32,7 +32,8 @@ describe('three of five voters are lost', () => {
   });
 
   test('the new log starts far after the base’s last index, in a higher term than any seen', () => {
-    expect(plan.start).toEqual({ index: 1_000_000_006, term: 10, confState: voters(1, 2) });
+    expect(plan.start).toMatchObject({ term: 10, confState: voters(1, 2) });
+    expect(plan.start.index).toBeGreaterThan(1_000_000_006);
     expect(plan.incarnation.before).toBe(1);
     expect(plan.incarnation.after).toBeGreaterThan(1);
   });
@@ -252,32 +253,21 @@ describe('a joint configuration that neither half can leave', () => {
 
 describe('the incarnation that a plan leads to', () => {
   const survivor = (id: number, incarnation = 1) => ({ ...collected({ id, terms: [1], commit: 2 }), incarnation });
-  const incarnationOf = (ids: readonly number[], more: Partial<RecoveryRequest> = {}) => {
-    const lost = [1, 2, 3, 4, 5].filter((id) => !ids.includes(id));
-    return planRecovery(
-      ids.map((id) => survivor(id)),
-      request(lost, more),
-    ).incarnation.after;
-  };
 
-  test('differs for other survivors or voters, so that two recovered clusters refuse each other', () => {
-    const found = [
-      incarnationOf([1, 2]),
-      incarnationOf([3, 4]),
-      incarnationOf([1]),
-      incarnationOf([1, 2], { voters: [1] }),
-      incarnationOf([1, 2], { base: 2 }),
-    ];
-    expect(new Set(found).size).toBe(found.length);
+  test('is higher for a later plan of the same survivor, and so is the index', () => {
+    const planAt = (createdAt: string) => planRecovery([survivor(1)], request([2, 3, 4, 5], { createdAt }));
+    const [first, second] = [planAt('2026-01-01T00:00:00.000Z'), planAt('2026-01-01T00:00:01.000Z')];
+    expect(second.incarnation.after).toBeGreaterThan(first.incarnation.after);
+    expect(second.start.index).toBe(first.start.index + 1_000_000);
   });
 
-  test('does not depend on the author or time of the plan', () => {
-    expect(incarnationOf([2, 1], { by: 'other@host', reason: 'flood', createdAt: '2027-01-01T00:00:00.000Z' })).toBe(
-      incarnationOf([1, 2]),
-    );
+  test('is refused if the plan is dated before the collection, unless the risk is accepted', () => {
+    const early = request([2, 3, 4, 5], { createdAt: '2025-12-31T23:00:00.000Z' });
+    expect(() => planRecovery([survivor(1)], early)).toThrow('dated before the file of node 1');
+    expect(planRecovery([survivor(1)], { ...early, acceptedRisks: ['wrong-clock'] }).base).toBe(1);
   });
 
-  test('always grows, and fits the wire for 65535 recoveries', async () => {
+  test('always grows, and fits the wire', async () => {
     await fc.assert(
       fc.property(fc.integer({ min: 1, max: 2 ** 32 - 1 - 2 ** 16 }), (before) => {
         const plan = planRecovery([survivor(1, before)], request([2, 3, 4, 5]));

@@ -1,5 +1,6 @@
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { planRestore, replacesCluster, type SnapshotFacts } from '../../src/recovery/index.js';
+import { laterRevision, planRestore, replacesCluster, type SnapshotFacts } from '../../src/recovery/index.js';
 
 const confState = { voters: [1, 2, 3], votersOutgoing: [], learners: [4], learnersNext: [], autoLeave: false };
 const facts: SnapshotFacts = {
@@ -40,36 +41,61 @@ describe('a restore', () => {
   });
 
   test('begins a term later, and at an index that the cluster cannot have reached since', () => {
-    expect(plan.start).toMatchObject({ index: 1_000_000_500, term: 8 });
+    expect(plan.start.term).toBe(8);
+    expect(plan.start.index).toBeGreaterThan(facts.index + 1_000_000_000);
   });
 
-  test('of the same snapshot again starts after all indexes of the first restore', () => {
-    const again = planRestore(facts, { ...wish, latestIncarnation: plan.incarnation.after });
-    expect(again.start.index).toBe(2_000_000_500);
+  test('starts higher than every earlier plan, whichever snapshot it has', () => {
+    const step = fc.record({ waitMs: fc.integer({ min: 1000, max: 1e9 }), pick: fc.nat(), writes: fc.nat(1000) });
+    const property = fc.property(fc.array(step, { maxLength: 8 }), (steps) => {
+      const saved = [
+        { ...facts, revision: 70_000_000 },
+        { ...facts, index: 9e9, revision: 3 },
+      ];
+      let nowMs = Date.parse(wish.createdAt);
+      let used = { number: 0, incarnation: 0 };
+      for (const { waitMs, pick, writes } of steps) {
+        const snapshot = saved[pick % saved.length] as (typeof saved)[number];
+        nowMs += waitMs + 1000;
+        const createdAt = new Date(nowMs).toISOString();
+        const next = planRestore(snapshot, { ...wish, createdAt });
+        const [index, revision] = [next.start.index, laterRevision(snapshot.revision, next)];
+        const incarnation = next.incarnation.after;
+        expect(Math.min(index, revision)).toBeGreaterThan(used.number);
+        expect(incarnation).toBeGreaterThan(used.incarnation);
+        used = { number: revision + 100 * writes, incarnation };
+        saved.push({ ...facts, createdAt, incarnation, index: index + writes, revision: used.number });
+      }
+    });
+    fc.assert(property, { seed: 1 });
   });
 
-  test('can be done again and again, until the numbers are used up: then it is refused', () => {
-    const refused = expect.objectContaining({ code: 'E_REFUSED', hint: expect.stringContaining('snapshot decode') });
-    let restored = facts;
-    for (let restores = 0; restores < 1000; restores++) {
-      const { start, incarnation } = planRestore(restored, wish);
-      restored = { ...facts, index: start.index, incarnation: incarnation.after };
+  test('starts above its snapshot and the latest incarnation, even if their clock was ahead', () => {
+    const ahead = planRestore(facts, { ...wish, createdAt: '2040-01-01T00:00:00.000Z' });
+    const [index, incarnation] = [ahead.start.index, ahead.incarnation.after];
+    for (const next of [
+      planRestore({ ...facts, index, incarnation }, wish),
+      planRestore(facts, { ...wish, latestIncarnation: incarnation }),
+    ]) {
+      expect(next.incarnation.before).toBe(incarnation);
+      expect(next.incarnation.after).toBeGreaterThan(incarnation);
+      expect(Math.min(next.start.index, laterRevision(7, next))).toBeGreaterThan(index + 1_000_000_000);
     }
-    expect(restored.index).toBe(1_000_000_000_500);
+    expect(planRestore({ ...facts, incarnation: null }, wish).incarnation.before).toBe(1);
+  });
+
+  test('is refused if it is dated before its snapshot, unless it is a copy or the risk is accepted', () => {
+    const early = { ...wish, createdAt: '2025-12-31T23:00:00.000Z' };
+    expect(() => planRestore(facts, early)).toThrow('dated before the snapshot');
+    for (const more of [{ acceptedRisks: ['wrong-clock'] }, { newCluster: { id: 'f'.repeat(32) } }]) {
+      expect(planRestore(facts, { ...early, ...more }).start.index).toBeGreaterThan(facts.index);
+    }
+  });
+
+  test('is refused if the numbers are used up', () => {
+    const refused = expect.objectContaining({ code: 'E_REFUSED', hint: expect.stringContaining('snapshot decode') });
     expect(() => planRestore({ ...facts, index: 2 ** 52 }, wish)).toThrow(refused);
     expect(() => planRestore({ ...facts, incarnation: 2 ** 32 - 1 }, wish)).toThrow(refused);
-  });
-
-  test('gets a later incarnation than the cluster ever had, different for each plan', () => {
-    expect(plan.incarnation.before).toBe(3);
-    expect(plan.incarnation.after).toBeGreaterThan(3);
-    expect(planRestore(facts, wish)).toEqual(plan);
-    const later = planRestore(facts, { ...wish, latestIncarnation: 40_213 });
-    expect(later.incarnation.before).toBe(40_213);
-    expect(later.incarnation.after).toBeGreaterThan(40_213);
-    const again = planRestore(facts, { ...wish, createdAt: '2026-02-02T00:00:00.000Z' });
-    expect(again.incarnation.after).not.toBe(plan.incarnation.after);
-    expect(planRestore({ ...facts, incarnation: null }, wish).incarnation.before).toBe(1);
   });
 
   test('is a new cluster with its own id if one is named, and otherwise replaces that of the snapshot', () => {

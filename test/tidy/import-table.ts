@@ -58,7 +58,8 @@ export const areas: readonly Area[] = [
     areas: { 'src/base': any, 'src/gen': any, 'src/raft': any },
     // Only for checksums.
     packages: ['node:crypto'],
-    forbiddenGlobals: [...timeAndChance, ...outside, 'Buffer', 'Promise'],
+    // It parses the dates that it is given.
+    forbiddenGlobals: ['Date.now', 'performance', 'Math.random', 'crypto', ...timers, ...outside, 'Buffer', 'Promise'],
     synchronous: true,
   },
   // Makes certificates and tokens. The commands write them to files.

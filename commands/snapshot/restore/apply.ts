@@ -8,7 +8,7 @@ import { confirmName } from '../../../src/cli/terminal/confirm.js';
 export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRestoreApply> {
   static override summary = 'step 2: apply a restore plan on one stopped node';
   static override description =
-    'Stop all nodes of the plan, and run this on each, with the snapshot file. The data directory must be empty or belong to this node; otherwise it exits with 9. Existing data is backed up first, and is replaced only after all checks pass. If it is interrupted, run it again before you start the node, which may still have its old data. Running it again after success changes nothing. Afterwards, start the nodes as usual. If a node that has run loses its disk, never apply the plan again: use raftctl member replace.';
+    'Stop all nodes of the plan, and run this on each, with the snapshot file. The data directory must be empty or belong to this node; otherwise it exits with 9. Existing data is backed up first, and is replaced only after all checks pass. If it is interrupted, run it again before you start the node, which may still have its old data. Running it again after success changes nothing. Afterwards, start the nodes as usual: the first election needs all voters. If a node loses its disk later, use raftctl member replace.';
   static override examples = [
     'raftctl snapshot restore apply restore.json --snapshot prod.snap --data-dir data/1 --confirm prod',
     'raftctl snapshot restore apply restore.json --snapshot prod.snap --data-dir new/3 --id 3 --confirm prod',

@@ -18,12 +18,12 @@ import {
   restorePlanText,
 } from '../../../src/cli/recovery/restore.js';
 import { refuseEtcdFile } from '../../../src/cli/snapshot/check.js';
-import { planRestore, sealDocument } from '../../../src/recovery/index.js';
+import { planRestore, sealDocument, WRONG_CLOCK } from '../../../src/recovery/index.js';
 
 export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRestorePlan> {
   static override summary = 'step 1: plan the restore of a cluster from a snapshot file';
   static override description =
-    'By default the result is a new cluster with its own id, and the original may keep running. Use --same-cluster to replace a lost cluster: it keeps the id, so certificates and contexts stay valid. --same-cluster exits with 9 if the nodes at the old addresses have a leader, or do not identify themselves. If the lost cluster was recovered or restored after the snapshot, give --latest-incarnation; raftctl status or raftctl offline info shows it. The members are those of the snapshot, unless you give --peer. Make one plan, and apply that same plan everywhere.';
+    'By default the result is a new cluster with its own id, and the original may keep running. Use --same-cluster to replace a lost cluster: it keeps the id, so certificates and contexts stay valid. --same-cluster exits with 9 if the nodes at the old addresses have a leader, or do not identify themselves. Versions and indexes continue from the time of the plan, so the clock of this machine must be right. To replace data from a recovery or restore after the snapshot, give --latest-incarnation; raftctl offline info shows it. The members are those of the snapshot, unless you give --peer. Make one plan, and apply that same plan everywhere.';
   static override examples = [
     'raftctl snapshot restore plan prod.snap --dry-run',
     'raftctl snapshot restore plan prod.snap --name drill --peer 1=10.0.9.1:7400 --peer 2=10.0.9.2:7400 --peer 3=10.0.9.3:7400 --out restore.json --confirm drill',
@@ -45,7 +45,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
       min: 1,
       dependsOn: ['same-cluster'],
     }),
-    'accept-risk': riskFlag({ description: 'accept this risk', options: [UNIDENTIFIED_NODE] }),
+    'accept-risk': riskFlag({ description: 'accept this risk', options: [UNIDENTIFIED_NODE, WRONG_CLOCK] }),
   };
   static override kind = 'RestorePlan';
 
@@ -69,6 +69,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
       voters,
       learners,
       latestIncarnation: this.flags['latest-incarnation'],
+      acceptedRisks: this.flags['accept-risk'],
       reason,
       by: localUser(),
       createdAt: new Date().toISOString(),

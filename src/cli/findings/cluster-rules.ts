@@ -1,4 +1,10 @@
-import { destroyedHint, laterIncarnationOf, startAdvice } from '../../base/lost-quorum.js';
+import {
+  describeFirstElection,
+  destroyedHint,
+  laterIncarnationOf,
+  missingFounders,
+  startAdvice,
+} from '../../base/lost-quorum.js';
 import { notSecured, repeatBootstrapHint, sameReleaseHint } from '../../base/peer-facts.js';
 import { counted, formatDuration, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
@@ -23,6 +29,7 @@ export const clusterRules = {
       laterIncarnation(facts) ??
       changedAddresses(facts) ??
       isolatedLeader(facts) ??
+      firstElection(facts) ??
       missingVoters(facts) ??
       hiddenMajority(facts) ??
       failedElection(facts);
@@ -206,6 +213,20 @@ function isolatedLeader({ view, members, data: { leader, quorum } }: Facts): Cau
     evidence: apart.map(nodeLine),
     next: ['raftctl check net', 'to wait until a majority has a leader again: raftctl wait tolerance=0'],
     nodes: apart.map(({ id }) => id),
+  };
+}
+
+/** A majority is not enough here. Voters that run, but do not reach each other, are left to `failedElection`. */
+function firstElection({ view, members, data }: Facts): Cause | undefined {
+  const nodes = missingFounders(statusesOf(view));
+  if (data.leader !== null || nodes.length === 0 || shortageOf(view)?.isSplit) return undefined;
+  const missing = members.filter(({ id }) => nodes.includes(id));
+  return {
+    id: 'first-election',
+    ...describeFirstElection(missing.map(({ name }) => name)),
+    evidence: missing.map(nodeLine),
+    nodes,
+    explains: ['W_UNREACHABLE'],
   };
 }
 

@@ -9,7 +9,7 @@ import {
   sameReleaseHint,
 } from '../../base/peer-facts.js';
 import type { ClusterView, Stranger } from '../../client/index.js';
-import { areSiblings } from '../../recovery/later-incarnation.js';
+import { isRivalIncarnation } from '../../recovery/later-incarnation.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn } from '../cluster/configuration.js';
 import { type Facts, type Rules, replaceAdvice, shutOut } from './finding.js';
@@ -187,7 +187,7 @@ export const identityRules: Rules = {
         };
       } else {
         const what = `${belongs} incarnation ${incarnation}, not ${view.incarnation}`;
-        const next = incarnationAdvice(address, incarnation, view.incarnation);
+        const next = incarnationAdvice(address, incarnation, view);
         yield { ...finding, id: 'other-incarnation', code: 'W_INCARNATION', what, next };
       }
     }
@@ -313,8 +313,9 @@ function isBesideMember({ id, address, clusterId }: Stranger, view: ClusterView)
 }
 
 /** What to do about the node at this address, which has the `other` incarnation. */
-function incarnationAdvice(address: string, other: number, own: number): string[] {
-  if (areSiblings(other, own)) {
+function incarnationAdvice(address: string, other: number, view: ClusterView): string[] {
+  const own = view.incarnation;
+  if (isRivalIncarnation(other, statusesOf(view))) {
     return ['two different plans were applied: keep the nodes of one, and stop the others', 'raftctl doctor'];
   }
   if (other < own) {

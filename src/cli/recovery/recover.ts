@@ -10,7 +10,7 @@ import { escapeControl, factsText, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, type TableOptions, usualWidth } from '../terminal/table.js';
 import { formatIds } from '../terminal/units.js';
 import { type Probed, unknownAddresses } from './old-members.js';
-import { preferenceText } from './restore.js';
+import { incarnationText, preferenceText, resumesText } from './restore.js';
 
 /** The summary of `recover collect`, and the next step. */
 export function collectedText({ nodeId, log, hardState, incarnation, configurations }: CollectedNode, file: string) {
@@ -67,7 +67,7 @@ function planFacts(plan: RecoveryPlan): [string, string][] {
     if (dropped) facts.push(['', `${entriesText(dropped)} on node ${id} but not on the base, and will be dropped`]);
   }
   const { before, after } = plan.incarnation;
-  facts.push(['log resumes', `after index ${start.index}, term ${start.term}`]);
+  facts.push(['log resumes', resumesText(start)], ['incarnation', incarnationText]);
   facts.push(['fence', `nodes of incarnation ${before} are refused by every node of incarnation ${after}`]);
   return facts;
 }

@@ -3,7 +3,8 @@ import { mayBeOutdated } from '../../base/lost-quorum.js';
 import { replaceCommand } from '../../base/peer-facts.js';
 import type { ClusterView } from '../../client/index.js';
 import type { ResetFacts, ResetNode } from '../../daemon/offline/reset.js';
-import { areSiblings, type FencedNode } from '../../recovery/index.js';
+import { type FencedNode, isRivalIncarnation } from '../../recovery/index.js';
+import { statusesOf } from '../cluster/cluster-data.js';
 import { configText, isMember, toConfigData } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import type { Answering } from './old-members.js';
@@ -57,9 +58,33 @@ export async function checkRemoved(
   });
 }
 
+/**
+ * A repeated command must not empty the node that has taken over the directory since. Without the cluster's word that
+ * this node was removed, the caller has to name it.
+ * @param id the node that the caller has named
+ * @throws RaftctlError E_REFUSED
+ */
+export function checkMeant(
+  { nodeId, earlierIds, isBegun }: ResetFacts,
+  id: number | undefined,
+  accepted: readonly string[],
+): void {
+  if (id !== undefined && id !== nodeId) {
+    throw new RaftctlError('E_REFUSED', `this is the directory of node ${nodeId}, not of node ${id}`);
+  }
+  if (id !== undefined || isBegun || earlierIds.length === 0 || !accepted.includes(STILL_MEMBER)) return;
+  throw new RaftctlError(
+    'E_REFUSED',
+    `node ${earlierIds.at(-1)} was reset here already, and node ${nodeId} has run since`,
+    {
+      hint: `to reset node ${nodeId} too, add --id ${nodeId}`,
+    },
+  );
+}
+
 /** A node that is missing from an outdated member list may have been added later. */
 function whyOutdated(view: ClusterView, { nodeId, incarnation, configIndex }: ResetFacts): string | undefined {
-  if (areSiblings(view.incarnation, incarnation)) {
+  if (isRivalIncarnation(incarnation, statusesOf(view))) {
     return `it was recovered or restored by another plan, and may have writes of its own (incarnation ${incarnation}, not ${view.incarnation})`;
   }
   if (view.incarnation < incarnation || (view.incarnation === incarnation && view.configIndex < configIndex)) {

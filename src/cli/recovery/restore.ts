@@ -104,7 +104,8 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
       ? []
       : [['  dropped', dropped.map(({ id, name }) => nameOrDefault(id, name)).join(', ')] as const]),
     ...(data.preferredZone ? [['  leader', preferenceText(data.preferredZone, members)] as const] : []),
-    ['  log resumes', `after index ${start.index}, term ${start.term}`],
+    ...(isReplaced ? [['  incarnation', incarnationText] as const] : []),
+    ['  log resumes', resumesText(start)],
     ['  lost', 'all that was written after the snapshot was taken'],
     ['  old cluster', oldCluster],
     ['  certs', certificatesText(data)],
@@ -116,12 +117,18 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
   const warnings = [
     ...(start.confState.voters.length === 1 ? ['a single voter tolerates no failure'] : []),
     ...(fatal && fatal.ids.length > 1 ? [`the loss of zone ${escapeControl(fatal.zone)} stops writes`] : []),
-    ...(isReplaced && snapshot.incarnation === null
-      ? ['the file does not record its incarnation: name the latest one with --latest-incarnation']
-      : []),
   ].map((warning) => style.red(`  ! ${warning}`));
   const wrap = (line: string) => fitSentence(line, options.width, ' '.repeat('  old cluster  '.length));
   return [wrap(title), ...facts.split('\n').map(wrap), '', table, ...warnings].join('\n');
+}
+
+/** A plan's line about its incarnation. */
+export const incarnationText =
+  'tells the nodes of this plan from older ones; it is the time of the plan, in seconds since 2025';
+
+/** A plan's line about the start of the new log. */
+export function resumesText({ index, term }: RestorePlan['start']): string {
+  return `after index ${index}, term ${term}; indexes and versions jump, so that none is used twice`;
 }
 
 /** A plan's line about the preferred zone. It warns if the zone has no voter. */
@@ -159,6 +166,6 @@ export function restoredText(data: RestoredData, files: RestoreFiles): string {
     `node ${id}: ${what}; a ${role} of incarnation ${incarnation},\n  from index ${index}, term ${term}`,
     ...copy,
     ...applySteps(others, files),
-    `next: when all are done, start them, this one at ${address}, and run:\n  raftctl status -e ${shellWord(address)}`,
+    `next: when all are done, start them all, this one at ${address}, and run:\n  raftctl status -e ${shellWord(address)}`,
   ].join('\n');
 }

@@ -2,10 +2,12 @@ import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { hears } from '../../base/limits.js';
 import {
+  describeFirstElection,
   destroyedHint,
   judgeShortage,
   laterIncarnationOf,
   type MissingVoter,
+  missingFounders,
   runsInOtherIncarnation,
   startAdvice,
 } from '../../base/lost-quorum.js';
@@ -127,6 +129,12 @@ function noLeader(
   );
   const facts = [...voterFacts(conf, known, probes), ...moved.map(movedText)];
   const hint = fenced.length > 0 ? 'raftctl doctor' : moved[0] && joinHint(moved[0]);
+
+  const awaited = missingFounders(statuses.filter(({ clusterId }) => clusterId !== ''));
+  if (awaited.length > 0 && everyVoterAsked && hint === undefined) {
+    const { what, next } = describeFirstElection(awaited.map((id) => memberOf(id, known).name));
+    return new RaftctlError('E_NO_LEADER', `no leader — ${what}`, { facts, retryable: true, hint: next.join('; ') });
+  }
 
   const sets = [conf.voters, conf.votersOutgoing].filter((set) => set.length > 0);
   const short = sets.map((set) => countVoters(set, known, probes, fenced)).filter(({ count }) => count > 0);

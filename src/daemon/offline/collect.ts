@@ -1,6 +1,7 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { type Entry, EntryType } from '../../gen/raft/v1/raft.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
+import { awaitedVoters } from '../../node/members/founders.js';
 import { readPreference } from '../../node/state/leader-preference.js';
 import { readMembers } from '../../node/state/member-records.js';
 import {
@@ -31,16 +32,19 @@ export function collectFrom(directory: OfflineDirectory, now: Date): Promise<Col
   }
   return directory.read((reading) => {
     const { hardState, applied, bootstrapSpec } = reading.stored;
+    const members = readMembers(reading.view);
+    const awaited = awaitedVoters(directory.identity, applied, members);
     return {
       ...{ clusterId, clusterName: bootstrapSpec?.name ?? '', incarnation, nodeId, instance, stateMachine },
       ...(supersededBy === undefined ? {} : { supersededBy }),
       ...(lost && { hasLostEntries: true }),
+      ...(awaited.length > 0 && { awaitedVoters: awaited }),
       dataDir: directory.path,
       collectedAt: now.toISOString(),
       hardState,
       applied: { index: applied.index, term: applied.term },
       ...readLog(reading),
-      members: readMembers(reading.view).map(namedNode),
+      members: members.map(namedNode),
       preferredZone: readPreference(reading.view).zone || undefined,
       logDigest: reading.logDigest(),
       stateDigest: reading.stateDigest(),

@@ -4,5 +4,5 @@ export { examineDisk, refuseRunning } from '../../storage/offline/index.js';
 export { collectNode } from './collect.js';
 export { offlineCheck, offlineCompact, offlineCopy, offlineEntries, offlineHash, offlineInfo } from './inspection.js';
 export { applyRecovery, type RecoveryStep } from './recover.js';
-export { type ResetFacts, resetNode, unfenceNode } from './reset.js';
+export { finishedReset, type ResetFacts, resetNode, unfenceNode } from './reset.js';
 export { applyRestore, type RestoreStep } from './restore.js';

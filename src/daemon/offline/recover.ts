@@ -4,22 +4,22 @@ import { RaftctlError, rethrowAfterChanges } from '../../base/errors.js';
 import { silentLogger } from '../../base/logger.js';
 import { nodeList } from '../../base/words.js';
 import { applyWholeLog } from '../../node/loop/applier.js';
-import { KeyspacePrefix, scopedTxn } from '../../node/state/keyspace.js';
 import { recoverRecords } from '../../node/state/offline-records.js';
 import { confStateEqual } from '../../raft/conf-change.js';
 import {
   contentDigest,
+  laterRevision,
   type PlannedSurvivor,
   planAgainHint,
   type RecoveryPlan,
   type RestoredNode,
   recoveredWithout,
 } from '../../recovery/index.js';
-import { skipKvRevisions } from '../../state-machine/index.js';
 import {
   backUpDirectory,
   exists,
   installSnapshotFile,
+  newInstance,
   OfflineDirectory,
   readRecoveryNote,
   readSettings,
@@ -33,7 +33,7 @@ import { upgradeDirectory as upgrade } from '../../upgrade/index.js';
 import { builtInName, loadStateMachine } from '../load-state-machine.js';
 import { collectFrom } from './collect.js';
 import { backupPath } from './reset.js';
-import { firstHeader } from './restored-snapshot.js';
+import { continueKvRevisions, firstHeader, originOf } from './restored-snapshot.js';
 
 /** The steps of a recovery, in order. Each is reported before it starts. */
 export type RecoveryStep = 'check' | 'copy' | 'begin' | 'apply' | 'snapshot' | 'install' | 'identity' | 'end';
@@ -118,9 +118,15 @@ async function finish(
 
   onStep?.('identity');
   const lifted = await liftSettings(dataDir);
-  // A survivor that was started too early may have been fenced off by this very plan. And lost entries of the old
-  // incarnation do not matter in the new one.
-  await directory.updateIdentity({ incarnation: plan.incarnation.after, supersededBy: undefined, lost: undefined });
+  await directory.updateIdentity({
+    incarnation: plan.incarnation.after,
+    // If the plan is later applied to the backup too, the peers must tell the two directories apart.
+    instance: newInstance(),
+    origin: originOf(plan, planId),
+    // A survivor that was started too early may have been fenced off by this very plan.
+    supersededBy: undefined,
+    lost: undefined,
+  });
   onStep?.('end');
   await writeRecoveryNote(dataDir, { kind: 'recovery', planId, state: 'done', backup });
   return lifted;
@@ -226,8 +232,8 @@ async function writeBaseSnapshot(
     const header = firstHeader(plan, stored.bootstrapSpec);
     const event = { ...plan, atMs: header.createdMs, text: eventText(plan, planId) };
     return writeOfflineSnapshot(view, path, header, (txn) => {
-      recoverRecords(txn, applied, header, event);
-      if (machine.name === 'kv') skipKvRevisions(scopedTxn(txn, KeyspacePrefix.machine), header.index - applied.index);
+      recoverRecords(txn, applied, header, { ...event, laterRevision: (last) => laterRevision(last, plan) });
+      if (machine.name === 'kv') continueKvRevisions(txn, plan);
     });
   });
 }

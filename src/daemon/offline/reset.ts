@@ -2,7 +2,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
 import { readMembers } from '../../node/state/member-records.js';
 import type { FencedNode } from '../../recovery/index.js';
-import { backUpDirectory, OfflineDirectory, readRetiredIds } from '../../storage/offline/index.js';
+import { backUpDirectory, OfflineDirectory, readIdentity, readRetiredIds } from '../../storage/offline/index.js';
 
 /** The node whose data directory will be emptied. */
 export interface ResetFacts {
@@ -21,6 +21,8 @@ export interface ResetFacts {
   readonly isHalfEmpty: boolean;
   /** The node has learned that its cluster was recovered without it. */
   readonly isFenced: boolean;
+  /** The nodes that earlier resets have removed from this directory. */
+  readonly earlierIds: readonly number[];
 }
 
 /** The result of a reset. `backup` is null if none was made. */
@@ -51,11 +53,31 @@ export function resetNode({ dataDir, backupDir, now, permit }: ResetOptions): Pr
   });
 }
 
+/**
+ * The node whose reset of this directory is complete, if a new reset would repeat it.
+ * @param id the node that the caller means; by default the one that has the directory, or last had it
+ */
+export async function finishedReset(dataDir: string, id: number | undefined): Promise<number | undefined> {
+  const [retired, owner] = await Promise.all([readRetiredIds(dataDir), readIdentity(dataDir)]);
+  const meant = id ?? owner?.nodeId ?? retired.at(-1);
+  return retired.find((one) => one === meant && one !== owner?.nodeId);
+}
+
 async function factsOf(directory: OfflineDirectory): Promise<ResetFacts> {
   const { nodeId, clusterId, incarnation, supersededBy } = directory.identity;
-  const isBegun = (await readRetiredIds(directory.path)).includes(nodeId);
+  const retired = await readRetiredIds(directory.path);
+  const isBegun = retired.includes(nodeId);
   const isHalfEmpty = isBegun && !(await directory.hasDatabase());
-  const identity = { nodeId, clusterId, incarnation, isBegun, isHalfEmpty, isFenced: supersededBy !== undefined };
+  const earlierIds = retired.filter((id) => id !== nodeId);
+  const identity = {
+    nodeId,
+    clusterId,
+    incarnation,
+    isBegun,
+    isHalfEmpty,
+    earlierIds,
+    isFenced: supersededBy !== undefined,
+  };
   if (clusterId === '') return { ...identity, clusterName: '', membership: 'none', configIndex: 0 };
   try {
     return await directory.read(({ stored }) => {

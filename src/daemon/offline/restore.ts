@@ -14,7 +14,7 @@ import {
 } from '../../storage/offline/index.js';
 import { noteOfPlan, shortId } from './recover.js';
 import { backupPath } from './reset.js';
-import { readRestorable, restoredSha256 } from './restored-snapshot.js';
+import { originOf, readRestorable, restoredSha256 } from './restored-snapshot.js';
 
 /** The steps of a restore, in order. Each is reported before it starts. */
 export type RestoreStep = 'check' | 'build' | 'copy' | 'begin' | 'install' | 'end';
@@ -57,7 +57,7 @@ export async function applyRestore(plan: RestorePlan & RestoreResult, options: R
       if (note === undefined) await checkOldContent(plan, directory, id);
       onStep?.('build');
       const staging = await directory.createStaging();
-      await build(plan, file, staging, id);
+      await build(plan, options, staging, id);
       if (note === undefined) {
         if (directory.identity !== undefined) {
           onStep?.('copy');
@@ -102,28 +102,38 @@ async function checkFile({ snapshot }: RestorePlan, file: string): Promise<void>
   });
 }
 
-async function checkOldContent(plan: RestorePlan, { path, identity }: RestoredDirectory, id: number): Promise<void> {
+async function checkOldContent(plan: RestorePlan, directory: RestoredDirectory, id: number): Promise<void> {
+  const { path, identity } = directory;
   await refuseRetiredId(path, id);
   if (identity === undefined || identity.clusterId === '') return;
-  const { clusterId, incarnation } = identity;
+  const { clusterId, incarnation, origin } = identity;
   if (clusterId !== plan.clusterId) {
     const message = `${path} belongs to cluster ${clusterId}, and the plan makes cluster ${plan.clusterId}`;
     const replace = '; or, if the restored cluster replaces this one, make the plan again with --same-cluster';
     const hint = `name an empty directory, and --id${clusterId === plan.snapshot.clusterId ? replace : ''}`;
     throw new RaftctlError('E_REFUSED', message, { hint });
   }
-  if (incarnation <= plan.incarnation.before) return;
-  if (!replacesCluster(plan)) {
-    const message = `${path} already belongs to the restored cluster, and has changed since`;
-    throw new RaftctlError('E_REFUSED', message, { hint: 'to copy it once more, make another plan' });
+  const { before, after } = plan.incarnation;
+  if (incarnation <= before) return;
+  if (!replacesCluster(plan) || incarnation >= after) {
+    const message = `${path} belongs to the cluster of this plan or of a later one, and may have changed since`;
+    const latest = replacesCluster(plan) ? `, with --same-cluster --latest-incarnation ${incarnation}` : '';
+    throw new RaftctlError('E_REFUSED', message, { hint: `to restore it once more, make another plan${latest}` });
   }
-  const message = `node ${id} has incarnation ${incarnation}, but the plan knows only ${plan.incarnation.before}`;
+  // An earlier plan that never got a leader has nothing to lose.
+  if (origin !== undefined && origin.previousIncarnation <= before && (await directory.endsAt(origin.index))) return;
+  const message = `node ${id} has incarnation ${incarnation}, but the plan knows only ${before}`;
   const hint = `make the plan again, with --same-cluster --latest-incarnation ${incarnation}`;
   throw new RaftctlError('E_REFUSED', message, { hint });
 }
 
 /** Builds the new data directory in `folder`. */
-async function build(plan: RestorePlan & RestoreResult, source: string, folder: string, nodeId: number): Promise<void> {
+async function build(
+  plan: RestorePlan & RestoreResult,
+  { file: source, planId }: RestoreOptions,
+  folder: string,
+  nodeId: number,
+): Promise<void> {
   const file = join(folder, 'restored.snap');
   if ((await withFile(file, 'wx', (handle) => restoredSha256(source, plan, handle))) !== plan.resultSha256) {
     throw new RaftctlError('E_REFUSED', 'this version restores a different state than the plan expects', {
@@ -133,6 +143,7 @@ async function build(plan: RestorePlan & RestoreResult, source: string, folder: 
   await withStore(folder, { nodeId, stateMachine: plan.stateMachine }, async (store) => {
     await store.adopt(plan.clusterId, plan.stateMachine, plan.incarnation.after);
     await installSnapshotFile(store, file);
+    await store.noteFindings({ origin: originOf(plan, planId) });
   });
   await rm(file);
 }

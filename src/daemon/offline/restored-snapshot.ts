@@ -5,10 +5,11 @@ import { RaftctlError } from '../../base/errors.js';
 import { DATA_FORMAT } from '../../base/peer-facts.js';
 import { ConfState } from '../../gen/raft/v1/raft.js';
 import type { BootstrapSpec } from '../../gen/raftctl/v1/cluster.js';
-import type { StateRecord, StateTxn } from '../../node/ports.js';
+import type { PlanOrigin, StateRecord, StateTxn } from '../../node/ports.js';
 import { KeyspacePrefix, scopedTxn } from '../../node/state/keyspace.js';
 import { decodeStoredRecord, restoreRecords } from '../../node/state/offline-records.js';
 import {
+  laterRevision,
   type NamedNode,
   type Plan,
   type RestorePlan,
@@ -16,7 +17,7 @@ import {
   type SnapshotFacts,
 } from '../../recovery/index.js';
 import { skipKvRevisions } from '../../state-machine/index.js';
-import { Table } from '../../state-machine/kv/records.js';
+import { readRevisions, Table } from '../../state-machine/kv/records.js';
 import { readSnapshotFile, rewrittenChunks, verifySnapshotFile } from '../../storage/offline/snapshot-file.js';
 import { SnapshotDecoder, writeSnapshot } from '../../storage/snapshots/snapshot-file.js';
 import { namedNode } from './collect.js';
@@ -90,8 +91,15 @@ export async function restoredSha256(path: string, plan: RestorePlan, output?: F
     ? `incarnation ${incarnation.before} -> ${incarnation.after}`
     : `a new cluster, copied from ${snapshot.clusterId}`;
   const text = `restored from a snapshot of index ${snapshot.index}, taken ${snapshot.createdAt}: ${became}, voters ${start.confState.voters.join(',')}`;
-  const event = { atMs: header.createdMs, text, by, reason, members };
-  const skip = (txn: StateTxn) => skipKvRevisions(scopedTxn(txn, KeyspacePrefix.machine), start.index - snapshot.index);
+  const event = {
+    atMs: header.createdMs,
+    text,
+    by,
+    reason,
+    members,
+    laterRevision: (last: number) => laterRevision(last, plan),
+  };
+  const skip = (txn: StateTxn) => continueKvRevisions(txn, plan);
   const read = readUpgraded(path);
   const skipped = plan.stateMachine === 'kv' ? rewrittenChunks(read, KV_REVISIONS, skip) : read;
   const chunks = rewrittenChunks(skipped, CLUSTER_RECORDS, (txn) => restoreRecords(txn, before, header, event));
@@ -102,6 +110,18 @@ export async function restoredSha256(path: string, plan: RestorePlan, output?: F
   };
   await writeSnapshot({ appendFile }, header, chunks);
   return hash.digest('hex');
+}
+
+/** Moves the key-value store to the revision at which it continues after the plan. */
+export function continueKvRevisions(txn: StateTxn, plan: Plan): void {
+  const store = scopedTxn(txn, KeyspacePrefix.machine);
+  const { revision } = readRevisions(store);
+  skipKvRevisions(store, laterRevision(revision, plan) - revision);
+}
+
+/** The record of a plan in a data directory that has not run yet. */
+export function originOf({ start, incarnation }: Plan, planId: string): PlanOrigin {
+  return { planId, index: start.index, previousIncarnation: incarnation.before, met: [] };
 }
 
 /** Header of the snapshot that a recovered or restored cluster starts from. */

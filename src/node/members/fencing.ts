@@ -95,7 +95,7 @@ export class Fencing {
       this.#save({ copies: [...this.#copies].slice(-copiesMax) });
     }
     // A member that was not dialled since the start may turn out to be of a later incarnation.
-    context.abstains = !hasCluster && (claim !== undefined || transport.links().some((link) => link.isUntried));
+    context.mayBeSuperseded = !hasCluster && (claim !== undefined || transport.links().some((link) => link.isUntried));
     if (hasCluster || claim === undefined || context.ticks - claim.sinceTick < patience) return;
     this.#fenceOff(claim.incarnation);
     transport.setPeers([]);

@@ -30,11 +30,15 @@ export function selfIdentity(
       // A recovery or a restore gives all nodes the same state, however they began.
       return store.bootstrapSpec && store.identity.incarnation === 1 ? describeSets(store.bootstrapSpec) : undefined;
     },
+    planId: store.identity.origin?.planId,
+    get memberAddresses() {
+      return context.members.map((member) => ({ id: member.id, address: member.address }));
+    },
     address,
     version,
     stateMachine: stateMachine.name,
     instance: store.identity.instance,
-    instanceOf: (other) => peers.find(other)?.instance,
+    instanceOf: (other) => peers.find(other)?.instance ?? context.founders.instanceOf(other),
     get wallClockMs() {
       return wallClock();
     },

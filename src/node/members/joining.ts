@@ -88,11 +88,12 @@ function checkBootstrap(spec: BootstrapSpec, nodeId: number, options: NodeOption
   }
   const self = spec.members.find((member) => member.id === selfId);
   if (self === undefined) throw usageError(`node ${selfId} is not among the members of the bootstrap`);
-  const { clusterId, instance } = store.identity;
+  const { clusterId, instance, origin } = store.identity;
   requireInstances([{ ...self, instance }], [self]);
   if (clusterId === '') return 'todo';
   const existing = store.bootstrapSpec;
-  if (existing !== undefined && sameSpec(existing, spec)) {
+  // A recovery or a restore keeps the specification, but not its data directories.
+  if (existing !== undefined && origin === undefined && sameSpec(existing, spec)) {
     requireInstances(spec.members, existing.members);
     return 'done';
   }

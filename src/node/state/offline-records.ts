@@ -15,13 +15,16 @@ import {
   readMembers,
   readTombstones,
 } from './member-records.js';
-import { skipRevisions } from './revision.js';
+import { readRevision, skipRevisions } from './revision.js';
 import { decodeSessionRecord } from './session-records.js';
 
 type NamedNode = Pick<Member, 'id' | 'name' | 'address' | 'zone'>;
-type HistoryNote = Pick<HistoryEvent, 'atMs' | 'text' | 'by' | 'reason'>;
-type Recovery = HistoryNote & { readonly survivors: readonly NamedNode[] };
-type Restore = HistoryNote & { readonly members: readonly NamedNode[] };
+/** What recoveries and restores have in common: their event, and the revision that follows the last one. */
+type Step = Pick<HistoryEvent, 'atMs' | 'text' | 'by' | 'reason'> & {
+  readonly laterRevision: (last: number) => number;
+};
+type Recovery = Step & { readonly survivors: readonly NamedNode[] };
+type Restore = Step & { readonly members: readonly NamedNode[] };
 type Forced = Restore & { readonly cause: 'recovered' | 'restored' };
 
 /** Updates the cluster's records after a recovery. A survivor that the log had removed is added again. */
@@ -31,20 +34,21 @@ export function recoverRecords(txn: StateTxn, before: AppliedMark, after: Applie
   forceConfiguration(txn, before, after, { ...recovery, members, cause: 'recovered' });
 }
 
-/** Updates the cluster's records after a restore. All members have new data directories, which are not known yet. */
+/** Updates the cluster's records after a restore. */
 export function restoreRecords(txn: StateTxn, before: AppliedMark, after: AppliedMark, restore: Restore): void {
   forceConfiguration(txn, before, after, { ...restore, cause: 'restored' });
-  for (const member of readMembers(txn)) putMember(txn, { ...member, instance: undefined });
 }
 
 /** Removes lost members, fails a running change and writes the history. Sessions stay, so retries are recognized. */
 function forceConfiguration(txn: StateTxn, before: AppliedMark, after: AppliedMark, forced: Forced): void {
   const { atMs, text, by, reason, cause } = forced;
   const { index, term, confState } = after;
-  // The lost cluster may have issued more revisions, so the store skips as many numbers as the log does.
-  skipRevisions(txn, index - before.index);
+  const revision = readRevision(txn);
+  skipRevisions(txn, forced.laterRevision(revision) - revision);
   const members = forced.members.map(({ id, name, address, zone }) => Member.create({ id, name, address, zone }));
   applyMembership(txn, { index, before: before.confState, after: confState, context: { members, atMs } });
+  // Each data directory gets a new instance, which is not known yet.
+  for (const member of readMembers(txn)) putMember(txn, { ...member, instance: undefined });
   // Removed voters can no longer return, because their data directories belong to the old incarnation.
   for (const { member } of readTombstones(txn)) if (member !== undefined) forgetInstance(txn, member.id);
   const change = newestChange(txn);

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
 import { DATA_FORMAT, isInstance, type LostEntries } from '../../base/peer-facts.js';
-import type { NodeIdentity, NodeSettings } from '../../node/ports.js';
+import type { NodeIdentity, NodeSettings, PlanOrigin } from '../../node/ports.js';
 import { rebuildHint, requireReadableFormat } from '../damage.js';
 import { readCheckedJson, writeCheckedJson } from './small-files.js';
 
@@ -31,7 +31,7 @@ export async function readIdentity(dataDir: string): Promise<StoredIdentity | un
   // `node reset` cannot be used here: it needs the identity to retire the id.
   return readCheckedJson(path, { hint: rebuildHint('move this directory away') }, (value) => {
     const { formatVersion, nodeId, clusterId, incarnation, stateMachine, createdAt, instance = '' } = value;
-    const { supersededBy, copies, lost, upgradingFrom } = value;
+    const { supersededBy, copies, lost, origin, upgradingFrom } = value;
     if (typeof formatVersion !== 'number') return undefined;
     requireReadableFormat('E_IDENTITY', dataDir, formatVersion);
     if (typeof nodeId !== 'number' || typeof incarnation !== 'number' || typeof clusterId !== 'string')
@@ -40,9 +40,11 @@ export async function readIdentity(dataDir: string): Promise<StoredIdentity | un
     if (typeof instance !== 'string' || (instance !== '' && !isInstance(instance))) return undefined;
     if (supersededBy !== undefined && typeof supersededBy !== 'number') return undefined;
     if ((copies !== undefined && !isNumbers(copies)) || (lost !== undefined && !isLoss(lost))) return undefined;
+    if (origin !== undefined && !isOrigin(origin)) return undefined;
     const older =
       typeof upgradingFrom === 'number' ? { upgradingFrom } : formatVersion < DATA_FORMAT && { formatVersion };
-    return { ...older, nodeId, clusterId, incarnation, stateMachine, createdAt, instance, supersededBy, copies, lost };
+    const findings = { supersededBy, copies, lost, origin };
+    return { ...older, nodeId, clusterId, incarnation, stateMachine, createdAt, instance, ...findings };
   });
 }
 
@@ -54,6 +56,14 @@ function isLoss(value: unknown): value is LostEntries {
   if (typeof value !== 'object' || value === null) return false;
   const { first, last, byOthers }: Partial<Record<keyof LostEntries, unknown>> = value;
   return typeof first === 'number' && typeof last === 'number' && typeof byOthers === 'boolean';
+}
+
+function isOrigin(value: unknown): value is PlanOrigin {
+  const { planId, index, previousIncarnation, met }: Partial<Record<keyof PlanOrigin, unknown>> = Object(value);
+  const isPair = (pair: unknown) => Array.isArray(pair) && typeof pair[0] === 'number' && typeof pair[1] === 'string';
+  return (
+    typeof planId === 'string' && isNumbers([index, previousIncarnation]) && Array.isArray(met) && met.every(isPair)
+  );
 }
 
 /** A new random id of a data directory, 32 hex digits. */
@@ -125,7 +135,7 @@ export function writeRecoveryNote(dataDir: string, note: RecoveryNote): Promise<
   return writeCheckedJson(join(dataDir, RECOVERY_FILE), note);
 }
 
-/** Ids of the nodes whose data was erased from this directory. They must never start again. */
+/** Ids of the nodes whose data was erased from this directory, oldest first. They must never start again. */
 export async function readRetiredIds(dataDir: string): Promise<readonly number[]> {
   const path = join(dataDir, RETIRED_FILE);
   return (await readCheckedJson(path, {}, ({ ids }) => (isNumbers(ids) ? ids : undefined))) ?? [];
@@ -133,7 +143,7 @@ export async function readRetiredIds(dataDir: string): Promise<readonly number[]
 
 /** Adds an id to the retired ones, and flushes the file. */
 export async function retireId(dataDir: string, id: number): Promise<void> {
-  const ids = [...new Set([...(await readRetiredIds(dataDir)), id])].sort((a, b) => a - b);
+  const ids = [...new Set([...(await readRetiredIds(dataDir)), id])];
   await writeCheckedJson(join(dataDir, RETIRED_FILE), { ids });
 }
 

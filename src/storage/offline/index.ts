@@ -1,6 +1,8 @@
 /** Work on the data directory of a stopped node. It has its own entry point, so that a node loads none of it. */
 
 export {
+  newInstance,
+  readIdentity,
   readRecoveryNote,
   readRetiredIds,
   readSettings,

@@ -1,6 +1,6 @@
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
+import { codeOf, messageOf, optional, RaftctlError } from '../../base/errors.js';
 import { DATA_FILE, READERS_FILE } from '../database/environment.js';
 import { prepareFolder } from '../directory/folder.js';
 import {
@@ -15,6 +15,7 @@ import { DirectoryLock, LOCK_FILE } from '../directory/lock.js';
 import { exists, RESTORE_FOLDER, removeAll, syncPath } from '../directory/small-files.js';
 import { removeJournal } from '../journal/journal.js';
 import { SNAPSHOT_FOLDER } from '../snapshots/catalog.js';
+import { readOffline } from './reading.js';
 
 /** A locked directory whose content will be replaced. It is empty or belongs to a stopped node. */
 export class RestoredDirectory {
@@ -43,6 +44,11 @@ export class RestoredDirectory {
       await lock.release();
       throw thrown;
     }
+  }
+
+  /** Whether the log ends at `index`. False if it cannot be read, since a restore may replace a damaged directory. */
+  async endsAt(index: number): Promise<boolean> {
+    return (await optional(readOffline(this.path, ({ stored }) => stored.bounds.lastIndex))) === index;
   }
 
   /** Creates an empty folder for the new content. */
