@@ -120,6 +120,24 @@ export function describeLoss(node: string, { first, last, byOthers }: LostEntrie
   return byOthers ? `only ${node} has ${entries}, which the cluster has lost` : `${node} has lost ${entries}`;
 }
 
+/** The remedy for a loss in a few words. The node may have the last copy of the entries. */
+export function lossRemedy({ byOthers }: LostEntries): string {
+  return byOthers ? 'copy its data directory, then replace it' : 'replace it';
+}
+
+/** The commands of `lossRemedy`, in order. */
+export function lossCommands(id: number, { byOthers }: LostEntries): string[] {
+  return [
+    ...(byOthers ? ['stop it, and there: raftctl offline copy --data-dir DIR --out COPY'] : []),
+    replaceCommand(id),
+  ];
+}
+
+/** `lossCommands` in one line. */
+export function lossHint(id: number, lost: LostEntries): string {
+  return lossCommands(id, lost).join('; then ');
+}
+
 /** The last words of the error for a new node without an address. Do not change them: older clients match them. */
 export const noKnownAddress = 'no known address';
 

@@ -1,4 +1,4 @@
-import { describeLoss, type LostEntries, replaceCommand } from './peer-facts.js';
+import { describeLoss, type LostEntries, lossHint } from './peer-facts.js';
 
 /** The fields of a `NodeStatus` that decide whether the node is ready. */
 interface Status {
@@ -37,7 +37,7 @@ export function whyNotReady(status: Status): string[] {
   return [
     ...(clusterId === '' ? ['it belongs to no cluster yet'] : []),
     ...(clusterId !== '' && status.role === roleNone ? ['it is not a member'] : []),
-    ...(lost === undefined ? [] : [`${describeLoss('it', lost)}: ${replaceCommand(id)}`]),
+    ...(lost === undefined ? [] : [`${describeLoss('it', lost)}: ${lossHint(id, lost)}`]),
     ...(clusterId !== '' && leader === 0 && lost === undefined ? ['it knows no leader'] : []),
     ...(drained ? ['it is drained'] : []),
     ...(status.diskStalledMs ? ['its disk completes no flush'] : []),

@@ -1,7 +1,7 @@
 import { isDialable } from '../base/address.js';
 import { likeliestClocks, steadiestClock, ZERO_CLOCK } from '../base/clock-skew.js';
 import { RaftctlError } from '../base/errors.js';
-import { describeLoss, foundClusterHint, replaceCommand } from '../base/peer-facts.js';
+import { describeLoss, foundClusterHint, lossHint } from '../base/peer-facts.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import type { LostEntries } from '../gen/raftctl/v1/cluster.js';
 import type { LeaderPreference } from '../gen/raftctl/v1/control.js';
@@ -10,6 +10,7 @@ import type { PeerDistance } from '../gen/raftctl/v1/transport.js';
 import { voterSets } from '../membership/tolerance.js';
 import type { RawNode } from '../raft/raw-node.js';
 import { SpaceWatch } from './health/disk-space.js';
+import { Founders } from './health/founders.js';
 import { PeerProgresses, type SnapshotTransfer } from './health/peer-progress.js';
 import { QuorumWatch } from './health/quorum.js';
 import { StallWatch } from './health/stalls.js';
@@ -17,7 +18,6 @@ import { RunningCalls, Workload } from './health/workload.js';
 import { AppendBatcher } from './loop/append-batcher.js';
 import { Conditions, type WaitLimits } from './loop/conditions.js';
 import { newCore } from './loop/core.js';
-import { Founders } from './members/founders.js';
 import { electionTimeoutMs, type NodeOptions, type Timing } from './options.js';
 import type { AppliedMark, LinkStatus } from './ports.js';
 import { eventsAfter } from './state/history-records.js';
@@ -237,7 +237,7 @@ export class NodeContext {
     const { id } = this.options;
     if (this.lost !== undefined) {
       const message = `${describeLoss(`node ${id}`, this.lost)}: it is out of service`;
-      return new RaftctlError('E_STOPPED', message, { retryable: true, hint: `replace it: ${replaceCommand(id)}` });
+      return new RaftctlError('E_STOPPED', message, { retryable: true, hint: lossHint(id, this.lost) });
     }
     if (this.supersededBy !== undefined) {
       const message = `node ${id} is fenced off: the cluster is at incarnation ${this.supersededBy} without it`;

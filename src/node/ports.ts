@@ -318,7 +318,7 @@ export interface PeerIdentity {
   /** As in `PlanOrigin`. */
   readonly planId?: string | undefined;
   /** The addresses of the members of the applied configuration, by id. */
-  readonly memberAddresses?: PeerAddress[];
+  memberAddresses?(): PeerAddress[];
   readonly address: string;
   readonly version: string;
   readonly stateMachine: string;

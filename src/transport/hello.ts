@@ -6,6 +6,7 @@ import {
   describeLoss,
   formatMismatch,
   type LostEntries,
+  lossRemedy,
   otherInstance,
   sameReleaseHint,
 } from '../base/peer-facts.js';
@@ -65,7 +66,7 @@ export function makeHello(identity: PeerIdentity, to: number, told?: ToldCommit)
     // The id may have been given to another node since.
     hearerCommitted: told !== undefined && told.instance === hearerInstance ? told : undefined,
     answersProbes: true,
-    members: identity.memberAddresses ?? [],
+    members: identity.memberAddresses?.() ?? [],
     planId: identity.planId,
   };
 }
@@ -267,5 +268,5 @@ function checkFresh(hello: PeerHello, identity: PeerIdentity): Refusal | undefin
 /** Refuses if this node knows that it has lost entries, or if the sender remembers a commit that it lacks. */
 function checkLoss({ hearerInstance, hearerCommitted }: PeerHello, identity: PeerIdentity): Refusal | undefined {
   const lost = identity.lost?.(hearerInstance === fingerprintOf(identity.instance) ? hearerCommitted : undefined);
-  return lost && { ...refused(`${describeLoss(`node ${identity.nodeId}`, lost)}: replace it`), lost };
+  return lost && { ...refused(`${describeLoss(`node ${identity.nodeId}`, lost)}: ${lossRemedy(lost)}`), lost };
 }

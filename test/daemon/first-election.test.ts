@@ -16,7 +16,9 @@ let nodes: Map<number, Daemon>;
 
 const node = (id: number) => nodes.get(id) as Daemon;
 const dataDirOf = (id: number) => join(daemons.folder, `n${id}`);
-const origin = () => ({ by: 'op', reason: '', createdAt: new Date().toISOString() });
+let plans = 0;
+/** Each plan has its own second, as with the commands. */
+const origin = () => ({ by: 'op', reason: '', createdAt: new Date(Date.now() + 1000 * plans++).toISOString() });
 const stop = (...ids: number[]) => Promise.all(ids.map((id) => node(id).stop()));
 const write = (key: string, ...ids: number[]) => daemons.writeOnLeader(ids.map(node), key);
 

@@ -36,7 +36,7 @@ describe('a voter that comes back with an older copy of its disk', () => {
     await expect(propose(cluster.at(3))).rejects.toMatchObject({
       code: 'E_STOPPED',
       message: `node 3 has lost entries ${lost.first} to ${lost.last}: it is out of service`,
-      hint: 'replace it: raftctl member replace 3 --with HOST:PORT',
+      hint: 'raftctl member replace 3 --with HOST:PORT',
     });
     expect((await cluster.onLeader(propose)).index).toBeGreaterThan(end);
   });

@@ -45,7 +45,7 @@ describe('a restore', () => {
     expect(plan.start.index).toBeGreaterThan(facts.index + 1_000_000_000);
   });
 
-  test('starts higher than every earlier plan, whichever snapshot it has', () => {
+  test('starts higher than every earlier plan, whichever snapshot it has', async () => {
     const step = fc.record({ waitMs: fc.integer({ min: 1000, max: 1e9 }), pick: fc.nat(), writes: fc.nat(1000) });
     const property = fc.property(fc.array(step, { maxLength: 8 }), (steps) => {
       const saved = [
@@ -67,7 +67,7 @@ describe('a restore', () => {
         saved.push({ ...facts, createdAt, incarnation, index: index + writes, revision: used.number });
       }
     });
-    fc.assert(property, { seed: 1 });
+    await fc.assert(property, { seed: 1 });
   });
 
   test('starts above its snapshot and the latest incarnation, even if their clock was ahead', () => {

@@ -24,7 +24,7 @@ import type { Told } from './run.js';
 
 const bytes = (base64: string) => Buffer.from(base64, 'base64');
 const identityIn = (dataDir: string) => JSON.parse(readFileSync(join(dataDir, 'identity.json'), 'utf8'));
-const note = { by: 'op', reason: 'test', createdAt: '2026-02-01T00:00:00.000Z' };
+const note = { by: 'op', reason: 'test', createdAt: new Date().toISOString(), acceptedRisks: ['wrong-clock'] };
 const planId = 'c0ffee'.padEnd(64, '0');
 
 /** Unpacks a cluster that run.ts has recorded. */

@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import { describeLoss, replaceCommand } from '../../base/peer-facts.js';
+import { describeLoss, lossHint } from '../../base/peer-facts.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
 import type { Client, ClusterView, GetLogInfoResponse, NodeStatus, SnapshotInfo } from '../../client/index.js';
 import { roleName } from '../../client/wire-names.js';
@@ -77,7 +77,7 @@ async function nodeDetailText(data: ReturnType<typeof toNodeDetailData>, options
   facts.push(['MACHINE', data.stateMachine], ['VERSION', `${data.version}   up ${formatDuration(data.uptimeMs)}`]);
   const restriction = restrictionText(data);
   if (restriction) facts.push(['SERVICE', restriction]);
-  if (data.lost) facts.push(['LOST', `${describeLoss(data.name, data.lost)}: ${replaceCommand(data.id)}`]);
+  if (data.lost) facts.push(['LOST', `${describeLoss(data.name, data.lost)}: ${lossHint(data.id, data.lost)}`]);
   if (storage) {
     const used = `${formatBytes(storage.dbBytes)} of ${formatBytes(storage.mapBytes)} map`;
     facts.push([

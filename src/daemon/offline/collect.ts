@@ -1,7 +1,7 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { type Entry, EntryType } from '../../gen/raft/v1/raft.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
-import { awaitedVoters } from '../../node/members/founders.js';
+import { awaitedVoters } from '../../node/health/founders.js';
 import { readPreference } from '../../node/state/leader-preference.js';
 import { readMembers } from '../../node/state/member-records.js';
 import {

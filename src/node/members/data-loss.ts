@@ -1,5 +1,5 @@
 import { messageOf } from '../../base/errors.js';
-import { describeLoss, replaceCommand } from '../../base/peer-facts.js';
+import { describeLoss, lossHint } from '../../base/peer-facts.js';
 import type { LostEntries } from '../../gen/raftctl/v1/cluster.js';
 import type { EntryId } from '../../gen/raftctl/v1/transport.js';
 import { CommitConflictError, LostEntriesError } from '../../raft/errors.js';
@@ -29,7 +29,7 @@ export function haltIfLost(context: NodeContext, lost = context.options.store.id
   transport.setPeers([]);
   logger.error('this node has lost entries, or the cluster has: it is out of service', {
     what: describeLoss(`node ${id}`, lost),
-    hint: `replace it: ${replaceCommand(id)}`,
+    hint: lossHint(id, lost),
   });
   return true;
 }

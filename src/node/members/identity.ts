@@ -31,9 +31,7 @@ export function selfIdentity(
       return store.bootstrapSpec && store.identity.incarnation === 1 ? describeSets(store.bootstrapSpec) : undefined;
     },
     planId: store.identity.origin?.planId,
-    get memberAddresses() {
-      return context.members.map((member) => ({ id: member.id, address: member.address }));
-    },
+    memberAddresses: () => context.members.map((member) => ({ id: member.id, address: member.address })),
     address,
     version,
     stateMachine: stateMachine.name,
@@ -67,9 +65,7 @@ export function selfIdentity(
       return context.space.level;
     },
     get committed() {
-      const { raftLog } = context.core.raft;
-      const index = Math.min(raftLog.committed, raftLog.persisted);
-      return index === 0 ? undefined : { index, term: raftLog.term(index) ?? 0 };
+      return committedOnDisk(context);
     },
     lost: (remembered) => context.lost ?? lossShownBy(context, remembered),
     get distances() {
@@ -80,6 +76,12 @@ export function selfIdentity(
       return updates.hasMoved;
     },
   };
+}
+
+function committedOnDisk({ core }: NodeContext): PeerIdentity['committed'] {
+  const { raftLog } = core.raft;
+  const index = Math.min(raftLog.committed, raftLog.persisted);
+  return index === 0 ? undefined : { index, term: raftLog.term(index) ?? 0 };
 }
 
 /** Peers compare this text, so it must stay the same in all versions. */

@@ -118,13 +118,17 @@ export class MemberUpdates {
   }
 }
 
-/** The command that records a member's data directory, once that member has acknowledged part of the log. */
+/**
+ * The command that records a member's data directory, once that member has acknowledged part of the log.
+ * The voters of a recovery or a restore are recorded at once, because some may wait to learn of each other.
+ */
 export function unrecordedInstance(context: NodeContext): Control | undefined {
   const { id: self, store } = context.options;
   for (const { id } of context.members.filter(({ instance }) => instance === undefined)) {
     const link = context.linkTo(id);
-    const instance = id === self ? store.identity.instance : link?.connected && link.instance;
-    if (instance && context.matchOf(id) > 0) return { $case: 'recordInstance', value: { id, instance } };
+    const present = id === self ? store.identity.instance : link?.connected && link.instance;
+    const instance = context.founders.instanceOf(id) ?? (context.matchOf(id) > 0 && present);
+    if (instance) return { $case: 'recordInstance', value: { id, instance } };
   }
   return undefined;
 }
