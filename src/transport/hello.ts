@@ -241,7 +241,7 @@ function checkMember({ from, configIndex }: PeerHello, identity: PeerIdentity): 
     return { ...denied(reason), removedAsOf: identity.configIndex };
   }
   if (identity.clusterId === '' && identity.seedClusterId === undefined) {
-    return denied(`node ${identity.nodeId} has not reached its cluster yet: its --join must name a running member`);
+    return denied(`node ${identity.nodeId} has not reached its cluster yet: it waits for an answer from its --join`);
   }
   return denied(
     `node ${from} is not a member as far as node ${identity.nodeId} knows, and no member has told it otherwise: ` +

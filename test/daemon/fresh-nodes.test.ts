@@ -164,23 +164,18 @@ describe('if the only seed is gone', () => {
     await daemons.until(spare, (status) => status.foundClusterAt[0] !== seed.address);
   });
 
-  test('a new node is refused, and an unchecked change says why it waits', async () => {
+  test('the members still reach a new learner', async () => {
     const [seed, ...others] = members;
     await seed.stop();
     const fresh = await daemons.start(4, { join: [seed.address] });
-    const client = clientOf(...others);
-    const peers = [{ id: 4, name: 'n4', address: fresh.address, addedIndex: 0 }];
-    await expect(client.checkJoiners(peers)).rejects.toMatchObject({
-      code: 'E_REFUSED',
-      facts: [expect.any(String), `${seed.address}: connection refused`],
-      hint: `restart node 4 with --join ${others.map(({ address }) => address).join(',')}`,
-    });
+    await daemons.until(fresh, ({ joinError }) => joinError !== undefined);
     await expect(clientOf(fresh).view()).rejects.toMatchObject({ hint: expect.stringContaining('--join') });
 
-    const unchecked = ChangeMembersRequest.fromPartial({ requestId: 'swap', peers, voters: { ids: [2, 3, 4] } });
-    const reason = 'refused: node 4 has not reached its cluster';
-    for await (const { text } of client.changeMembers(unchecked)) if (text.includes(reason)) break;
-    expect((await client.changes.get('swap')).advice[0]).toContain(`n4 at ${fresh.address} ${reason}`);
+    const client = clientOf(...others);
+    const peers = [{ id: 4, name: 'n4', address: fresh.address, addedIndex: 0 }];
+    const request = ChangeMembersRequest.fromPartial({ requestId: 'add', peers, learners: { ids: [4] } });
+    await Array.fromAsync(client.changeMembers(request));
+    await daemons.until(fresh, ({ members: known }) => known.length === 4);
   });
 });
 

@@ -14,7 +14,7 @@ import { RawNode } from '../../src/raft/raw-node.js';
 /** The peers known to a node that has applied a configuration with these members at index 5. */
 function knowing(
   ids: readonly number[],
-  { seeds = [] as string[], addedInLog = [] as readonly number[] } = {},
+  { seeds = [] as string[], addedInLog = [] as readonly number[], joinError = undefined as string | undefined } = {},
 ): KnownPeers {
   const storage = MemStorage.withConfState({ voters: ids.length > 0 ? [...ids] : [1] });
   storage.append(
@@ -27,7 +27,7 @@ function knowing(
   return new KnownPeers({
     members,
     memberById: (id) => members.find((member) => member.id === id),
-    ...{ applied: { configIndex: 5 }, options: { seeds } },
+    ...{ applied: { configIndex: 5 }, options: { seeds }, joinError },
     core: new RawNode(defaultConfig(1, seededRandom(1), silentLogger), storage),
   });
 }
@@ -35,6 +35,13 @@ function knowing(
 const told = (configIndex: number, ...ids: number[]): PeerMembers => ({
   configIndex,
   members: ids.map((id) => ({ id, instance: `told ${id}` })),
+});
+
+test('a fresh node whose seeds have failed can be reached, until a seed names the members', () => {
+  const peers = knowing([], { seeds: ['10.0.0.9:7400'], joinError: 'connection refused' });
+  expect(peers.isKnown(2)).toBe(true);
+  peers.hearAtSeed(told(9, 1));
+  expect([1, 2].map((id) => peers.isKnown(id))).toEqual([true, false]);
 });
 
 describe('a node accepts as members', () => {

@@ -12,7 +12,7 @@ import type { AppliedMark } from '../ports.js';
 /** Bytes of log entries that are read at a time. */
 const pageBytes = 1024 * 1024;
 
-interface OwnRecords extends Pick<NodeContext, 'members' | 'memberById'> {
+interface OwnRecords extends Pick<NodeContext, 'members' | 'memberById' | 'joinError'> {
   readonly applied: Pick<AppliedMark, 'configIndex'>;
   readonly core: Pick<RawNode, 'raft'>;
   readonly options: Pick<NodeOptions, 'seeds'>;
@@ -26,7 +26,7 @@ interface OwnRecords extends Pick<NodeContext, 'members' | 'memberById'> {
  *  2. an unapplied change in its log;
  *  3. a later configuration reported by a known member, or by a seed node (`--join`).
  *
- * A fresh node without seeds accepts every peer.
+ * A fresh node without seeds accepts every peer. Seeds that have failed count as none, or the node would never get data.
  */
 export class KnownPeers {
   /** The last report of each member. */
@@ -51,8 +51,7 @@ export class KnownPeers {
 
   /** Whether `id` is a member, as far as this node can tell. */
   isKnown(id: number): boolean {
-    const { members, options } = this.context;
-    if (members.length === 0 && !options.seeds?.length) return true;
+    if (this.context.members.length === 0 && !this.#hasSeeds) return true;
     return this.find(id) !== undefined || this.#isInLog(id);
   }
 
@@ -61,6 +60,12 @@ export class KnownPeers {
     const own = this.context.memberById(id);
     const reported = this.#newest()?.members.find((member) => member.id === id);
     return reported === undefined ? own : { id, instance: reported.instance ?? own?.instance };
+  }
+
+  /** Whether a seed has named the members, or may still do so in its first attempt. */
+  get #hasSeeds(): boolean {
+    const { options, joinError } = this.context;
+    return this.#reportedBySeed !== undefined || (!!options.seeds?.length && joinError === undefined);
   }
 
   /** The newest reported configuration, if it is later than this node's own. */
