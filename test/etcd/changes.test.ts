@@ -189,7 +189,8 @@ describeWithEtcd('changes of the members of etcd', () => {
       const before = await etcd.memberList();
       const [old, [witness = '', victim = '']] = [await etcd.leader(), await etcd.followers()];
       const expectWrites = startWriter(etcd, witness, test);
-      const line = `replace ${old} --with ${old}=${etcd.member(old).peerUrl} --yes`;
+      const id = (await etcd.memberList()).find(({ name }) => name === old)?.id;
+      const line = `replace ${id} --with ${old}=${etcd.member(old).peerUrl} --yes`;
       await etcd.kill(old);
       // The state after a command that was killed after its first step. The smaller cluster runs all steps.
       if (members === 5) {

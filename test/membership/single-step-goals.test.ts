@@ -147,3 +147,11 @@ describe('a change in single steps', () => {
     expect(calls).toEqual(['transfer 1b', 'add https://d:2380', 'transfer 1b', 'promote 1d', 'remove 1a']);
   });
 });
+
+it('an unattended replacement in place needs the id of a dead voter, which may be the new one', () => {
+  const unattended = (old: string): StepRequest => ({ verb: 'replace', old, joiner: 'c=c:2380', isUnattended: true });
+  const hint = 'if it is the old one: raftctl member replace 1c --with c=https://c:2380';
+  expect(() => planOf(unattended('c'), 'a b c!')).toThrow(expect.objectContaining({ code: 'E_USAGE', hint }));
+  expect(planOf(unattended('1c'), 'a b c!').steps).toHaveLength(3);
+  expect(planOf(unattended('c'), 'a b c').steps).toEqual([]);
+});

@@ -51,10 +51,18 @@ export type Goal = readonly GoalMember[];
 /** A change as it was typed. Members are names or ids. New members are `NAME=URL`. */
 export type StepRequest =
   | { readonly verb: 'add'; readonly joiner: string; readonly role: Role }
-  | { readonly verb: 'replace'; readonly old: string; readonly joiner: string }
+  | ReplaceRequest
   | { readonly verb: 'promote'; readonly members: readonly string[] }
   | { readonly verb: 'remove'; readonly members: readonly string[]; readonly ignoreMissing: boolean }
   | SetsRequest;
+
+interface ReplaceRequest {
+  readonly verb: 'replace';
+  readonly old: string;
+  readonly joiner: string;
+  /** The change runs without a person who confirms its plan. */
+  readonly isUnattended?: boolean;
+}
 
 interface SetsRequest {
   readonly verb: 'change';
@@ -103,7 +111,7 @@ function changedMembers(request: StepRequest, roster: Roster, assume: (message: 
     case 'remove':
       return removal(request.members, request.ignoreMissing, roster, assume);
     case 'replace':
-      return replacement(request.old, request.joiner, roster, assume);
+      return replacement(request, roster, assume);
     case 'change':
       return completeSets(request, roster);
   }
@@ -121,7 +129,8 @@ function removal(words: readonly string[], ignoreMissing: boolean, roster: Roste
   return found.map((member) => becomes(member, null));
 }
 
-function replacement(word: string, text: string, roster: Roster, assume: (message: string) => void): GoalMember[] {
+function replacement(request: ReplaceRequest, roster: Roster, assume: (message: string) => void): GoalMember[] {
+  const { old: word, joiner: text } = request;
   const { name, peerUrl } = parseJoiner(text, roster);
   const old = findMember(word, roster.members);
   if (old === undefined) {
@@ -136,17 +145,20 @@ function replacement(word: string, text: string, roster: Roster, assume: (messag
   }
   // The successor may have the name of the old member. Then only a dead voter can still be the old one.
   const isInPlace = word === old.name && (name ?? word) === word && old.peerUrls.includes(peerUrl);
+  const hint = `if it is the old one: raftctl member replace ${old.id} --with ${word}=${peerUrl}`;
   if (isInPlace && (old.isLive || old.role === 'learner')) {
     if (old.role === 'voter' && (old.lag === Infinity || roster.hasDiverged)) {
-      const hint = `if it is the old one: raftctl member replace ${old.id} --with ${word}=${peerUrl}`;
       throw usageError(`${word} runs and may be faulty, so it is not taken to be the new member`, hint);
     }
     assume(`${word} at ${peerUrl} is taken to be the new member. To replace it, give its id, ${old.id}`);
     return [joinerOf(text, 'voter', roster)];
   }
+  if (isInPlace && request.isUnattended) {
+    throw usageError(`${word} is down, and may be the new member of an earlier run: with --yes, give its id`, hint);
+  }
   if (old.role === 'learner') {
-    const hint = `raftctl member remove ${old.id}, and then add the new member`;
-    throw usageError(`${word} is a learner, and only voters are replaced in this cluster`, hint);
+    const advice = `raftctl member remove ${old.id}, and then add the new member`;
+    throw usageError(`${word} is a learner, and only voters are replaced in this cluster`, advice);
   }
   return [becomes(old, null), joinerOf(text, 'voter', roster, [old])];
 }

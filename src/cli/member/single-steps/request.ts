@@ -32,11 +32,12 @@ export function typedRequest(verb: StepRequest['verb'], tokens: Tokens): StepReq
     if (name !== undefined && joiner.includes('=')) throw usageError('give the name once: NAME=URL, or --name');
     return name === undefined ? joiner : `${name}=${joiner}`;
   };
+  const isUnattended = value('yes') !== undefined && value('dry-run') === undefined;
   switch (verb) {
     case 'add':
       return { verb, joiner: named(members[0]), role: value('voter') === undefined ? 'learner' : 'voter' };
     case 'replace':
-      return { verb, old: members[0] ?? '', joiner: named(value('with')) };
+      return { verb, old: members[0] ?? '', joiner: named(value('with')), isUnattended };
     case 'change':
       return { verb, voters: list('voters'), learners: list('learners'), joiners: typedValues(tokens, 'peer') };
     case 'remove':
