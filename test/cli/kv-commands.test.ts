@@ -1,8 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { parseTxn } from '../../src/cli/kv/txn-input.js';
-import { pairsTable } from '../../src/cli/kv/values.js';
+import { keyNames, pairsTable } from '../../src/cli/kv/values.js';
+import { createClient } from '../../src/client/index.js';
 import { StoreClient } from '../../src/client/store/store-client.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
@@ -150,6 +151,20 @@ test('a list of names has the keys of all pages', async () => {
   const names = async (...flags: string[]) => (await kv('list', '--prefix', 'large/', '-q', ...flags)).stdout;
   expect(await names()).toBe('large/a\nlarge/b\nlarge/c\nlarge/d\nlarge/e\n');
   expect(await names('--limit', '3')).toBe('large/a\nlarge/b\nlarge/c\n');
+});
+
+test('a list of names shows one revision, although a key moves between its pages', async () => {
+  for (const key of ['a', 'b', 'c']) await kv('put', `moving/${key}`, `@${fileWith('x'.repeat(600_000))}`);
+  const client = createClient({ endpoints: [node.address] });
+  onTestFinished(() => client.close());
+  const list = client.kv.list.bind(client.kv);
+  vi.spyOn(client.kv, 'list').mockImplementationOnce(async (query) => {
+    const page = await list(query);
+    await client.kv.put('moving/0', 'x');
+    await client.kv.delete('moving/c');
+    return page;
+  });
+  expect(await keyNames(client.kv, { prefix: 'moving/' })).toEqual(['key/moving/a', 'key/moving/b', 'key/moving/c']);
 });
 
 test('a key whose invalid bytes Node has replaced is refused', async () => {

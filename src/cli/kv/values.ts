@@ -76,15 +76,15 @@ export function keyText({ key, rawKey }: PlainPair): string {
 
 type Kv = Client['kv'];
 
-/** The names of the keys of all pages. With `-q`, a script would not notice that a list is cut. */
+/** The names of the keys of all pages, at one revision. With `-q`, a script would not notice that a list is cut. */
 export async function keyNames(kv: Kv, query: Parameters<Kv['list']>[0], limit = Infinity): Promise<string[]> {
   const names: string[] = [];
   for (let page = query; ;) {
-    const { pairs, more } = await kv.list({ ...page, limit: Math.min(limit - names.length, KV_LIST_LIMIT_MAX) });
+    const { pairs, more, revision } = await kv.list({ ...page, limit: Math.min(limit - names.length, KV_LIST_LIMIT_MAX) });
     names.push(...pairs.map((pair) => `key/${keyText(pair)}`));
     const last = pairs.at(-1);
     if (!more || last === undefined || names.length >= limit) return names;
-    page = { ...query, after: last.rawKey ?? last.key };
+    page = { ...query, after: last.rawKey ?? last.key, revision };
   }
 }
 
