@@ -2,10 +2,8 @@ import { Args, Flags } from '@oclif/core';
 import { RaftctlError } from '../../src/base/errors.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { safeJson } from '../../src/cli/command/documents.js';
-import { refuseEtcdFile } from '../../src/cli/snapshot/check.js';
-import { collectDifferences, differenceLine, diffSummary } from '../../src/cli/snapshot/diff.js';
+import { collectDifferences, differenceLine, diffSummary, nameText } from '../../src/cli/snapshot/diff.js';
 import { LineWriter } from '../../src/cli/terminal/interrupted.js';
-import { escapeControl } from '../../src/cli/terminal/style.js';
 
 export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   static override summary = 'compare two snapshot files, key by key';
@@ -17,8 +15,8 @@ export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
     'raftctl snapshot diff monday.snap tuesday.snap -o ndjson | jq -r \'select(.change == "removed") | .name\'',
   ];
   static override args = {
-    before: Args.string({ description: 'the older snapshot file', required: true }),
-    after: Args.string({ description: 'the newer snapshot file', required: true }),
+    before: Args.string({ description: 'the older snapshot file, or - for standard input', required: true }),
+    after: Args.string({ description: 'the newer snapshot file, or -', required: true }),
   };
   static override flags = {
     'detailed-exitcode': Flags.boolean({ description: 'exit with 13 if there are differences' }),
@@ -26,15 +24,14 @@ export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   static override kind = 'SnapshotDiff';
 
   async execute() {
-    for (const file of [this.args.before, this.args.after]) await refuseEtcdFile(file, 'status');
     const { diffSnapshots } = await import('../../src/daemon/offline/snapshot-files.js');
     const { before, after } = this.args;
     const lines = new LineWriter();
     const data = await collectDifferences({ before, after }, diffSnapshots(before, after), async (difference) => {
       if (this.format === 'ndjson') await lines.write(safeJson(JSON.stringify(difference)));
       if (this.format === 'table' || this.wide) await lines.write(differenceLine(difference));
-      if (this.format === 'name') await lines.write(escapeControl(`${difference.type}/${difference.name}`));
-      if (this.format === 'quiet') await lines.write(escapeControl(difference.name));
+      if (this.format === 'name') await lines.write(`${difference.type}/${nameText(difference)}`);
+      if (this.format === 'quiet') await lines.write(nameText(difference));
     });
     if (!data.same && this.flags['detailed-exitcode']) {
       this.answer(new RaftctlError('E_DIFFERS', `${before} and ${after} differ`));

@@ -1,9 +1,7 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { numberFlag } from '../../src/cli/command/flags.js';
-import { refuseEtcdFile } from '../../src/cli/snapshot/check.js';
 import { inspectionOutput } from '../../src/cli/snapshot/contents.js';
-import { fileSha256 } from '../../src/cli/snapshot/save.js';
 
 export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect> {
   static override summary = 'summarize a snapshot file';
@@ -14,17 +12,18 @@ export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect>
     'raftctl snapshot inspect prod.snap --depth 2',
     "raftctl snapshot inspect prod.snap --json | jq '.data.groups[] | select(.bytes > 1000000)'",
   ];
-  static override args = { file: Args.string({ description: 'snapshot file', required: true }) };
+  static override args = {
+    file: Args.string({ description: 'snapshot file, or - for standard input', required: true }),
+  };
   static override flags = {
     depth: numberFlag({ description: 'group keys by their first N slash-separated parts', max: 16, default: 1 }),
   };
   static override kind = 'SnapshotInspection';
 
   async execute() {
-    await refuseEtcdFile(this.args.file, 'status');
     const { inspectSnapshot } = await import('../../src/daemon/offline/snapshot-files.js');
     const { file } = this.args;
     const inspected = await inspectSnapshot(file, this.flags.depth);
-    return inspectionOutput(file, await fileSha256(file), inspected, this.tableOptions);
+    return inspectionOutput(file, inspected, this.tableOptions);
   }
 }

@@ -8,6 +8,7 @@
  *     fair-share, quiet-log, file-access   protection against untrusted callers and local users
  *     peer-facts, readiness                features, data directory, lost entries and readiness of a node
  *     limits, words, shell-word            thresholds and wording that nodes, planners and commands share
+ *     pasted-text                          characters that a paste puts into a file
  *     logger, random                       injected dependencies
  *     renewed-map, until-aborted           helpers for maps and promises
  *

@@ -1,4 +1,13 @@
-import { closeSync, constants, createReadStream, fstatSync, openSync, readSync, type Stats } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  createReadStream,
+  fstatSync,
+  openSync,
+  type ReadStream,
+  readSync,
+  type Stats,
+} from 'node:fs';
 import { Socket } from 'node:net';
 import { codeOf, RaftctlError, reasonOf, refusePemAsPath, usageError } from '../base/errors.js';
 import { formatBytes } from '../base/words.js';
@@ -74,11 +83,20 @@ function openFile(path: string, check: AccessCheck | undefined): AsyncIterable<B
   try {
     const stats = fstatSync(fd);
     check?.(stats);
-    if (!stats.isFIFO()) return createReadStream(path, { fd, highWaterMark: CHUNK_BYTES });
+    if (!stats.isFIFO()) return fileParts(createReadStream(path, { fd, highWaterMark: CHUNK_BYTES }));
     return pipeParts(fd, firstOf(fd));
   } catch (thrown) {
     closeSync(fd);
     throw thrown;
+  }
+}
+
+async function* fileParts(file: ReadStream): AsyncGenerator<Buffer> {
+  const closed = new Promise<void>((resolve) => file.once('close', resolve));
+  try {
+    yield* file;
+  } finally {
+    await closed;
   }
 }
 

@@ -26,6 +26,7 @@ export function sealDocument<Kind extends keyof Documents>(kind: Kind, content: 
 export function openDocument<Kind extends keyof Documents>(kind: Kind, text: string, name: string): Sealed<Kind> {
   const unusable = (reason: string) => new RaftctlError('E_USAGE', `${name} cannot be used: ${reason}`);
   const value = parse(text);
+  if (value === undefined) throw unusable('it is truncated, or not JSON');
   const { sha256, ...body } = { ...(typeof value === 'object' ? value : {}) } as Readonly<Record<string, unknown>>;
   if (typeof body['kind'] !== 'string') throw unusable('it is not a recovery or restore file');
   if (body['kind'] !== kind) throw unusable(`it holds a ${body['kind']}, not a ${kind}`);

@@ -5,6 +5,7 @@ import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { readToken } from '../../src/cli/command/credential-files.js';
 import { findContext } from '../../src/cli/files/contexts.js';
 import { toSavedPlan } from '../../src/cli/health/saved-plan.js';
 import { parseTxn } from '../../src/cli/kv/txn-input.js';
@@ -105,6 +106,11 @@ describe('-', () => {
     expect((await readSpec(pipeIn(members))).voters).toMatchObject([{ id: 1, name: 'n1' }]);
   });
 
+  test('may hold a token, for each connection of the command', async () => {
+    const path = pipeIn('\ufeffsecret\r\n');
+    expect([await readToken(path), await readToken(path)]).toEqual(['secret', 'secret']);
+  });
+
   test('is read only once', async () => {
     const { exitCode, stderr } = await run('recover:plan', '% % --lost 2 --dry-run', pipeIn(facts));
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining('standard input can be read only once')]);
@@ -125,6 +131,7 @@ describe('a member file', () => {
 
   test.each([
     ['quoted numbers', members.replace(/ (\d)$/gm, ' "$1"')],
+    ['carriage returns as line ends', `# prod\n${members}`.replaceAll('\n', '\r')],
     ['document markers', `---\n${members}---\n`],
     ['a byte order mark and CRLF', `\ufeff${members.replaceAll('\n', '\r\n')}`],
     ['pasted characters in a comment', `# \u201cprod\u201d\u00a0[[[\n${members}`],

@@ -17,7 +17,6 @@ import {
   restoreConfirmedBy,
   restorePlanText,
 } from '../../../src/cli/recovery/restore.js';
-import { refuseEtcdFile } from '../../../src/cli/snapshot/check.js';
 import { planRestore, sealDocument, WRONG_CLOCK } from '../../../src/recovery/index.js';
 
 export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRestorePlan> {
@@ -59,7 +58,6 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
   }
 
   async execute() {
-    await refuseEtcdFile(this.args.snapshot, 'restore');
     const { restoredSha256 } = await import('../../../src/daemon/offline/snapshot-files.js');
     const { peer: voters, learner: learners, name, reason, 'same-cluster': isSame } = this.flags;
     const { snapshot } = this.args;

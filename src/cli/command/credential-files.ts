@@ -1,11 +1,12 @@
-import type { Stats } from 'node:fs';
+import { type Stats, statSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { isOpenSecret, refuseOpenFile } from '../../base/file-access.js';
+import { strayFacts } from '../../base/pasted-text.js';
 import type { TlsOptions } from '../../client/index.js';
 import { certificatesIn, checkCertifiedKey } from '../../credentials/index.js';
-import { readInputFile } from '../../input/read-input.js';
+import { inputName, readInputFile, STANDARD_INPUT } from '../../input/read-input.js';
 import { decodeText } from '../files/read-file.js';
 import { type credentialFlags, tlsFlags } from './flags.js';
 
@@ -15,19 +16,39 @@ export type Credentials = { readonly [Name in (typeof credentialFlags)[number]]?
 /** Size limit of a certificate, a key or a token. */
 const bytesMax = 1024 * 1024;
 
+/** A command may connect several times, but a pipe can be read only once. */
+const piped = new Map<string, Promise<Buffer>>();
+
+function readCredential(file: string, check?: (stats: Stats) => void): Promise<Buffer> {
+  if (!isPipe(file)) return readInputFile(file, { bytesMax, check });
+  const bytes = piped.get(file) ?? readInputFile(file, { bytesMax, check });
+  piped.set(file, bytes);
+  bytes.catch(() => piped.delete(file));
+  return bytes;
+}
+
+function isPipe(file: string): boolean {
+  try {
+    return file === STANDARD_INPUT || statSync(file).isFIFO();
+  } catch {
+    return false;
+  }
+}
+
 /** A token must be a valid header value. */
 export const tokenPattern = /^[\x21-\x7e]{1,1024}$/;
 
 export async function readToken(file: string): Promise<string> {
-  const token = decodeText(await readSecret(file), file).trim();
+  const token = decodeText(await readSecret(file), inputName(file)).trim();
   if (tokenPattern.test(token)) return token;
-  throw usageError(`${file} holds no token`, 'to make one: raftctl auth token --help');
+  const hint = 'to make one: raftctl auth token --help';
+  throw new RaftctlError('E_USAGE', `${inputName(file)} holds no token`, { facts: strayFacts(token), hint });
 }
 
 /** @throws RaftctlError E_USAGE if other users can read the file */
 export function readSecret(file: string): Promise<Buffer> {
   const check = (stats: Stats) => refuseOpenFile(file, stats, process, { code: 'E_USAGE', isSecret: true });
-  return readInputFile(file, { bytesMax, check });
+  return readCredential(file, check);
 }
 
 /** Like `readSecret`, but only warns if other users can read the file. */
@@ -35,7 +56,7 @@ export function readOpenSecret(file: string, warn: (message: string) => void): P
   return readSecret(file).catch((thrown: unknown) => {
     if (!(thrown instanceof RaftctlError && isOpenSecret(thrown))) throw thrown;
     warn(thrown.message);
-    return readInputFile(file, { bytesMax });
+    return readCredential(file);
   });
 }
 
@@ -58,7 +79,7 @@ export async function readTls(
 }
 
 async function readAuthorities(file: string): Promise<Buffer> {
-  const bytes = await readInputFile(file, { bytesMax });
+  const bytes = await readCredential(file);
   certificatesIn({ name: file, bytes });
   return bytes;
 }
@@ -68,7 +89,7 @@ async function readCertifiedKey(
   keyFile: string,
   readKey: typeof readSecret,
 ): Promise<Pick<TlsOptions, 'cert' | 'key'>> {
-  const cert = await readInputFile(certFile, { bytesMax });
+  const cert = await readCredential(certFile);
   const key = await readKey(keyFile);
   checkCertifiedKey({ name: certFile, bytes: cert }, { name: keyFile, bytes: key }, Date.now());
   return { cert, key };

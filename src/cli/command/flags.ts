@@ -167,7 +167,7 @@ export const connectionFlags = inGroup('CONNECTION', {
   cert: fileFlag({ description: 'client certificate', env: clusterVariables.cert, dependsOn: ['key'] }),
   key: fileFlag({ description: 'private key of --cert', env: clusterVariables.key, dependsOn: ['cert'] }),
   'tls-server-name': nameFlag({ description: 'name in node certificates', env: clusterVariables['tls-server-name'] }),
-  'token-file': fileFlag({ description: 'client token, instead of --cert', env: clusterVariables['token-file'] }),
+  'token-file': inputFlag({ description: 'client token, instead of --cert', env: clusterVariables['token-file'] }),
   insecure: Flags.boolean({ description: 'use plain text, also outside this machine' }),
 });
 

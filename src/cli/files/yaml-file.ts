@@ -1,9 +1,10 @@
 import type { CST, Document } from 'yaml';
 import { normalizeEndpoint } from '../../base/address.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
+import { lineOf, strayIn } from '../../base/pasted-text.js';
 import { documentFormatOf, type Format, wrongFormat } from '../../input/formats.js';
 import { type InputFileRules, inputName } from '../../input/read-input.js';
-import { lineOf, readInputText, strayIn } from './read-file.js';
+import { readInputText } from './read-file.js';
 
 /** Path to a part of a document. */
 export type Place = readonly (string | number)[];
@@ -36,7 +37,9 @@ const levelsMax = 100;
  * @throws RaftctlError E_USAGE with file, line and `hint`
  */
 export async function readYaml(path: string, { wanted, hint, check }: YamlOptions): Promise<YamlFile> {
-  const text = await readInputText(path, wanted.name, { bytesMax: yamlBytesMax, check });
+  const read = await readInputText(path, wanted.name, { bytesMax: yamlBytesMax, check });
+  // In YAML a carriage return ends a line, but the library would continue a comment past it.
+  const text = read.replace(/\r\n?/g, '\n');
   const yaml = await import('yaml');
   const refusal: Refusal = (offset, why) => {
     const format = documentFormatOf(text);
@@ -78,7 +81,7 @@ function onlyDocument(yaml: Yaml, text: string, refusal: Refusal): Document {
 
 /** Without quotes, YAML takes these for a part of a key or a value, although the writer meant them as syntax. */
 const strayAsSyntax =
-  /(?:^|[:\n-] *)[\u00a0\u2007\u202f\u200b\u2060\ufeff]|[\u00a0\u2007\u202f\u200b\u2060\ufeff]$|^[\u2018-\u201f]|^[\u2013\u2014\u2022] |(?:^|\n)```|\r(?!\n)/;
+  /(?:^|[:\n-] *)[\u00a0\u2007\u202f\u200b\u2060\ufeff]|[\u00a0\u2007\u202f\u200b\u2060\ufeff]$|^[\u2018-\u201f]|^[\u2013\u2014\u2022] |(?:^|\n)```/;
 
 /** Whether a string must be written in quotes, so that `readYaml` accepts it. */
 export const needsQuotes = (text: string): boolean => strayAsSyntax.test(text);

@@ -15,9 +15,8 @@ import type { Output } from '../command/base-command.js';
 import { stringifyWithRaw } from '../command/documents.js';
 import type { OutputFormat } from '../command/flags.js';
 import { shellWord } from '../terminal/shell.js';
-import { escapeControl } from '../terminal/style.js';
 import { encodeBytes, type Proposals, readPayload } from './payload.js';
-import { keyData, keyText, valueData, valueText } from './values.js';
+import { keyData, keyText, storedText, valueData, valueText } from './values.js';
 
 /** Marks a write that was recognised by its request id. */
 const APPLIED_BEFORE = ' (applied before)';
@@ -49,8 +48,8 @@ export function kvWriteOutput(
   const prev = response.prev === undefined ? null : toKvValueData(key, response.prev);
   const data = { key, index, term, requestId, version, applied, duplicate, prev };
   const result = version === 0 ? 'deleted' : `version ${version}`;
-  const text = `${escapeControl(key)} ${result} index ${index}${duplicate ? APPLIED_BEFORE : ''}`;
-  return applied ? { data, text, names: [`key/${key}`] } : { data, text: '' };
+  const text = `${storedText(key)} ${result} index ${index}${duplicate ? APPLIED_BEFORE : ''}`;
+  return applied ? { data, text, names: [`key/${storedText(key)}`] } : { data, text: '' };
 }
 
 /** Output of `kv delete --prefix`. */

@@ -1,9 +1,11 @@
 import { isUtf8 } from 'node:buffer';
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { strayFacts } from '../../base/pasted-text.js';
 import { formatBytes } from '../../base/words.js';
 import type { BatchItem, CommandKind } from '../../client/index.js';
+import { binaryFormatOf, wrongFormat } from '../../input/formats.js';
 import { inputChunks, inputName, readInputFile } from '../../input/read-input.js';
-import { decodeText } from '../files/read-file.js';
+import { decodeText, isJson } from '../files/read-file.js';
 
 /** No node accepts a larger message. */
 const payloadBytesMax = 16 * 1024 * 1024;
@@ -23,10 +25,15 @@ export async function* readJsonLines(file: string): AsyncGenerator<string> {
   const name = inputName(file);
   let number = 0;
   for await (const line of linesOf(inputChunks(file), name)) {
+    const format = number === 0 ? binaryFormatOf(line) : undefined;
+    if (format !== undefined) throw wrongFormat(file, format, 'JSON Lines');
     number += 1;
     const text = decodeText(line, `line ${number} of ${name}`).trim();
     if (text === '') continue;
-    if (!isJson(text)) throw usageError(`line ${number} of ${name} is not JSON`);
+    if (!isJson(text)) {
+      const hint = 'each line must be one whole JSON value; jq -c writes that form';
+      throw new RaftctlError('E_USAGE', `line ${number} of ${name} is not JSON`, { facts: strayFacts(text), hint });
+    }
     yield text;
   }
 }
@@ -48,16 +55,6 @@ async function* linesOf(input: AsyncIterable<Buffer>, name: string): AsyncGenera
     }
   }
   if (bytes > 0) yield Buffer.concat(rest);
-}
-
-/** Whether a text is one JSON value. */
-export function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** Encodes bytes for a document: as text if they are valid UTF-8, otherwise as base64. */

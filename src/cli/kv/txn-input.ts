@@ -1,9 +1,10 @@
 /** The input of `kv txn`. Source of the format: etcd, `etcdctl/README.md`, "TXN". */
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { KV_TXN_OPS_MAX } from '../../base/kv-limits.js';
+import { strayFacts } from '../../base/pasted-text.js';
 import type { KvComparison, KvKeys, KvOperation, KvTxn } from '../../client/index.js';
 import { parseWholeNumber } from '../command/flag-values.js';
-import { readInputText, strayIn } from '../files/read-file.js';
+import { readInputText } from '../files/read-file.js';
 
 const helpHint = 'raftctl kv txn --help';
 /** A message has at most 4 MiB, and a byte takes up to four characters. */
@@ -40,10 +41,9 @@ export function parseTxn(text: string): KvTxn {
       else (part === 1 ? success : failure).push(parseOperation(line));
     } catch (thrown) {
       if (!(thrown instanceof RaftctlError)) throw thrown;
-      const facts = [strayIn(line)?.problem ?? []].flat();
       // The message may quote a word of any length.
       const message = `line ${number}: ${thrown.message.slice(0, 200)}`;
-      throw new RaftctlError('E_USAGE', message, { facts, hint: thrown.hint ?? helpHint });
+      throw new RaftctlError('E_USAGE', message, { facts: strayFacts(line), hint: thrown.hint ?? helpHint });
     }
   }
   if (compare.length + success.length + failure.length === 0) throw usageError('the transaction is empty', helpHint);

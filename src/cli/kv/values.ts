@@ -8,11 +8,12 @@ import { inputName } from '../../input/read-input.js';
 import { RawJson } from '../command/documents.js';
 import { parseDuration } from '../command/flag-values.js';
 import { flagType } from '../command/flags.js';
+import { isJson } from '../files/read-file.js';
 import { isDeeperThan } from '../files/yaml-file.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
-import { isJson, readPayload } from './payload.js';
+import { readPayload } from './payload.js';
 
 export const valueArg = Args.string({ description: 'text, @FILE, or - for standard input', required: true });
 export const rawFlag = Flags.boolean({ description: 'print the exact value: add no newline, escape nothing' });

@@ -4,6 +4,7 @@ import type { InspectedSnapshot, ReadableRecord } from '../../daemon/offline/sna
 import { configText, toConfigData } from '../cluster/configuration.js';
 import type { Output } from '../command/base-command.js';
 import { encodeBytes } from '../kv/payload.js';
+import { storedText } from '../kv/values.js';
 import { toRecordData } from '../member/change-data.js';
 import { toEventData } from '../status/events.js';
 import { factsText } from '../terminal/style.js';
@@ -11,8 +12,8 @@ import { renderTable, type TableOptions } from '../terminal/table.js';
 import { isoTime, orUnknown } from '../terminal/units.js';
 
 /** Output of `snapshot inspect`. Old files have no incarnation. */
-export function inspectionOutput(path: string, sha256: string, file: InspectedSnapshot, options: TableOptions): Output {
-  const { header, info, groups } = file;
+export function inspectionOutput(path: string, file: InspectedSnapshot, options: TableOptions): Output {
+  const { header, info, groups, sha256 } = file;
   const { index, term, bytes } = info;
   const { clusterId, stateMachine } = header;
   const id = `${index}-${term}`;
@@ -36,7 +37,7 @@ export function inspectionOutput(path: string, sha256: string, file: InspectedSn
     ['SHA256', sha256],
   ]);
   const rows = groups.map((group) => {
-    const prefix = group.prefix === null ? '(others)' : group.prefix || '-';
+    const prefix = group.prefix === null ? '(others)' : storedText(group.prefix) || '-';
     return [group.type, prefix, String(group.keys), formatBytes(group.bytes)];
   });
   const text = async () => `${facts}\n\n${await renderTable(['TYPE', 'PREFIX', 'KEYS', 'SIZE'], rows, options)}`;

@@ -1,6 +1,6 @@
 import { counted } from '../../base/words.js';
 import type { diffSnapshots, KeyDifference } from '../../daemon/offline/snapshot-files.js';
-import { escapeControl } from '../terminal/style.js';
+import { storedText } from '../kv/values.js';
 
 /** A document lists this many differences, and only counts the rest. */
 const LISTED_MAX = 1000;
@@ -32,11 +32,17 @@ export async function collectDifferences(
   return { same: total === 0, ...counts, differences, truncated, before: file('before'), after: file('after') };
 }
 
+/** The name of a record, as `kv list` shows a key. */
+export function nameText({ name, nameEncoding }: KeyDifference): string {
+  return storedText(nameEncoding === 'hex' ? Buffer.from(name.slice(2), 'hex') : name);
+}
+
 /** `+ kv app/colour  12 -> 14 bytes`. */
-export function differenceLine({ change, type, name, bytesBefore, bytesAfter }: KeyDifference): string {
+export function differenceLine(difference: KeyDifference): string {
+  const { change, type, bytesBefore, bytesAfter } = difference;
   const sign = { added: '+', removed: '-', changed: '~' }[change];
   const bytes = [bytesBefore, bytesAfter].filter((size) => size !== null).join(' -> ');
-  return escapeControl(`${sign} ${type}  ${name}  ${bytes} bytes`);
+  return `${sign} ${type}  ${nameText(difference)}  ${bytes} bytes`;
 }
 
 /** The counts, in one line. */

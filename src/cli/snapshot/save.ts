@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import type { Writable } from 'node:stream';
 import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError, reasonOf, usageError } from '../../base/errors.js';
@@ -11,11 +10,12 @@ import { checkFor, type SnapshotCheck } from './check.js';
 
 /** `data` of `snapshot save` and `snapshot verify`. */
 export interface SnapshotFileData {
-  /** `-` for standard output. */
+  /** `-` for standard output or standard input. */
   readonly path: string;
   /** Index and term are null for a snapshot of etcd. */
   readonly index: number | null;
   readonly term: number | null;
+  /** Size and hash are those of the snapshot without compression. */
   readonly bytes: number;
   readonly sha256: string;
   readonly verified: boolean;
@@ -128,13 +128,6 @@ async function writeParts(parts: AsyncIterable<SaveSnapshotResponse>, write: (ch
     throw new RaftctlError('E_CORRUPT', `the node sent ${bytes} bytes of a snapshot, ${expected}`);
   }
   return { bytes, sha256: hash.digest('hex') };
-}
-
-/** SHA-256 of a file, hex. */
-export async function fileSha256(path: string): Promise<string> {
-  const hash = createHash('sha256');
-  for await (const chunk of createReadStream(path)) hash.update(chunk);
-  return hash.digest('hex');
 }
 
 /** Describes a snapshot file. */

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { hostOf, networkOf } from '../../base/address.js';
 import { isClientName } from '../../base/certificate-identity.js';
 import { RaftctlError } from '../../base/errors.js';
+import { strayFacts } from '../../base/pasted-text.js';
 import { type ClientRole, clientRoles, isClientRole } from '../../base/permissions.js';
 import { isToken, tokenHash } from '../../credentials/index.js';
 
@@ -30,11 +31,11 @@ export class TokenTable {
   static parse(text: string, file: string): TokenTable {
     const owners = new Map<string, TokenOwner>();
     for (const [at, line] of text.split('\n').entries()) {
-      if (line.trim() === '' || line.startsWith('#')) continue;
+      if (line.trim() === '' || line.trim().startsWith('#')) continue;
       const [role = '', name = '', hash = '', ...more] = line.trim().split(/\s+/);
       if (!isClientRole(role) || !isClientName(name) || !/^[0-9a-f]{64}$/.test(hash) || more.length > 0) {
         throw new RaftctlError('E_USAGE', `${file}, line ${at + 1}: must be a role, a name and a hash`, {
-          facts: [`roles: ${clientRoles.join(', ')}`],
+          facts: [...strayFacts(line), `roles: ${clientRoles.join(', ')}`],
           hint: 'to print such a line: raftctl auth token NAME --role viewer --out FILE',
         });
       }

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { DATA_FORMAT } from '../../base/peer-facts.js';
 import { ConfState } from '../../gen/raft/v1/raft.js';
 import type { BootstrapSpec } from '../../gen/raftctl/v1/cluster.js';
+import { openStoredSnapshot, withSha256 } from '../../input/snapshot-input.js';
 import type { PlanOrigin, StateRecord, StateTxn } from '../../node/ports.js';
 import { KeyspacePrefix, scopedTxn } from '../../node/state/keyspace.js';
 import { decodeStoredRecord, restoreRecords } from '../../node/state/offline-records.js';
@@ -18,7 +18,12 @@ import {
 } from '../../recovery/index.js';
 import { skipKvRevisions } from '../../state-machine/index.js';
 import { readRevisions, Table } from '../../state-machine/kv/records.js';
-import { readSnapshotFile, rewrittenChunks, verifySnapshotFile } from '../../storage/offline/snapshot-file.js';
+import {
+  readSnapshotFile,
+  rewrittenChunks,
+  type SnapshotOrPath,
+  verifySnapshotFile,
+} from '../../storage/offline/snapshot-file.js';
 import { SnapshotDecoder, writeSnapshot } from '../../storage/snapshots/snapshot-file.js';
 import { namedNode } from './collect.js';
 
@@ -30,8 +35,11 @@ const KV_REVISIONS = {
 const CLUSTER_RECORDS = { start: Uint8Array.of(KeyspacePrefix.members) };
 
 /** Like `readSnapshotFile`, but the records of an old file come in the current format. Only that loads LMDB. */
-export async function* readUpgraded(path: string, decoder = new SnapshotDecoder()): AsyncGenerator<StateRecord[]> {
-  const chunks = readSnapshotFile(path, decoder);
+export async function* readUpgraded(
+  source: SnapshotOrPath,
+  decoder = new SnapshotDecoder(),
+): AsyncGenerator<StateRecord[]> {
+  const chunks = readSnapshotFile(source, decoder);
   const first = await chunks.next();
   const all = async function* () {
     if (!first.done) yield first.value;
@@ -50,7 +58,8 @@ export async function* readUpgraded(path: string, decoder = new SnapshotDecoder(
 export async function readRestorable(path: string): Promise<SnapshotFacts> {
   const members: NamedNode[] = [];
   let preferredZone: string | undefined;
-  const { header, info } = await verifySnapshotFile(path, (record) => {
+  const input = withSha256(await openStoredSnapshot(path));
+  const { header, info } = await verifySnapshotFile(input, (record) => {
     if (record.key[0] !== KeyspacePrefix.members && record.key[0] !== KeyspacePrefix.leaderPreference) return;
     const stored = decodeStoredRecord(record);
     if (stored.type === 'leader-preference') {
@@ -61,11 +70,9 @@ export async function readRestorable(path: string): Promise<SnapshotFacts> {
       throw new RaftctlError('E_CORRUPT', `${path} has an invalid record about its members`);
     members.push(namedNode(stored.member));
   });
-  const hash = createHash('sha256');
-  for await (const bytes of createReadStream(path)) hash.update(bytes);
   const { index, term, clusterId, stateMachine, confState = ConfState.create() } = header;
   return {
-    ...{ sha256: hash.digest('hex'), bytes: info.bytes, index, term, clusterId, stateMachine },
+    ...{ sha256: input.sha256(), bytes: info.bytes, index, term, clusterId, stateMachine },
     createdAt: new Date(header.createdMs).toISOString(),
     clusterName: header.bootstrap?.name ?? '',
     incarnation: header.incarnation || null,

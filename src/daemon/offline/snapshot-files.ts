@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
 import type { SnapshotFileHeader } from '../../gen/raftctl/v1/storage.js';
+import { openSnapshot, openSnapshotTwice, type SnapshotInput, withSha256 } from '../../input/snapshot-input.js';
 import type { StateRecord } from '../../node/ports.js';
 import { decodeStoredRecord, type StoredRecord } from '../../node/state/offline-records.js';
 import { decodeMachineRecord, type MachineRecord } from '../../state-machine/index.js';
@@ -10,7 +11,7 @@ import { SnapshotDecoder, type SnapshotSummary } from '../../storage/snapshots/s
 import { readUpgraded } from './restored-snapshot.js';
 
 // Work on snapshot files outside a data directory. This entry point loads neither LMDB nor gRPC. All functions throw
-// RaftctlError E_USAGE if a file cannot be opened, and E_CORRUPT if it is damaged.
+// RaftctlError E_USAGE if a file is unreadable or has another format, and E_CORRUPT if it is damaged.
 export { verifySnapshotFile } from '../../storage/offline/snapshot-file.js';
 export { SnapshotDecoder } from '../../storage/snapshots/snapshot-file.js';
 export { readRestorable, restoredSha256 } from './restored-snapshot.js';
@@ -28,7 +29,7 @@ interface KeyGroup {
 }
 
 /** The result of `inspectSnapshot`. */
-export type InspectedSnapshot = SnapshotSummary & { readonly groups: readonly KeyGroup[] };
+export type InspectedSnapshot = SnapshotSummary & { readonly groups: readonly KeyGroup[]; readonly sha256: string };
 
 /**
  * Verifies a snapshot file and counts its records. Groups are sorted by type, then by size.
@@ -40,7 +41,8 @@ export async function inspectSnapshot(path: string, depth: number): Promise<Insp
   const groupKey = (type: string, prefix: string | null) => JSON.stringify([type, prefix]);
   const markCurrent = currentPairs();
   const decoder = new SnapshotDecoder();
-  for await (const record of recordsOf(path, decoder)) {
+  const input = withSha256(await openSnapshot(path, 'status'));
+  for await (const record of recordsOf(input, decoder)) {
     const { name, bytes, content } = markCurrent(readableRecord(decoder.header, record));
     const { type } = content;
     const named = type === 'kv' ? prefixOf(name, depth) : '';
@@ -50,7 +52,7 @@ export async function inspectSnapshot(path: string, depth: number): Promise<Insp
     groups.set(groupKey(type, prefix), { ...group, keys: group.keys + 1, bytes: group.bytes + bytes });
   }
   const sorted = [...groups.values()].sort((a, b) => a.type.localeCompare(b.type, 'en') || b.bytes - a.bytes);
-  return { ...decoder.summary, groups: sorted };
+  return { ...decoder.summary, groups: sorted, sha256: input.sha256() };
 }
 
 /** The prefix of `a/b/c` is `a/` at depth 1, and `a/b/` at any greater depth. */
@@ -61,11 +63,16 @@ function prefixOf(key: string, depth: number): string {
 
 /** Yields the decoded records of a snapshot file, without indexes. Yields nothing from a damaged file. */
 export async function* decodeSnapshot(path: string): AsyncGenerator<ReadableRecord> {
-  const { header } = await verifySnapshotFile(path);
-  const markCurrent = currentPairs();
-  for await (const stored of recordsOf(path)) {
-    const record = markCurrent(readableRecord(header, stored));
-    if (record.content.type !== 'kv-index') yield record;
+  const { first, second, close } = await openSnapshotTwice(path);
+  try {
+    const { header } = await verifySnapshotFile(first);
+    const markCurrent = currentPairs();
+    for await (const stored of recordsOf(await second())) {
+      const record = markCurrent(readableRecord(header, stored));
+      if (record.content.type !== 'kv-index') yield record;
+    }
+  } finally {
+    await close();
   }
 }
 
@@ -92,6 +99,8 @@ export interface KeyDifference {
   readonly change: 'added' | 'removed' | 'changed';
   readonly type: string;
   readonly name: string;
+  /** Present if the key is not UTF-8. The name is then `0x` and its bytes. */
+  readonly nameEncoding?: 'hex';
   /** Size of key and value. Null on the side that lacks the key. */
   readonly bytesBefore: number | null;
   readonly bytesAfter: number | null;
@@ -106,7 +115,7 @@ export async function* diffSnapshots(
   pathAfter: string,
 ): AsyncGenerator<KeyDifference, Record<'before' | 'after', SnapshotSummary>> {
   const [before, after] = [new SnapshotDecoder(), new SnapshotDecoder()];
-  const [lefts, rights] = [recordsOf(pathBefore, before), recordsOf(pathAfter, after)];
+  const [lefts, rights] = [recordsAt(pathBefore, before), recordsAt(pathAfter, after)];
   try {
     let [left, right] = [(await lefts.next()).value, (await rights.next()).value];
     while (left !== undefined || right !== undefined) {
@@ -136,7 +145,8 @@ function differenceOf(before: ReadableRecord | undefined, after: ReadableRecord 
   }
   const change = after === undefined ? 'removed' : before === undefined ? 'added' : 'changed';
   const type = 'at' in content ? 'kv' : content.type;
-  return [{ change, type, name, bytesBefore: sizeOf(before), bytesAfter: sizeOf(after) }];
+  const encoding = 'key' in content && !isUtf8(content.key) ? ({ nameEncoding: 'hex' } as const) : {};
+  return [{ change, type, name, ...encoding, bytesBefore: sizeOf(before), bytesAfter: sizeOf(after) }];
 }
 
 function sizeOf(record: ReadableRecord | undefined): number | null {
@@ -144,8 +154,12 @@ function sizeOf(record: ReadableRecord | undefined): number | null {
   return 'at' in record.content ? record.content.key.length + record.content.at.valueBytes : record.bytes;
 }
 
-async function* recordsOf(path: string, decoder?: SnapshotDecoder): AsyncGenerator<StateRecord, undefined> {
-  for await (const records of readUpgraded(path, decoder)) yield* records;
+async function* recordsOf(input: SnapshotInput, decoder?: SnapshotDecoder): AsyncGenerator<StateRecord, undefined> {
+  for await (const records of readUpgraded(input, decoder)) yield* records;
+}
+
+async function* recordsAt(path: string, decoder: SnapshotDecoder): AsyncGenerator<StateRecord, undefined> {
+  return yield* recordsOf(await openSnapshot(path, 'status'), decoder);
 }
 
 /** A decoded record of a snapshot. */

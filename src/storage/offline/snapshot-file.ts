@@ -1,12 +1,11 @@
-import { createReadStream } from 'node:fs';
-import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
+import { rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { SnapshotFileHeader, SnapshotRecord } from '../../gen/raftctl/v1/storage.js';
+import { openStoredSnapshot, type SnapshotInput } from '../../input/snapshot-input.js';
 import type { LogStore, StateRange, StateTxn, StateView } from '../../node/ports.js';
 import { type CarriedRecord, countWhile } from '../database/sealed-record.js';
 import { PARTIAL, syncPath, withFile } from '../directory/small-files.js';
-import { SNAPSHOT_CHUNK_BYTES } from '../limits.js';
 import {
   type NewSnapshotHeader,
   SnapshotDecoder,
@@ -17,35 +16,37 @@ import { ApplyTxn } from '../state/apply-txn.js';
 import { chunksOf } from '../state/keyspace-reader.js';
 import { Overlay } from '../state/overlay.js';
 
+/** An open snapshot, or the path of a regular file. */
+export type SnapshotOrPath = SnapshotInput | string;
+
 /**
  * Yields the verified chunks of a snapshot file. Only reaching the end proves that the file is complete.
  * @param decoder gives the caller the header and, at the end, the summary
- * @throws RaftctlError E_USAGE if the file cannot be opened, E_CORRUPT if it is damaged
+ * @throws RaftctlError E_USAGE if the file is unreadable or has another format, E_CORRUPT if it is damaged
  */
 export async function* readSnapshotFile(
-  path: string,
+  source: SnapshotOrPath,
   decoder = new SnapshotDecoder(),
 ): AsyncGenerator<SnapshotRecord[]> {
-  const handle = await openFile(path);
-  try {
-    for await (const bytes of handle.createReadStream(READ_OPTIONS)) yield* decoder.push(bytes);
-    decoder.end();
-  } catch (cause) {
-    throw new RaftctlError('E_CORRUPT', `${path}: ${messageOf(cause)}`, { cause });
-  } finally {
-    await handle.close();
-  }
+  const { name, chunks } = typeof source === 'string' ? await openStoredSnapshot(source) : source;
+  const named = <Result>(decode: () => Result): Result => {
+    try {
+      return decode();
+    } catch (cause) {
+      throw new RaftctlError('E_CORRUPT', `${name}: ${messageOf(cause)}`, { cause });
+    }
+  };
+  for await (const bytes of chunks) yield* named(() => decoder.push(bytes));
+  named(() => decoder.end());
 }
-
-const READ_OPTIONS = { highWaterMark: SNAPSHOT_CHUNK_BYTES };
 
 /** Verifies a whole snapshot file, and calls `visit` for each record. @throws RaftctlError as `readSnapshotFile` */
 export async function verifySnapshotFile(
-  path: string,
+  source: SnapshotOrPath,
   visit?: (record: SnapshotRecord, header: SnapshotFileHeader) => void,
 ): Promise<SnapshotSummary> {
   const decoder = new SnapshotDecoder();
-  for await (const records of readSnapshotFile(path, decoder)) {
+  for await (const records of readSnapshotFile(source, decoder)) {
     for (const record of records) visit?.(record, decoder.header);
   }
   return decoder.summary;
@@ -104,18 +105,8 @@ export async function installSnapshotFile(store: LogStore, path: string): Promis
   const { index, term, confState } = (await verifySnapshotFile(path)).header;
   const metadata = { index, term, confState };
   const sink = await store.snapshots.receive(metadata);
-  for await (const bytes of createReadStream(path, READ_OPTIONS)) await sink.write(bytes);
+  for await (const bytes of (await openStoredSnapshot(path)).chunks) await sink.write(bytes);
   await sink.finish();
   // The old vote can go, because nodes of the old incarnation are refused.
   await store.write({ entries: [], snapshot: metadata, hardState: { term, vote: 0, commit: index } });
-}
-
-async function openFile(path: string): Promise<FileHandle> {
-  try {
-    // Opening a pipe without a writer would block forever.
-    if (!(await stat(path)).isFile()) throw new Error('it is not a file');
-    return await open(path, 'r');
-  } catch (cause) {
-    throw new RaftctlError('E_USAGE', `the snapshot file ${path} cannot be read: ${messageOf(cause)}`, { cause });
-  }
 }

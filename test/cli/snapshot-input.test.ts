@@ -1,0 +1,143 @@
+import { createHash } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
+import * as fc from 'fast-check';
+import { packTar } from 'modern-tar';
+import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { readRestorable } from '../../src/daemon/offline/snapshot-files.js';
+import { openSnapshot } from '../../src/input/snapshot-input.js';
+import { kvRecords } from '../state-machine/kv-client.js';
+import { snapshotFile } from '../storage/snapshot-bytes.js';
+import { allCommands } from './all-commands.js';
+import { bareEnvironment } from './bare-environment.js';
+import { runCommand } from './run-command.js';
+
+const commands = await allCommands();
+const folder = mkdtempSync(join(tmpdir(), 'raftctl-snapshot-input-'));
+const { stdin: ownStdin } = process;
+
+beforeEach(() => void bareEnvironment());
+afterEach(() => {
+  Object.defineProperty(process, 'stdin', { value: ownStdin, configurable: true });
+  vi.unstubAllEnvs();
+});
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function fileWith(content: string | Uint8Array, name = 'input'): string {
+  writeFileSync(join(folder, name), content);
+  return join(folder, name);
+}
+
+/** Makes the content standard input, in pieces of a size. */
+function pipeIn(content: Uint8Array, size = 100): string {
+  const pieces = Array.from({ length: Math.ceil(content.length / size) }, (_, at) =>
+    Buffer.from(content.subarray(at * size, (at + 1) * size)),
+  );
+  Object.defineProperty(process, 'stdin', { value: Readable.from(pieces), configurable: true });
+  return '-';
+}
+
+const run = (verb: string, ...argv: string[]) =>
+  runCommand(commands.get(`snapshot:${verb}`)!, `snapshot:${verb}`, argv);
+const snapshotOf = (pairs: [string, string][]) => snapshotFile({ index: 50, term: 2 }, [kvRecords(pairs)]);
+const own = snapshotOf([['app/colour', 'green'.repeat(200)]]);
+const empty = fileWith(snapshotFile({}, []), 'empty.snap');
+
+/** A bbolt file of four pages. */
+const database = Buffer.alloc(4 * 4096);
+database.write('edda0ced', 16, 'hex');
+database.writeUInt32LE(4096, 24);
+database.writeUInt32LE(4, 56);
+const etcd = Buffer.concat([database, createHash('sha256').update(database).digest()]);
+
+test.each([
+  ['verify', 'own', own, []],
+  ['verify', 'etcd', etcd, []],
+  ['inspect', 'own', own, []],
+  ['decode', 'own', own, []],
+  ['diff', 'own', own, [empty]],
+])('%s gives the same result for gzip and standard input: %s', async (verb, _, bytes, more) => {
+  const plain = await run(verb, fileWith(bytes), ...more);
+  expect(plain).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/\w/) });
+  expect(await run(verb, fileWith(gzipSync(bytes)), ...more)).toEqual(plain);
+  const piped = { ...plain, stdout: plain.stdout.replace(fileWith(''), '-') };
+  for (const content of [bytes, gzipSync(bytes)]) expect(await run(verb, pipeIn(content), ...more)).toEqual(piped);
+});
+
+test('a restore takes a gzip file for the same snapshot, and refuses a pipe', async () => {
+  const facts = await readRestorable(fileWith(own));
+  expect(await readRestorable(fileWith(gzipSync(own)))).toEqual(facts);
+  await expect(readRestorable(pipeIn(own))).rejects.toThrow('reads the snapshot several times');
+});
+
+const archive = await packTar([{ header: { name: 'prod.snap', size: own.length }, body: own }]);
+
+test.each([
+  ['is a zip archive', Buffer.concat([Buffer.from('504b0304', 'hex'), own])],
+  ['is compressed with zstd', zstdCompressSync(own)],
+  ['is a tar archive', archive],
+  ['is a tar archive (inside gzip)', gzipSync(archive)],
+  ['is a restore plan', '{\n  "kind": "RestorePlan"\n}'],
+  ['is text', '<html>403 Forbidden</html>'],
+])('a file that %s is named, and not called damaged', async (sentence, content) => {
+  const path = fileWith(content);
+  for (const [verb = '', ...more] of [
+    ['verify'],
+    ['inspect'],
+    ['decode'],
+    ['diff', empty],
+    ['restore:plan', '--dry-run'],
+  ]) {
+    const stderr = expect.stringContaining(`${sentence}, and not a snapshot`);
+    expect(await run(verb, path, ...more)).toMatchObject({ exitCode: 2, stderr });
+  }
+});
+
+test('the database of an etcd member is named, and a part of it is damaged', async () => {
+  expect(await run('verify', fileWith(database))).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringMatching('no checksum'),
+  });
+  expect(await run('verify', fileWith(database.subarray(0, 8192)))).toMatchObject({ exitCode: 14 });
+});
+
+test('a gzip file that is cut anywhere is damaged, and no record of it is printed', async () => {
+  const packed = gzipSync(own);
+  await fc.assert(
+    fc.asyncProperty(fc.nat(packed.length - 1), fc.integer({ min: 1, max: 600 }), async (length, size) => {
+      expect(await run('decode', pipeIn(packed.subarray(0, length), size))).toMatchObject({ exitCode: 14, stdout: '' });
+    }),
+    {
+      seed: 1,
+      numRuns: 50,
+      examples: [
+        [packed.length - 1, 1],
+        [2, 1],
+      ],
+    },
+  );
+});
+
+test('gzip is unpacked only as far as it is read', async () => {
+  const member = gzipSync(Buffer.concat([own, Buffer.alloc(1024 * 1024)]));
+  let sent = 0;
+  function* endless() {
+    for (; ; sent++) yield member;
+  }
+  Object.defineProperty(process, 'stdin', { value: Readable.from(endless()), configurable: true });
+  for await (const _ of (await openSnapshot('-')).chunks) break;
+  expect(sent).toBeLessThan(1000);
+});
+
+test('diff tells a newline from a backslash', async () => {
+  const path = fileWith(
+    snapshotOf([
+      ['a\nb', ''],
+      ['a\\nb', ''],
+    ]),
+  );
+  expect((await run('diff', empty, path, '-q')).stdout).toContain('a\\nb\na\\\\nb\n');
+});
