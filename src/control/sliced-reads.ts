@@ -3,9 +3,10 @@ import { RaftctlError } from '../base/errors.js';
 import type { DeleteRangeResponse, PutResponse, RangeResponse, TxnResponse } from '../gen/etcdserverpb/etcd.js';
 import { type CallOptions, turnOf } from '../node/api.js';
 import type { Sliced } from '../state-machine/index.js';
+import type { CallPermits } from './server/call.js';
 
 /** `from` identifies the connection. */
-export type ReadCall = CallOptions & { readonly caller?: { readonly from: string } };
+export type ReadCall = CallOptions & { readonly caller?: { readonly from: string }; readonly permits?: CallPermits };
 
 type Lists = { keys: Uint8Array[]; leases: object[] };
 type Answer = Partial<RangeResponse & PutResponse & DeleteRangeResponse & TxnResponse & Lists>;
@@ -67,7 +68,7 @@ export class SlicedReads {
     for (;;) {
       if (this.#isFull() && this.#overLimit === undefined) return this.#finishOverLimit(read);
       while (this.#isFull()) this.#evictLargest();
-      await pause(read.call);
+      await pause(read);
       await turnOf(read.call);
       if (read.isEvicted) {
         read.call.permits?.found(0);
@@ -87,7 +88,7 @@ export class SlicedReads {
     this.#sharing.delete(read);
     try {
       for (;;) {
-        await pause(read.call);
+        await pause(read);
         const result = this.#nextSlice(read);
         if (result !== undefined) return result;
       }
@@ -118,7 +119,7 @@ export class SlicedReads {
     this.requireRunning();
     read.work ??= read.begin();
     const step = read.work.next();
-    read.call.permits?.found(step.done ? bytesOf(step.value) : 0);
+    read.call.permits?.found(step.done ? Math.max(bytesOf(step.value), read.bytes) : 0);
     if (step.done) return step.value;
     read.bytes = step.value;
     return undefined;
@@ -139,8 +140,10 @@ export async function readIfSmall<Result extends object>(
   return isSmall ? step.value : undefined;
 }
 
-async function pause(call: ReadCall): Promise<void> {
+/** Lets the node's loop run. A large read also waits until the finished responses leave room for it. */
+async function pause({ call, bytes }: Read): Promise<void> {
   await setImmediate();
+  await call.permits?.untilRoom(bytes);
   if (call.signal?.aborted) throw new RaftctlError('E_CONN_TIMEOUT', 'the call ended before its answer was read');
 }
 

@@ -68,12 +68,14 @@ class PooledWriter extends BinaryWriter {
 }
 
 function takeFrom(writer: BinaryWriter, memory: Memory): Buffer<ArrayBuffer> | undefined {
-  const inner = writer as object as { readonly buffer?: Uint8Array; pos?: number };
+  const inner = writer as object as { readonly buffer?: Uint8Array<ArrayBuffer>; pos?: number };
   const { buffer, pos = 0 } = inner;
   if (buffer === undefined || pos <= heapBytesMax) return undefined;
+  inner.pos = 0;
+  // The writer is not used again, so a large message needs no copy.
+  if (pos > reusedBytesMax) return Buffer.from(buffer.buffer, buffer.byteOffset, pos);
   const bytes = memory.take(pos);
   bytes.set(buffer.subarray(0, pos));
-  inner.pos = 0;
   return bytes;
 }
 

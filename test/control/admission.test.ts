@@ -56,6 +56,7 @@ async function start(limits: Partial<typeof defaultAdmissionLimits> = {}, bytesA
       },
       onCall: () => crowd.reason,
       strangerBytes: () => socket.bytesRead,
+      sentBytes: () => 0,
       disconnect: (from) => cut.push(from),
       onRefused: (reason) => refused.push(reason),
     },

@@ -21,6 +21,7 @@ test('keeps the fast layout of calls if a garbage collection follows each of the
     messageMemory: () => 0,
     onCall: () => undefined,
     strangerBytes: () => undefined,
+    sentBytes: () => 0,
     disconnect: () => {},
     onRefused: () => {},
   });

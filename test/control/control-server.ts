@@ -57,6 +57,7 @@ export const unloaded = {
   messageMemory: () => 0,
   onCall: () => undefined,
   strangerBytes: () => undefined,
+  sentBytes: () => 0,
   disconnect() {},
   onRefused() {},
 };

@@ -50,7 +50,7 @@ test('a lost response still says that the comparison failed, and that nothing ch
   cluster = await MemoryCluster.bootstrapped([1]);
   const store = await storeOf();
   await store.txn(txn(put('a', 'x'.repeat(50_000))));
-  const permits = { ask: () => Promise.reject(overloaded('full')), found() {} };
+  const permits = { ask: () => Promise.reject(overloaded('full')), found() {}, untilRoom: () => undefined };
   const create = TxnRequest.create({
     compare: [{ key: Buffer.from('a') }],
     success: [put('a')],
@@ -65,7 +65,11 @@ test('a lost response still says that the comparison failed, and that nothing ch
 test('while reads are refused, a write still gets a small response, and only a large one is lost', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   const store = await storeOf();
-  const permits = { ask: (isSmall = false) => (isSmall ? undefined : Promise.reject(overloaded('full'))), found() {} };
+  const permits = {
+    ask: (isSmall = false) => (isSmall ? undefined : Promise.reject(overloaded('full'))),
+    found() {},
+    untilRoom: () => undefined,
+  };
   const echo = (length: number) =>
     store.txn(txn(put(`k${length}`, 'x'.repeat(length)), range(`k${length}`)), { permits });
   expect((await echo(20_000)).responses).toHaveLength(2);

@@ -54,7 +54,11 @@ test('a read of 10 MiB does not wait for one that exceeds the limit, and neither
 test.each([30, 80])('a caller that gets no more turns after %i MiB blocks no other read', async (stuckAt) => {
   const { read, seen } = readers();
   let isStuck = false;
-  const permits = { ask: () => (isStuck ? new Promise<void>(() => {}) : undefined), found: () => {} };
+  const permits = {
+    ask: () => (isStuck ? new Promise<void>(() => {}) : undefined),
+    found: () => {},
+    untilRoom: () => undefined,
+  };
   await new Promise((resolve) => {
     const onSlice = (held: number) => {
       isStuck = held >= stuckAt;

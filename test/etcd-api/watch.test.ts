@@ -73,7 +73,7 @@ class Client {
     const surface = { getDeadline: () => Infinity } as CallStream;
     const stream = Object.assign(this.stream, surface);
     const caller = { name, from: '10.0.0.1:5000' } as Caller;
-    const permits = { ask: () => undefined, found() {} };
+    const permits = { ask: () => undefined, found() {}, untilRoom: () => undefined };
     const call = new Call<WatchResponse>(stream, undefined, caller, 'client', permits, undefined, toEtcdStatus);
     const context = {
       header: (revision = 0) => ResponseHeader.create({ revision }),

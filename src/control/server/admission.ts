@@ -8,6 +8,7 @@ import { RenewedMap } from '../../base/renewed-map.js';
 import type { Caller, Callers } from '../callers/callers.js';
 import { overloaded } from '../error-status.js';
 import type { Call, Rank } from './call.js';
+import { LargeResponses } from './large-responses.js';
 
 export const defaultAdmissionLimits = {
   /** Open calls of clients. Each costs about 20 KiB. */
@@ -55,6 +56,8 @@ interface AdmissionOptions {
   onCall(from: string, rank: Rank, path: string): string | undefined;
   /** Bytes read from a connection; undefined if it is authenticated or closed. */
   strangerBytes(from: string): number | undefined;
+  /** Bytes written to a connection. */
+  sentBytes(from: string): number;
   disconnect(from: string, reason: string): void;
   /** Resets the streams of requests whose next message has been incomplete for this long. */
   expirePartialMessages?(ageMs: number): void;
@@ -64,6 +67,7 @@ interface AdmissionOptions {
 
 /** Limits the number of open calls, their time and their memory. See docs/overload.md. */
 export class Admission {
+  readonly largeResponses = new LargeResponses((from) => this.options.sentBytes(from));
   /** Open calls of clients and admins, oldest first. */
   readonly #calls = new RenewedMap<Call, Call>();
   /** Open calls of strangers, on unauthenticated and on authenticated connections. */
@@ -242,6 +246,8 @@ export class Admission {
     for (const call of [...this.#strangers, ...this.#logins])
       this.#expire(call, limits.strangerRequestMs, limits.shortUnreadMs);
     this.options.expirePartialMessages?.(isFull ? limits.strangerRequestMs : limits.requestMs);
+    for (const from of this.largeResponses.stalled())
+      this.options.disconnect(from, 'it does not read a large response, and other reads need the memory');
     let arrivals = 0;
     for (const call of this.#calls.values()) {
       this.#expire(call, limits.requestMs, isFull ? limits.shortUnreadMs : limits.unreadMs);

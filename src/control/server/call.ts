@@ -37,6 +37,12 @@ export type CallObserver = (result: 'OK' | 'CANCELLED' | ErrorCode, elapsedMs: n
 /** Converts the errors of a service to the form that its clients know. */
 export type StatusOf = (error: RaftctlError, caller: Caller) => Status;
 
+/** The permits of a call, which also limit reads that take several slices. */
+export interface CallPermits extends ReadPermits {
+  /** Returns undefined if an unfinished response of this size may grow now, or else a promise to wait for. */
+  untilRoom(bytes: number): Promise<void> | undefined;
+}
+
 /** The timer of grpc-js may fire this much before the deadline. */
 const timerSlackMs = 2;
 
@@ -82,7 +88,7 @@ export class Call<Response = never> {
     private readonly respond: sendUnaryData<unknown> | undefined,
     readonly caller: Caller,
     readonly rank: Rank,
-    readonly permits: ReadPermits,
+    readonly permits: CallPermits,
     private readonly observe: CallObserver | undefined,
     private readonly statusOf: StatusOf,
   ) {

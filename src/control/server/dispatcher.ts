@@ -158,7 +158,11 @@ export class Dispatcher {
       const rank = rankOf(method.path, caller, callers);
       const permits = {
         ask: (isSmall = false) => (isSmall ? this.#readTurns.askSmall(call) : this.#readTurns.ask(call)),
-        found: (bytes: number) => this.#readTurns.found(call, bytes),
+        found: (bytes: number) => {
+          admission.largeResponses.add(call, bytes);
+          this.#readTurns.found(call, bytes);
+        },
+        untilRoom: (bytes: number) => admission.largeResponses.untilRoom(call, bytes),
       };
       const call: Call = new Call(stream, respond, caller, rank, permits, observe, statusOf);
       this.#firstCall ??= call;

@@ -151,6 +151,11 @@ export class ConnectionTable {
     return connection?.isAuthenticated === false ? connection.socket.bytesRead : undefined;
   }
 
+  /** Bytes written to a connection; 0 if it is closed. */
+  sentBytes(name: string): number {
+    return this.#connections.get(name)?.socket.bytesWritten ?? 0;
+  }
+
   markMember(name: string): void {
     const connection = this.#connections.get(name);
     if (connection === undefined || connection.slots === this.#members) return;

@@ -99,6 +99,7 @@ export class GrpcServer {
       messageMemory: () => memoryUsage().arrayBuffers,
       onCall: (from, rank, path) => this.#onCall(from, rank, path),
       strangerBytes: (from) => this.listener.connections.strangerBytes(from),
+      sentBytes: (from) => this.listener.connections.sentBytes(from),
       disconnect: (from, reason) => {
         log.warn(reason, 'connection cut', { from, reason });
         this.#pacer.disconnect(from);

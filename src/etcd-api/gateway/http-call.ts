@@ -100,19 +100,22 @@ export class HttpCall extends Duplex {
   override _read(): void {}
 
   override _write(message: unknown, _: BufferEncoding, done: () => void): void {
-    this.#send(message).then(done, (thrown) => this.response.destroy(callerError(thrown, this.logger)));
+    // Only the encoded message stays in memory while the caller reads.
+    Promise.try(this.method.responseSerialize, message)
+      .then((bytes) => this.#send(bytes))
+      .then(done, (thrown) => this.response.destroy(callerError(thrown, this.logger)));
   }
 
   /**
    * Converts a response in slices, between which the node's loop runs. Buffers count as memory for messages. A message
    * of a stream is one HTTP chunk, because etcd3gw parses each chunk on its own.
    */
-  async #send(message: unknown): Promise<void> {
-    const { path, responseSerialize, responseStream } = this.method;
+  async #send(message: Buffer): Promise<void> {
+    const { path, responseStream } = this.method;
     const write = (bytes: Buffer) => new Promise((resolve) => this.response.write(bytes, resolve));
     const slices: Buffer[] = [];
     let text = responseStream ? '{"result":' : '';
-    for (const piece of responseToJson(path, responseSerialize(message))) {
+    for (const piece of responseToJson(path, message)) {
       text += piece;
       if (text.length < sliceBytes) continue;
       if (responseStream) slices.push(Buffer.from(text));
