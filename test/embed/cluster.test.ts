@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { expect, test } from 'vitest';
+import { assess } from '../../src/cli/findings/assess.js';
+import { createClient as createWireClient } from '../../src/client/index.js';
 import { createClient } from '../../src/client/library/index.js';
 import { ForwardChannels } from '../../src/daemon/relay/forward-channels.js';
 import { ForwardStream } from '../../src/daemon/relay/forward-stream.js';
@@ -57,6 +59,25 @@ test('a node that has started before the first election can be added at once', a
   afterThisTest(() => client.close());
   await client.changeMembers({ voters: [1], learners: [2] });
   expect(await second.propose('a', patient)).toMatchObject({ revision: 1 });
+});
+
+test('a founder that has lost its directory makes another cluster, which the old members refuse and report', async () => {
+  const first = await startJournal(nodeOptions({ bootstrap: true }));
+  await first.propose('old');
+  const second = await startJournal(nodeOptions({ id: 2, join: [first.address] }));
+  const [client, wire] = [
+    createClient({ endpoints: [first.address] }),
+    createWireClient({ endpoints: [second.address] }),
+  ];
+  afterThisTest(() => Promise.all([client.close(), wire.close()]));
+  await client.changeMembers({ voters: [2], learners: [1] });
+  await first.stop();
+
+  const wiped = await startJournal(nodeOptions({ bootstrap: true, listen: first.address }));
+  await wiped.propose('new');
+  expect(await second.query()).toMatchObject([{ text: 'old' }]);
+  const { findings } = assess(await wire.view());
+  expect(findings.find(({ id }) => id === 'other-cluster')?.next?.join()).toContain('raftctl member replace 1');
 });
 
 test("a node that is not a member cannot forward commands, even with a member's instance id", async () => {

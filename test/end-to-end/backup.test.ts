@@ -82,9 +82,6 @@ describe('backup and restore', () => {
     expect((await apply(1)).data).toMatchObject({ already: true });
 
     await Promise.all(ids.map((id) => cluster.startNode(id)));
-    await cluster.succeed(['wait', 'leader', '--timeout', '30s'], [1, 2]);
-    expect(await cluster.succeed(['kv', 'get', 'a'], [1, 2])).toMatchObject({ value: 'good' });
-    expect(await cluster.succeed(['kv', 'get', 'b'], [1, 2])).toMatchObject({ value: 'good' });
     await cluster.until(
       'fenced off',
       () => readFile(join(cluster.dataDir(3), 'identity.json'), 'utf8'),
@@ -97,6 +94,7 @@ describe('backup and restore', () => {
     expect((await apply(3)).data).toMatchObject({ already: false });
     await cluster.startNode(3);
     await cluster.succeed(['wait', 'node=3:caught-up', '--timeout', '30s']);
+    for (const key of ['a', 'b']) expect(await cluster.succeed(['kv', 'get', key])).toMatchObject({ value: 'good' });
     const { nodes } = await cluster.succeed<Verified>(['cluster', 'verify']);
     expect(nodes.map(({ ok }) => ok)).toEqual([true, true, true]);
   }, 120_000);

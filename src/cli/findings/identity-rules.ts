@@ -14,7 +14,7 @@ import type { ClusterView, Stranger } from '../../client/index.js';
 import { isRivalIncarnation } from '../../recovery/later-incarnation.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn } from '../cluster/configuration.js';
-import { type Facts, type Rules, replaceAdvice, shutOut } from './finding.js';
+import { type Facts, type Finding, type Rules, replaceAdvice, shutOut } from './finding.js';
 import { updateHint } from './network-rules.js';
 
 /** Findings about nodes that are not what the cluster expects: fenced, copied, foreign, wiped or removed. */
@@ -146,7 +146,6 @@ export const identityRules: Rules = {
       const explains = member?.address === address ? shutOut : [];
       const finding = { severity: 'acts-now', nodes: member ? [member.id] : [], explains } as const;
       const belongs = `node ${id} at ${address} belongs to`;
-      const correct = ['correct --endpoints, or stop that node'];
       const links = statusesOf(view).flatMap((status) => status.links);
       const advertised = links.find((link) => link.id === member?.id && link.saysAddress)?.saysAddress;
       if (member?.address === address && advertised !== undefined) {
@@ -170,7 +169,13 @@ export const identityRules: Rules = {
         yield { ...finding, id: 'wiped-node', code: 'W_WIPED', what, evidence, next };
       } else if (clusterId !== view.clusterId) {
         const what = `${belongs} cluster ${clusterId}, not ${view.clusterId}`;
-        yield { ...finding, id: 'other-cluster', code: 'W_WRONG_CLUSTER', what, next: correct };
+        yield {
+          ...finding,
+          id: 'other-cluster',
+          code: 'W_WRONG_CLUSTER',
+          what,
+          ...foreignAdvice(member?.address === address && member.id === id ? id : undefined, facts),
+        };
       } else if (incarnation === view.incarnation) {
         const what = `${belongs} another cluster with the same id`;
         const evidence = ['the two were bootstrapped separately, and both may have accepted writes'];
@@ -312,6 +317,15 @@ function namesakesOf(view: ClusterView): Stranger[] {
 function isBesideMember({ id, address, clusterId }: Stranger, view: ClusterView): boolean {
   const member = view.nodes.find((node) => node.id === id);
   return member !== undefined && member.address !== address && (member.isRunning || clusterId !== '');
+}
+
+/** What to do about a node of another cluster. @param id set if it runs in the place of this member */
+function foreignAdvice(id: number | undefined, { data }: Facts): Pick<Finding, 'evidence' | 'next'> {
+  if (id === undefined) return { next: ['correct --endpoints, or stop that node'] };
+  return {
+    evidence: ['it may have lost its data directory, and founded a new cluster; the members refuse it'],
+    next: ['stop it, and start it with its old directory', `if that is gone: ${replaceAdvice(id, data)}`],
+  };
 }
 
 /** What to do about the node at this address, which has the `other` incarnation. */

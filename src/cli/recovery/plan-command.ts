@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import { type Command, Flags, type Interfaces } from '@oclif/core';
 import { usageError } from '../../base/errors.js';
 import { documents } from '../../input/formats.js';
@@ -17,7 +18,7 @@ export const planFileFlags = {
 };
 
 type PlanOutput = Output & {
-  readonly data: { readonly file: string | null };
+  readonly data: { readonly file: string | null; readonly createdAt: string };
   readonly text: string;
   /** The next step, once the plan is written. */
   readonly next: string;
@@ -46,6 +47,8 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
     if (isPrompted) this.progress(text);
     await confirmName(name, 'write this plan', given);
     const document = await seal();
+    // An incarnation counts seconds, so the next plan must not get the same one.
+    await pause(Math.max(0, Math.min(1000, Date.parse(data.createdAt) + 1000 - Date.now())));
     await writeDocumentFile(data.file, document);
     return {
       ...output,
