@@ -5,7 +5,7 @@ import { collectHashes, toVerifyData, verifyError, verifyText } from '../../src/
 export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> {
   static override summary = 'check that all nodes have the same state';
   static override description =
-    'The leader appends an entry. After applying it, every node hashes the replicated state: values, sessions, members, changes and history. Reads and writes continue, and the database file grows while the check runs. Exits with 14 if a state differs. Exits with 12 if a node was not compared, for example because it is down, restarted, or installed a snapshot. Nodes stop hashing a few seconds after this command ends, and after an hour at the latest. etcd members hash their keys and history at the current revision, and take neither --at nor --rate.';
+    'The leader appends an entry. After applying it, every node hashes the replicated state: values, sessions, members, changes and history. Reads and writes continue. Exits with 14 if a state differs. Exits with 12 if a node was not compared, for example because it is down, restarted, installed a snapshot, or ran short of disk space. Nodes stop hashing a few seconds after this command ends, and after an hour at the latest. etcd members hash their keys and history at the current revision, and take neither --at nor --rate.';
   static override examples = [
     'raftctl cluster verify',
     'raftctl cluster verify --rate 20MiB --wait-timeout 1h',

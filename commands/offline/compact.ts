@@ -7,7 +7,7 @@ import { confirmName } from '../../src/cli/terminal/confirm.js';
 export default class OfflineCompact extends BaseCommand<typeof OfflineCompact> {
   static override summary = 'shrink the database of a stopped node';
   static override description =
-    'A database file never shrinks by itself. This command backs up the directory, and rewrites the database without its free pages. It compares every record, then replaces the old file atomically. Exits with 10 if the node is running.';
+    'A node reuses the free pages of its database, so use this only to give the space to other programs. It backs up the directory, and rewrites the database without its free pages. It compares every record, then replaces the old file atomically. If the disk has no space for the new file, it is built in --backup-dir. Exits with 10 if the node is running.';
   static override examples = ['raftctl offline compact --data-dir data/1 --confirm prod'];
   static override flags = { 'data-dir': dataDirFlag, 'backup-dir': backupDirFlag, confirm: confirmFlag };
   static override kind = 'OfflineCompact';

@@ -1,9 +1,11 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
+import { QuietLog } from '../base/quiet-log.js';
 import { KvCommand } from '../gen/raftctl/v1/kv.js';
 import { CommandKind } from '../gen/raftctl/v1/proposal.js';
 import type { NodeApi } from '../node/api.js';
-import { isRetainDue, isSwept, MARKS_PER_HISTORY, readRevisions } from '../state-machine/index.js';
+import { HistoryMeter, isRetainDue, isSwept, MARKS_PER_HISTORY, readRevisions } from '../state-machine/index.js';
 import { encode } from '../wire/index.js';
 
 type Node = Pick<NodeApi, 'isLeader' | 'machineView' | 'propose'>;
@@ -11,37 +13,108 @@ type Node = Pick<NodeApi, 'isLeader' | 'machineView' | 'propose'>;
 /** Compacted records stay at least this long, for reads that have begun and for the responses to retried writes. */
 const graceMs = 15_000;
 
+/** The interval at which the leader looks at the voters' disks. It is also the grace while one of them is short. */
+const reliefMs = 250;
+
+/** The history gives way only if it is at least this share of the space that is missing, and has this size. */
+const shareOfShortageMin = 1 / 4;
+const reliefBytesMin = 1024 * 1024;
+
+/** The history that is kept without `--history`, if the disks have space for it. */
+const defaultHistoryMs = 3_600_000;
+
 /**
  * Frees the records of compacted revisions. The leader proposes one small step after the other, so that all replicas
  * stay equal and other writes run in between. A new leader continues the work.
  */
 export class KvSweeper {
-  readonly #timer = setInterval(() => void this.round(), graceMs).unref();
+  /** The bytes of old values. They are measured only on the leader, while a disk is short. */
+  historyBytes: number | undefined;
+  readonly #timers = [
+    setInterval(() => void this.round(), graceMs).unref(),
+    setInterval(() => void this.relieve(), reliefMs).unref(),
+  ];
   /** The compacted revision at the last round. */
   #compacted = 0;
+  /** The revisions at the last `relieve`, if a disk was short. */
+  #atLastRelief: { readonly revision: number; readonly compacted: number } | undefined;
+  readonly #meter = new HistoryMeter();
+  readonly #quiet: QuietLog;
   #isRunning = false;
 
+  /** @param keepsHistory the operator has chosen its length, so it does not give way to writes */
   constructor(
-    private readonly node: Node,
+    private readonly node: Node & { shortageBytes(): number },
     private readonly logger: Logger,
-  ) {}
+    private readonly keepsHistory = false,
+  ) {
+    this.#quiet = new QuietLog(logger, () => performance.now());
+  }
 
   stop(): void {
-    clearInterval(this.#timer);
+    for (const timer of this.#timers) clearInterval(timer);
   }
 
   /** Sweeps what was compacted before the last round. Never rejects: the next round tries again. */
-  async round(): Promise<void> {
+  round(): Promise<void> {
+    return this.#alone(() => {
+      const goal = this.#compacted;
+      this.#compacted = readRevisions(this.node.machineView()).compacted;
+      return this.#sweep(goal);
+    });
+  }
+
+  /** While a voter is short of space, sweeps early and compacts the oldest revisions. Never rejects. */
+  relieve(): Promise<void> {
+    const { node } = this;
+    return this.#alone(async () => {
+      const last = this.#atLastRelief;
+      this.#atLastRelief = undefined;
+      if (!node.isLeader() || node.shortageBytes() <= 0) {
+        this.historyBytes = undefined;
+        return;
+      }
+      // The space of a sweep is reported later, so one call either sweeps or compacts.
+      if (last !== undefined && isSwept(readRevisions(node.machineView()), last.compacted)) {
+        await this.#compactOldest(last.revision);
+      } else await this.#sweep(last?.compacted ?? 0);
+      this.#atLastRelief = readRevisions(node.machineView());
+    });
+  }
+
+  /** Compacts as much as the shortage needs, at most up to a revision. */
+  async #compactOldest(revisionMax: number): Promise<void> {
+    const { node, keepsHistory } = this;
+    const meter = this.#meter;
+    while (!meter.step(node.machineView(), revisionMax)) {
+      if (!keepsHistory && meter.bytes >= Math.max(node.shortageBytes(), reliefBytesMin)) break;
+      await nextTurn();
+    }
+    const { bytes } = meter;
+    const missingBytes = node.shortageBytes();
+    const givesWay = missingBytes > 0 && bytes >= Math.max(missingBytes * shareOfShortageMin, reliefBytesMin);
+    this.historyBytes = givesWay && !keepsHistory ? undefined : bytes;
+    if (!givesWay || keepsHistory) return;
+    const revision = meter.revisionThatFrees(missingBytes);
+    await propose(node, { $case: 'compact', value: revision });
+    this.#quiet.warn('relief', 'a disk is short of space: old revisions are compacted early', {
+      revision,
+      missingBytes,
+    });
+  }
+
+  async #sweep(goal: number): Promise<void> {
+    const { node } = this;
+    while (node.isLeader() && !isSwept(readRevisions(node.machineView()), goal)) {
+      await propose(node, { $case: 'sweep', value: goal });
+    }
+  }
+
+  async #alone(work: () => Promise<void>): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
-    const { node } = this;
-    const goal = this.#compacted;
-    const payload = encode(KvCommand, { op: { $case: 'sweep', value: goal } });
     try {
-      this.#compacted = readRevisions(node.machineView()).compacted;
-      while (node.isLeader() && !isSwept(readRevisions(node.machineView()), goal)) {
-        await node.propose({ kind: CommandKind.MACHINE, payload });
-      }
+      await work();
     } catch (thrown) {
       this.logger.debug('the sweep of compacted revisions is postponed', { reason: messageOf(thrown) });
     } finally {
@@ -50,20 +123,29 @@ export class KvSweeper {
   }
 }
 
+function propose(node: Node, op: KvCommand['op']): Promise<unknown> {
+  return node.propose({ kind: CommandKind.MACHINE, payload: encode(KvCommand, { op }) });
+}
+
 /** The interval at which the age of the history is checked. */
 const retainMsMin = 100;
 const retainMsMax = 60_000;
 
 /**
- * Compacts the revisions that are older than `historyMs`, whenever this node leads. Returns a function that stops it.
- * @param historyMs 0 keeps all revisions
+ * Compacts the revisions that are older than the history, whenever this node leads. Returns a function that stops it.
+ * @param chosenMs the setting `historyMs`; 0 keeps all revisions
  */
-export function limitHistory(node: Node & { clusterTimeMs(): number }, historyMs: number, logger: Logger): () => void {
+export function limitHistory(
+  node: Node & { clusterTimeMs(): number },
+  chosenMs: number | undefined,
+  logger: Logger,
+): () => void {
+  const historyMs = chosenMs ?? defaultHistoryMs;
   const check = async () => {
     const value = { timeMs: node.clusterTimeMs(), historyMs };
     try {
       if (!node.isLeader() || !isRetainDue(node.machineView(), value)) return;
-      await node.propose({ kind: CommandKind.MACHINE, payload: encode(KvCommand, { op: { $case: 'retain', value } }) });
+      await propose(node, { $case: 'retain', value });
     } catch (thrown) {
       logger.debug('the compaction of old revisions is postponed', { reason: messageOf(thrown) });
     }

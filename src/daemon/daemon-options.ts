@@ -143,6 +143,7 @@ const mayBeZero = new Set(['historyMs', 'keepEntries', 'spaceReserveBytes', 'app
 function checkConfig(config: NodeConfig): NodeConfig {
   for (const [name, value] of Object.entries(config)) {
     if (!(name in defaultNodeConfig)) throw usage(`there is no setting ${name}`);
+    if (value === undefined) continue;
     const least = mayBeZero.has(name) ? 0 : 1;
     if (!Number.isSafeInteger(value) || value < least) throw usage(`${name} ${value}: must be ${least} or more`);
   }

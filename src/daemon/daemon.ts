@@ -163,7 +163,8 @@ class RunningDaemon implements Daemon {
       this.metricsAddress = withPort(metrics, await listenOn(this.#metricsServer.server, metrics));
     }
     await node.start();
-    if (stateMachine.name === 'kv') this.#sweeper = new KvSweeper(node, logger);
+    const keepsHistory = this.options.config.historyMs !== undefined;
+    if (stateMachine.name === 'kv') this.#sweeper = new KvSweeper(node, logger, keepsHistory);
     if (this.options.bootstrap) await this.#bootstrap(node, advertise ?? this.address);
     this.#startAnnouncing(advertise ?? this.address);
     const onPoll = () => {
@@ -277,6 +278,7 @@ class RunningDaemon implements Daemon {
       cpuMs: processorTimeMs,
       memoryBytes: processMemoryBytes,
       sendBufferBytes,
+      historyBytes: () => this.#sweeper?.historyBytes,
       certificate: this.credentials.certificate,
       trace: this.#trace?.tracer,
       credentials: () => this.credentials.status(),

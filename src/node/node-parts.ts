@@ -210,6 +210,7 @@ export class NodeParts {
     this.preferredZone.onTick();
     this.reading.onTick();
     this.updates.onTick();
+    this.snapshots.onTick();
     const { core, options, isLeader } = this.context;
     const { transport, config } = options;
     core.knobs.setDelayedPeers(isLeader ? delayedPeers(core.raft, transport.links(), config.tickMs) : []);

@@ -36,6 +36,8 @@ export interface NodeOptions {
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly credentials?: (() => CredentialsStatus) | undefined;
+  /** The bytes that a compaction of the key-value store would free, if they are known. */
+  readonly historyBytes?: () => number | undefined;
   /** Undefined without TLS. */
   readonly certificate?: NodeCertificate | undefined;
   /** CPU time that the process has used, in milliseconds. */
@@ -87,8 +89,11 @@ export interface NodeConfig {
   readonly appendReserveBytes: number;
   /** How long a membership change waits for a new voter that makes no progress. */
   readonly catchUpStallMs: number;
-  /** How long the key-value store keeps old revisions; 0 for no limit. The leader's setting counts. */
-  readonly historyMs: number;
+  /**
+   * How long the key-value store keeps old revisions; 0 for no limit. The leader's setting counts. Default: one hour, or
+   * less if a voter's disk is short.
+   */
+  readonly historyMs: number | undefined;
 }
 
 /** The settings that make up the election timeout. */
@@ -124,7 +129,7 @@ export const defaultNodeConfig: NodeConfig = {
   maxLagEntries: MAX_LAG_DEFAULT,
   spaceReserveBytes: 256 * 1024 * 1024,
   appendReserveBytes: 64 * 1024 * 1024,
-  historyMs: 3_600_000,
+  historyMs: undefined,
   catchUpStallMs: 30_000,
 };
 

@@ -1,7 +1,7 @@
 import type { ConfState, Entry, HardState, Message, SnapshotMetadata } from '../gen/raft/v1/raft.js';
 import type { BootstrapSpec, LostEntries, PeerLink, SnapshotInfo, StorageStatus } from '../gen/raftctl/v1/cluster.js';
 import type { Member, NodeAbilities, PeerMembers, SpaceLevel } from '../gen/raftctl/v1/member.js';
-import type { DeclineCause, EntryId, PeerAddress, PeerDistance } from '../gen/raftctl/v1/transport.js';
+import type { DeclineCause, EntryId, PeerAddress, PeerDistance, SpaceNeed } from '../gen/raftctl/v1/transport.js';
 import type { Storage } from '../raft/storage.js';
 import type { Bytes } from '../wire/index.js';
 
@@ -188,6 +188,8 @@ export interface SnapshotStore {
   onCreate(onStart: () => (created: SnapshotInfo) => void): void;
   /** Opens the newest snapshot if its index is at least `index`. */
   open(index: number): SnapshotSource | undefined;
+  /** Removes all files in the background, unless one was written or opened in the last seconds. */
+  removeIdle(): void;
   /** Starts receiving a snapshot from a peer, and aborts any earlier transfer. */
   receive(metadata: SnapshotMetadata): Promise<SnapshotSink>;
 }
@@ -198,6 +200,9 @@ export interface HeldState {
   readonly view: StateView;
   release(): void;
 }
+
+/** Free pages of a database. Pinned ones are reusable once no past state is held. Scattered ones are left out. */
+export type FreePages = Readonly<Record<'reusableBytes' | 'pinnedBytes', number>>;
 
 /** The disk of a node: log, hard state, applied state and snapshots. */
 export interface LogStore extends Storage {
@@ -240,6 +245,7 @@ export interface LogStore extends Storage {
   status(): StorageStatus;
   /** Estimated free disk space; undefined if unknown. A call refreshes the estimate in the background. */
   freeBytes(): number | undefined;
+  readonly freePages: FreePages;
   /** Resolves when the applied state is on disk and needs no replay. @throws RaftctlError E_DISK, E_STOPPED */
   settled(): Promise<void>;
   /** Flushes what is queued and closes. */
@@ -267,6 +273,7 @@ export interface LinkStatus extends Readonly<PeerLink> {
   readonly wallClockMs?: number | undefined;
   readonly electionsPaused?: boolean | undefined;
   readonly declineCause?: DeclineCause | undefined;
+  readonly spaceNeed?: SpaceNeed | undefined;
   /** Whether the peer was restarted with a new address. */
   readonly hasMoved?: boolean | undefined;
 }
@@ -336,11 +343,12 @@ export interface PeerIdentity {
   isKnown(id: number): boolean;
   /** Members of the applied configuration, for peers that lag. */
   readonly members: PeerMembers;
-  /** These four are sent periodically, and at once by `Transport.announceIntent`. */
+  /** These five are sent periodically, and at once by `Transport.announceIntent`. */
   readonly declinesLeadership: boolean;
   readonly electionsPaused?: boolean;
   readonly declineCause?: DeclineCause | undefined;
   readonly space: SpaceLevel;
+  readonly spaceNeed?: SpaceNeed | undefined;
   /** The newest committed entry on this node's disk. Peers remember it and report it back after a restart. */
   readonly committed?: EntryId | undefined;
   /** Entries that this node has lost, if any. @param remembered `committed` as a peer remembers it */

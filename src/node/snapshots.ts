@@ -5,8 +5,10 @@ import { SpaceLevel } from '../gen/raftctl/v1/member.js';
 import type { Progress } from '../raft/tracker/progress.js';
 import type { NodeContext } from './context.js';
 import type { SnapshotSink, SnapshotSource } from './ports.js';
+import { isReliefDue, TRIMMED_BYTES_MIN, trimIndex } from './short-disks.js';
 
 const pauseAfterFailureMs = 30_000;
+const pauseAfterReliefMs = 5000;
 /** Slow peers hold back compaction until the log is this many times the size that triggers it. */
 const keptForPeersMax = 2;
 /** The largest share of `snapshotLogBytes` that a compaction leaves in the log. */
@@ -25,6 +27,7 @@ interface SnapshotHooks {
 export class Snapshots {
   private running = false;
   private notBeforeMs = Number.NEGATIVE_INFINITY;
+  private reliefNotBeforeMs = Number.NEGATIVE_INFINITY;
   /** Log bytes left after the last compaction. They do not count towards the next one. */
   private keptBytes = 0;
   /** Log growth at which the size of the state is checked again. */
@@ -48,7 +51,7 @@ export class Snapshots {
 
   /** Compacts the log if it has grown enough. Called after each turn. */
   maybeTake(): void {
-    const { store, config, clock, logger } = this.context.options;
+    const { store, config, clock } = this.context.options;
     if (this.running || !this.context.isBootstrapped || clock() < this.notBeforeMs) return;
     // A snapshot from the leader moves the start of the log but leaves no file.
     const lastIndex = Math.max(store.snapshots.list()[0]?.index ?? 0, store.firstIndex() - 1);
@@ -61,9 +64,28 @@ export class Snapshots {
     // Check again from time to time: the state may have shrunk.
     this.dueBytes = Math.min(worthBytes, grownBytes + smallStateBytes);
     if (grownBytes < worthBytes) return;
-    this.running = true;
     const commits = this.commitsOfOtherVoters();
-    const work = worthBytes === 0 ? this.take(this.keepEntries, commits) : this.compactWithoutFile(commits);
+    this.run(worthBytes === 0 ? this.take(this.keepEntries, commits) : this.compactWithoutFile(commits));
+  }
+
+  /** Frees space if this node's disk is short, or a follower's is full. */
+  onTick(): void {
+    const { context } = this;
+    const { store, clock } = context.options;
+    if (this.running || !context.isBootstrapped) return;
+    const fileBytes = store.snapshots.list().reduce((sum, { bytes }) => sum + bytes, 0);
+    if (context.space.isShort && fileBytes >= TRIMMED_BYTES_MIN) store.snapshots.removeIdle();
+    const index = trimIndex(context);
+    if (index !== undefined) this.run(this.compact(index, []));
+    else if (clock() >= this.reliefNotBeforeMs && isReliefDue(context)) {
+      this.reliefNotBeforeMs = clock() + pauseAfterReliefMs;
+      this.run(this.take(0));
+    }
+  }
+
+  private run(work: Promise<unknown>): void {
+    const { clock, logger } = this.context.options;
+    this.running = true;
     work
       .catch((thrown: unknown) => {
         this.notBeforeMs = clock() + pauseAfterFailureMs;
@@ -242,7 +264,8 @@ export class Snapshots {
     const { store } = options;
     // The database first fills its free pages, and those of an earlier transfer.
     const reusableBytes = Math.max(0, store.status().dbBytes - store.snapshots.stateBytes - store.logBytes);
-    space.requireForSnapshot(Math.max(0, bytes - reusableBytes));
+    const isRelief = bytes < (space.need?.snapshotBytesMax ?? 0);
+    if (!isRelief) space.requireForSnapshot(Math.max(0, bytes - reusableBytes));
     options.logger.info('receiving a snapshot', { from: message.from, index: metadata.index });
     const sink = await store.snapshots.receive(metadata);
     this.context.incomingSnapshot = message;
@@ -255,7 +278,7 @@ export class Snapshots {
         if (this.staged)
           throw new RaftctlError('E_OVERLOADED', 'another snapshot is being installed', { retryable: true });
         // Chunks go straight into the database, and a full disk would stop the node.
-        space.requireForSnapshot(chunk.length);
+        space.requireForSnapshot(chunk.length, isRelief);
         this.complete = undefined;
         await sink.write(chunk);
       },

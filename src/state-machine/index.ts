@@ -31,6 +31,7 @@ export {
 } from './kv/answers.js';
 export { isSwept, skipKvRevisions } from './kv/compaction.js';
 export { readEvents, type StoredEvent } from './kv/history.js';
+export { HistoryMeter } from './kv/history-meter.js';
 export { KvMachine } from './kv/machine.js';
 export { readLease, readLeases, readRevisions } from './kv/records.js';
 export { KvError } from './kv/refusals.js';

@@ -44,7 +44,7 @@ export const VERIFIED_BYTES_MAX = 8 * 1024 * 1024;
 /** Encoded bytes of the records in one frame of a snapshot file. A larger record gets its own frame. */
 export const SNAPSHOT_CHUNK_BYTES = 256 * 1024;
 
-/** How long a snapshot or a state hash may hold a past state. The database file grows meanwhile. */
+/** How long a snapshot or a state hash may hold a past state. Freed pages are not reused meanwhile. */
 export const HOLD_MS_MAX = 3_600_000;
 
 /** Bytes of a received snapshot that are written in one database transaction. */
@@ -55,6 +55,9 @@ export const SNAPSHOT_FRAME_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Snapshot files kept; older ones are removed when a newer one is complete. */
 export const SNAPSHOTS_KEPT = 2;
+
+/** A node that is short of space keeps its snapshot files this long after their last use began. */
+export const SNAPSHOT_IDLE_MS = 5000;
 
 /** LMDB's key limit at a page size of 4096, less a margin for the extra byte of a range bound. */
 export const STATE_KEY_BYTES_MAX = 1900;

@@ -5,6 +5,7 @@ import type { Entry, HardState, Snapshot, SnapshotMetadata } from '../gen/raft/v
 import type { BootstrapSpec, StorageStatus } from '../gen/raftctl/v1/cluster.js';
 import type {
   AppliedMark,
+  FreePages,
   HeldState,
   LogStore,
   NodeIdentity,
@@ -233,6 +234,10 @@ export class LmdbStore implements LogStore {
 
   freeBytes(): number | undefined {
     return this.parts.space.freeBytes();
+  }
+
+  get freePages(): FreePages {
+    return this.parts.environment.freePages;
   }
 
   close(): Promise<void> {

@@ -233,7 +233,7 @@ export class LiveStream {
     const elsewhere = this.context.movedPeers().filter(({ id }) => id !== this.hello.from);
     const nonce = this.pulse.ping(clock());
     const distances = identity.distances && { peers: identity.distances };
-    const intent = { declinesLeadership, electionsPaused, declineCause, space };
+    const intent = { declinesLeadership, electionsPaused, declineCause, space, spaceNeed: identity.spaceNeed };
     const state = { committed, hasMoved, elsewhere, members, distances, ...intent };
     const expectsDelay = identity.isDelayed?.(this.hello.from);
     this.stream.write({ $case: 'ping', value: { nonce, echo: false, runId, expectsDelay, ...state } });

@@ -201,6 +201,7 @@ export class PeerLink {
       declineCause: live?.lastPing?.declineCause,
       commit: live?.lastPing?.committed?.index,
       space: live?.lastPing?.space,
+      spaceNeed: live?.lastPing?.spaceNeed,
       hasMoved: live?.lastPing?.hasMoved ?? false,
       saysAddress: live && this.addresses.elsewhere,
     };

@@ -46,3 +46,32 @@ test.each([
   const { stdout } = await runCommand(Doctor, 'doctor', at);
   expect(stdout).toMatch(/warning +the disk of n2 has/);
 });
+
+test('doctor says what uses a short disk, and names a history that was chosen', async () => {
+  const MiB = 1024 ** 2;
+  const use = { stateBytes: 90 * MiB, historyBytes: 80 * MiB, historyMs: 7_200_000, reusableBytes: 4 * MiB };
+  nodes[0].status.stateMachine = 'kv';
+  nodes[0].status.space = SpaceStatus.fromPartial({ level: SpaceLevel.LOW, ...use });
+  nodes[0].status.storage = StorageStatus.fromPartial({
+    dbBytes: 100 * MiB,
+    dbUsedBytes: 95 * MiB,
+    diskFreeBytes: MiB,
+  });
+  const { stdout } = await runCommand(Doctor, 'doctor', at);
+  expect(stdout).toMatch(/the database takes 100 MiB: state 90 MiB, log .*, free pages 5.0 MiB/);
+  expect(stdout).toContain('10 MiB of live keys and 80 MiB of old revisions');
+  expect(stdout).toContain('--history keeps old revisions for 2h');
+});
+
+test('free pages count for the warning about a disk', async () => {
+  nodes[1].status.space = SpaceStatus.fromPartial({ level: SpaceLevel.AMPLE, reusableBytes: GiB });
+  nodes[1].status.storage = StorageStatus.fromPartial({ diskFreeBytes: GiB / 4 });
+  expect((await runCommand(Doctor, 'doctor', at)).stdout).not.toContain('the disk');
+});
+
+test('doctor says that writes have stopped if both followers are nearly full', async () => {
+  for (const { status } of nodes.slice(1)) {
+    status.space = SpaceStatus.fromPartial({ level: SpaceLevel.LOW, nearlyFull: true });
+  }
+  expect((await runCommand(Doctor, 'doctor', at)).stdout).toContain('writes have stopped');
+});

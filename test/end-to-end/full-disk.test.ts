@@ -1,8 +1,10 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { lstatSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
+import { openEnvironment, WriteBatch } from '../../src/storage/database/environment.js';
+import { readOffline } from '../../src/storage/offline/reading.js';
 import { openStore } from '../../src/storage/open-store.js';
 import { ending, startBinary, temporaryFolder } from './binary.js';
 import { freePorts } from './ports.js';
@@ -28,6 +30,33 @@ test('a copy on a full disk is refused with a reason, and LMDB does not kill the
   expect(() => writeFileSync(join(disk, 'filler'), Buffer.alloc(48 * 1024 ** 2))).toThrow('ENOSPC');
   const { exitCode, stderr } = await raftctl(['offline', 'info', '--data-dir', dataDir], folder.path);
   expect([exitCode, stderr]).toEqual([1, expect.stringContaining('no space is left on the disk')]);
+});
+
+test('a database that fills its disk is compacted with the help of another disk', async ({ skip }) => {
+  const dataDir = join(smallDisk(skip), 'data');
+  await (await openStore({ dataDir, nodeId: 1, stateMachine: 'kv', logger: silentLogger })).close();
+  const environment = openEnvironment(dataDir);
+  const write = (at: number, value?: Buffer) => ({ table: environment.states[0], key: Buffer.of(at), value });
+  for (let at = 0; at < 40; at++) {
+    const batch = new WriteBatch();
+    batch.putSealed(environment.states[0], Buffer.of(at), Buffer.alloc(1024 ** 2, at));
+    await environment.write(batch.writes);
+  }
+  await environment.write(Array.from({ length: 20 }, (_, at) => write(at)));
+  await environment.close();
+  const digest = () => readOffline(dataDir, (reading) => reading.stateDigest());
+  const before = await digest();
+  expect(() => writeFileSync(join(dataDir, '../filler'), Buffer.alloc(48 * 1024 ** 2))).toThrow('ENOSPC');
+
+  const compact = ['offline', 'compact', '--data-dir', dataDir, '--confirm', 'n1'];
+  const refused = await raftctl(compact, folder.path);
+  expect([refused.exitCode, refused.stderr]).toEqual([1, expect.stringContaining('--backup-dir DIR')]);
+  const backups = mkdtempSync(join(folder.path, 'backups-'));
+  expect((await raftctl([...compact, '--backup-dir', backups], folder.path)).exitCode).toBe(0);
+  const file = lstatSync(join(dataDir, 'data.mdb'));
+  expect([file.isFile(), file.mode & 0o777, Math.round(file.size / 1024 ** 2)]).toEqual([true, 0o600, 20]);
+  expect(await digest()).toBe(before);
+  expect(readdirSync(backups)).toHaveLength(1);
 });
 
 test('a node whose disk write fails reports it and stops cleanly', async () => {

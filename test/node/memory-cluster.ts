@@ -1,4 +1,4 @@
-import { cpSync, mkdtempSync, renameSync, rmSync, statSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -11,7 +11,7 @@ import { defaultNodeConfig, type NodeCertificate, type NodeConfig, noMetrics } f
 import type { LogStore } from '../../src/node/ports.js';
 import { RaftNode } from '../../src/node/raft-node.js';
 import { KvMachine } from '../../src/state-machine/index.js';
-import { openStore } from '../../src/storage/index.js';
+import { LmdbStore, openStore } from '../../src/storage/index.js';
 import { ClusterClock, tickMs } from './cluster-clock.js';
 import { MemoryNetwork, MemoryTransport } from './memory-network.js';
 
@@ -26,7 +26,9 @@ export interface TestNode {
 export class MemoryCluster {
   readonly nodes = new Map<number, TestNode>();
   readonly network = new MemoryNetwork();
-  /** Free bytes of each node's disk; unlimited by default. */
+  /** The size of disks that fill up with the files of their node. */
+  readonly diskBytes = new Map<number, number>();
+  /** The free bytes of other disks, whatever the database holds; unlimited by default. */
   readonly freeBytes = new Map<number, number>();
   /** How far the wall clock of a node is wrong. */
   readonly clockAheadMs = new Map<number, number>();
@@ -88,10 +90,18 @@ export class MemoryCluster {
       nodeId: id,
       stateMachine: 'kv',
       logger: silentLogger,
+      clock: () => this.startedAtMs + clock.nowMs + (this.clockAheadMs.get(id) ?? 0),
       later: (run, delayMs) => clock.later(run, delayMs),
-      freeBytes: async () => this.freeBytes.get(id) ?? Number.MAX_SAFE_INTEGER,
+      freeBytes: async (folder) =>
+        this.freeBytes.get(id) ?? Math.max(0, (this.diskBytes.get(id) ?? 2 ** 50) - bytesIn(folder)),
     });
     const store = await clock.during(opening);
+    Object.defineProperty(store, 'freePages', {
+      get: () =>
+        this.freeBytes.has(id)
+          ? { reusableBytes: 0, pinnedBytes: 0 }
+          : Reflect.get(LmdbStore.prototype, 'freePages', store),
+    });
     clock.duringCalls(store, 'write', 'bootstrap', 'adopt', 'saveSettings', 'compact', 'settled', 'close');
     clock.duringCalls(store.snapshots, 'create');
     const node = new RaftNode({
@@ -204,4 +214,9 @@ export class MemoryCluster {
     for (const [id] of this.nodes) await this.crash(id);
     rmSync(this.dir, { recursive: true, force: true });
   }
+}
+
+function bytesIn(folder: string): number {
+  const sizeOf = (name: string) => statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0;
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' }).reduce((sum, name) => sum + sizeOf(name), 0);
 }

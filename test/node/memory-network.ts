@@ -183,6 +183,7 @@ export class MemoryTransport implements Transport {
           electionsPaused: other?.electionsPaused,
           declineCause: other?.declineCause,
           space: other?.space,
+          spaceNeed: other?.spaceNeed,
           saysAddress: other?.address,
           hasMoved: other?.hasMoved,
         };

@@ -23,6 +23,18 @@ describe('the level of a disk', () => {
     expect(spaceLevel(free, before, reserves)).toBe(after);
   });
 
+  test.each([
+    [1000, 7000, AMPLE],
+    [1000, 6999, LOW],
+    [600, 1e9, AMPLE],
+    [599, 1e9, LOW],
+    [400, 1e9, LOW],
+    [399, 1e9, FULL],
+    [500, 299, FULL],
+  ])('with %i bytes free and %i in free pages is %i: the journal cannot use pages', (free, pages, level) => {
+    expect(spaceLevel(free, AMPLE, reserves, pages)).toBe(level);
+  });
+
   it('is always ample without reserves', () => {
     expect(spaceLevel(0, AMPLE, { spaceReserveBytes: 0, appendReserveBytes: 0 })).toBe(AMPLE);
   });

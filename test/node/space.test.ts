@@ -71,6 +71,25 @@ describe('a single node', () => {
     await cluster.until(() => store.snapshots.list()[0] || undefined);
   });
 
+  it('refuses the part of a burst that could fill the disk before the next measurement', async () => {
+    cluster = await MemoryCluster.bootstrapped([1], reserves);
+    const alone = await cluster.leader();
+    cluster.freeBytes.set(1, 100_000);
+    await cluster.until(() => (alone.node.status().space?.freeBytes ?? ample) <= 100_000 || undefined);
+    const outcomes = await Promise.allSettled(['a', 'b', 'c'].map((key) => put(alone, key, 'x'.repeat(15_000))));
+    expect(outcomes).toMatchObject([
+      { status: 'fulfilled' },
+      { status: 'fulfilled' },
+      { reason: { code: 'E_OVERLOADED' } },
+    ]);
+  });
+
+  it('resumes after a while if the free space is only just above its reserve', async () => {
+    cluster = await MemoryCluster.bootstrapped([1], reserves);
+    await setFree(1, low, LOW);
+    await setFree(1, 8500, AMPLE);
+  });
+
   it('detects a full disk at its start', async () => {
     cluster = await MemoryCluster.bootstrapped([1], reserves);
     await cluster.crash(1);

@@ -21,10 +21,10 @@ const layers: Readonly<Record<string, string>> = {
     'terminal < files etcd < command < kv node access help index < program cluster < findings < status < health member recovery measure < top snapshot',
 
   'src/storage':
-    'limits damage < database directory < journal log state page-check < snapshots < lmdb-store < open-store < offline index',
+    'limits damage < directory < database < journal log state page-check < snapshots < lmdb-store < open-store < offline index',
 
   'src/node':
-    'ports < options api < state health < loop < context < calls history leadership snapshots < members report < changes < node-parts < raft-node < index',
+    'ports < options api < state health < loop < context < short-disks < calls history leadership snapshots < members report < changes < node-parts < raft-node < index',
 };
 
 function productFiles(tree: SourceTree): string[] {

@@ -14,6 +14,7 @@ import { toStatusData } from '../cluster/cluster-data.js';
 import { withNames } from '../command/node-names.js';
 import { clusterRules } from './cluster-rules.js';
 import { credentialRules } from './credential-rules.js';
+import { diskRules } from './disk-rules.js';
 import { etcdMachineRules } from './etcd-machine-rules.js';
 import { etcdMemberRules } from './etcd-member-rules.js';
 import type { Facts, Finding, Rules } from './finding.js';
@@ -23,7 +24,7 @@ import { nodeRules } from './node-rules.js';
 import { regionRules } from './region-rules.js';
 
 /** Causes come before effects: an earlier finding often explains later ones. */
-const rules = [clusterRules, identityRules, networkRules, nodeRules, credentialRules, regionRules].flatMap(
+const rules = [clusterRules, identityRules, networkRules, nodeRules, diskRules, credentialRules, regionRules].flatMap(
   (set: Rules) => Object.values(set),
 );
 const { noMargin, tolerance, versionSkew } = clusterRules;

@@ -43,19 +43,20 @@ export const clusterRules = {
     };
   },
 
-  /** `nodeRules` names each disk. Writes need a leader with ample space, and a majority whose disks are not full. */
+  /** `diskRules` names each disk. Writes need a leader with ample space, and a majority that is not nearly full. */
   *noSpace({ view, members, data: { leader, quorum } }) {
     if (leader === null || !quorum.available) return;
     const { sets, live } = situationOf(view);
     const able = members.filter(({ id, space }) => live.has(id) && votes(id, view) && space !== 'full');
-    const hasMajority = tolerance(sets, new Set(able.map(({ id }) => id))) !== STOPPED;
-    if (hasMajority && able.some(({ space }) => space !== 'low')) return;
+    const isMajority = (nodes: typeof able) => tolerance(sets, new Set(nodes.map(({ id }) => id))) !== STOPPED;
+    const roomy = able.filter(({ id }) => !view.nodes.find((node) => node.id === id)?.status?.space?.nearlyFull);
+    if (isMajority(roomy) && able.some(({ space }) => space !== 'low')) return;
     yield {
       id: 'disk',
       code: 'W_NO_SPACE',
       severity: 'acts-now',
       what: 'writes have stopped: too few voters have disk space',
-      evidence: hasMajority ? [] : ['after a change of leader, linearizable reads and leases may fail too'],
+      evidence: isMajority(able) ? [] : ['after a change of leader, linearizable reads and leases may fail too'],
       next: ['free some space on the nodes named below'],
       checks: { quorum: 'fail' },
     };

@@ -7,17 +7,14 @@ import { forbidsTransfer } from '../../membership/promotion.js';
 import { type NodeData, nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/cluster-data.js';
 import { usesTls } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
-import { formatTime, orUnknown } from '../terminal/units.js';
+import { orUnknown } from '../terminal/units.js';
 import { type Facts, type Finding, nodeLine, type Rules, replaceAdvice, votes } from './finding.js';
 import { flappingLinks, flapsText, isReachedByAll, linkProblem, returnHint } from './network-rules.js';
-
-/** The free space that the disk of a node should have. */
-export const diskFreeBytesMin = 1024 ** 3;
 
 /** The effects of a node that gets no entries. */
 const lagging = ['W_LAG', 'W_NEEDS_SNAPSHOT'] as const;
 
-/** Findings about single members: down, lagging, disk full, drained. */
+/** Findings about single members: down, lagging, hung, drained. */
 export const nodeRules = {
   *unreachable(facts) {
     for (const node of facts.members) {
@@ -100,32 +97,6 @@ export const nodeRules = {
         checks: { replication: 'warn' },
         forMs: progress.caughtUpAgoMs,
       };
-    }
-  },
-
-  /** The node decides that its disk is low or full (W_NO_SPACE). W_DISK only warns before that. */
-  *diskSpace({ view, members, now }) {
-    for (const { id, name, space, spaceSince, diskFreeBytes, dbBytes } of members) {
-      const status = view.nodes.find((node) => node.id === id)?.status;
-      const dataDir = status?.storage?.dataDir;
-      const free = `the disk of ${name} has ${orUnknown(diskFreeBytes, formatBytes)} free`;
-      const finding = { id: 'disk', nodes: [id], evidence: [`the database takes ${orUnknown(dbBytes, formatBytes)}`] };
-      if (space === 'low' || space === 'full') {
-        const effect = space === 'low' ? 'takes no writes as a leader' : 'acknowledges no more entries';
-        yield {
-          ...finding,
-          code: 'W_NO_SPACE',
-          severity: 'acts-now',
-          what: `${free}: it ${effect}${spaceSince === null ? '' : ` (since ${formatTime(spaceSince)})`}`,
-          next: [`free some space in ${dataDir} on ${name}: the node resumes automatically`],
-          explains: space === 'full' ? ['W_LAG'] : [],
-          checks: { storage: 'fail', ...(space === 'full' && { replication: 'fail' }) },
-          forMs: spaceSince === null ? null : now.getTime() - Date.parse(spaceSince),
-        };
-      } else if (diskFreeBytes !== null && diskFreeBytes < diskFreeBytesWanted(status)) {
-        const next = [`free some space in ${dataDir} on ${name}`];
-        yield { ...finding, code: 'W_DISK', severity: 'warning', what: free, next, checks: { storage: 'warn' } };
-      }
     }
   },
 
@@ -312,9 +283,4 @@ function replicationProblem(
   return typeof earlier?.lag === 'number' && lag >= earlier.lag
     ? { id: 'lag', severity: 'warning', what: `lags ${lag} entries and is not catching up` }
     : { id: 'lag', severity: 'note', what: `lags ${lag} entries (${state})` };
-}
-
-/** The free space below which a node gets an early warning. It is always above the reserve, at which writes stop. */
-export function diskFreeBytesWanted(status: NodeStatus | undefined): number {
-  return Math.max(diskFreeBytesMin, 2 * (status?.space?.reserveBytes ?? 0));
 }

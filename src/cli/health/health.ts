@@ -4,8 +4,8 @@ import { counted, formatBytes } from '../../base/words.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { phaseText } from '../cluster/configuration.js';
 import type { Assessment } from '../findings/assess.js';
+import { diskFreeBytesWanted, usableBytesOf } from '../findings/disk-rules.js';
 import type { CheckId, Facts } from '../findings/finding.js';
-import { diskFreeBytesWanted } from '../findings/node-rules.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
 import { formatTime, isoTime } from '../terminal/units.js';
@@ -82,8 +82,9 @@ function* measurements(assessment: Assessment): Iterable<Measurement> {
     forMs: changeState?.runsMs ?? null,
   };
 
-  const [free = null] = members.flatMap(({ diskFreeBytes }) => diskFreeBytes ?? []).sort((a, b) => a - b);
-  const wanted = diskFreeBytesWanted(statusesOf(view).find(({ storage }) => storage?.diskFreeBytes === free));
+  const disks = statusesOf(view).filter(({ id }) => members.some((member) => member.id === id));
+  const [free = null] = disks.flatMap((status) => usableBytesOf(status) ?? []).sort((a, b) => a - b);
+  const wanted = diskFreeBytesWanted(disks.find((status) => usableBytesOf(status) === free));
   const noDisks = free === null && 'no node reports its disk';
   yield view.etcd
     ? { id: 'storage', ok: 'there is no alarm', value: null }

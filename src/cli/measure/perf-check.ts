@@ -3,6 +3,7 @@ import { formatBytes } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { type LoadReport, pause } from '../../load/index.js';
 import { assess, degrades } from '../findings/assess.js';
+import { usableBytesOf } from '../findings/disk-rules.js';
 import { type CheckResult, judge, judgeWord } from './checks.js';
 
 /** The loads of `check perf`, in writes per second. The first two are those of `etcdctl check perf`. */
@@ -73,7 +74,7 @@ export async function whileHealthy<Result>(
 /** Removing the keys frees nothing, because the history keeps their values. */
 function requireSpace({ nodes }: ClusterView, neededBytes: number): void {
   for (const { name, status } of nodes) {
-    const spareBytes = (status?.storage?.diskFreeBytes ?? Infinity) - (status?.space?.reserveBytes ?? 0);
+    const spareBytes = (usableBytesOf(status) ?? Infinity) - (status?.space?.reserveBytes ?? 0);
     if (spareBytes >= neededBytes) continue;
     const sizes = `about ${formatBytes(neededBytes)}, and ${name} has ${formatBytes(Math.max(0, spareBytes))} to spare`;
     throw new RaftctlError('E_REFUSED', `the load needs ${sizes}`, {

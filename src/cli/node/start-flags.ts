@@ -65,7 +65,9 @@ const tuning = inGroup('TUNING', {
     range: { least: '1MiB', most: '1TiB' },
   }),
   'keep-entries': numberFlag({ description: 'entries kept after a compaction for lagging nodes [default: 10000]' }),
-  history: durationFlag({ description: 'how long to keep old revisions of keys; 0 keeps all [default: 1h]' }),
+  history: durationFlag({
+    description: 'how long to keep old revisions of keys; 0 keeps all [default: 1h, less on a short disk]',
+  }),
   'proposal-size-max': sizeFlag({
     description: 'largest proposal, less than 4MiB [default: 1MiB]',
     range: { least: '1KiB', most: '4MiB' },

@@ -127,8 +127,7 @@ export class Proposing {
     const { kind, payload, session } = proposal;
     const startedMs = this.context.options.clock();
     const queued = { kind, payload, session, onOutcome, position, startedMs };
-    const refusal =
-      this.context.space.refusalOf(queued, this.context.quorum.blockingFullDisks) ?? this.refusalOf(queued);
+    const refusal = this.context.space.refusalOf(queued, this.context.quorum) ?? this.refusalOf(queued);
     if (refusal !== undefined || this.inbox.offerProposal(queued)) return refusal;
     const { inboxItemsMax: items, inboxBytesMax: bytes } = this.context.options.config;
     return this.overloaded(`its inbox is full (--inbox-max ${items}, --inbox-size-max ${bytes} bytes)`);

@@ -115,6 +115,9 @@ export class StateHashing implements HashTrigger {
       if (this.#running !== index || now - this.#polledMs > IDLE_MS_MAX) {
         throw new RaftctlError('E_ABORTED', 'cancelled: the caller stopped polling');
       }
+      if (this.context.space.isPressedByHold) {
+        throw new RaftctlError('E_ABORTED', 'cancelled: the disk needs the pages of the held state for writes');
+      }
       return now >= startedMs + pauseMs;
     });
   }

@@ -4,15 +4,32 @@ import { EntryType, type Message, MessageType } from '../../gen/raft/v1/raft.js'
 import type { SpaceStatus } from '../../gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
+import type { SpaceNeed } from '../../gen/raftctl/v1/transport.js';
 import type { Proposal } from '../api.js';
 import type { NodeConfig, NodeOptions } from '../options.js';
+import type { FreePages } from '../ports.js';
+import type { QuorumWatch } from './quorum.js';
 
-/** Hysteresis: the level improves only when the free space exceeds its bound by this share. */
+/** Hysteresis: the level improves when the free space exceeds its bound by this share, or for this long. */
 const leavingShare = 1 / 8;
-/** No entry from a leader may use this share of the append reserve. */
+const leavingMs = 5000;
+
+// Shares of the append reserve that must be free in the file system. Free pages are of no use to the journal, and the
+// database may pass them over.
+const realShareForWrites = 3 / 4;
+const realShareForEntries = 1 / 2;
+/** No entry may use this share. */
 const untouchedShare = 1 / 4;
 
-const freeSpaceHint = 'free some disk space, and writes resume automatically; for details: raftctl status';
+/** A disk is short below this multiple of the space reserve, so that space is freed before writes stop. */
+const shortFactor = 5 / 4;
+/** Below this multiple of the append reserve, a follower should get only deletions. */
+const nearlyFullFactor = 3 / 2;
+/** An entry is written to the journal, to the log, and to the state. */
+const copiesOfEntry = 3;
+
+const freeSpaceHint =
+  'delete data or free some disk space, and writes resume automatically; for details: raftctl doctor';
 
 const logMessages: Record<SpaceLevel, string> = {
   [SpaceLevel.UNSPECIFIED]: '',
@@ -21,14 +38,22 @@ const logMessages: Record<SpaceLevel, string> = {
   [SpaceLevel.FULL]: 'the disk is almost full: the node stops acknowledging entries',
 };
 
+type PeerDisks = Pick<QuorumWatch, 'blockingFullDisks' | 'blockingNearlyFullDisks'>;
 type Reserves = Pick<NodeConfig, 'spaceReserveBytes' | 'appendReserveBytes'>;
 
-/** The only place that decides whether a disk is low or full. Peers and clients use the level that the node reports. */
-export function spaceLevel(freeBytes: number, before: SpaceLevel, reserves: Reserves): SpaceLevel {
-  const isBelow = (bound: number, level: SpaceLevel) =>
-    freeBytes < (before >= level ? Math.ceil(bound * (1 + leavingShare)) : bound);
-  if (isBelow(reserves.appendReserveBytes, SpaceLevel.FULL)) return SpaceLevel.FULL;
-  return isBelow(reserves.spaceReserveBytes, SpaceLevel.LOW) ? SpaceLevel.LOW : SpaceLevel.AMPLE;
+/**
+ * The only place that decides whether a disk is low or full. Peers and clients use the level that the node reports.
+ * @param freeBytes free in the file system
+ * @param reusableBytes free pages of the database
+ */
+export function spaceLevel(freeBytes: number, before: SpaceLevel, reserves: Reserves, reusableBytes = 0): SpaceLevel {
+  const { spaceReserveBytes, appendReserveBytes } = reserves;
+  const isBelow = (level: SpaceLevel, bound: number, realShare: number) => {
+    const factor = before >= level ? 1 + leavingShare : 1;
+    return freeBytes + reusableBytes < bound * factor || freeBytes < appendReserveBytes * realShare * factor;
+  };
+  if (isBelow(SpaceLevel.FULL, appendReserveBytes, realShareForEntries)) return SpaceLevel.FULL;
+  return isBelow(SpaceLevel.LOW, spaceReserveBytes, realShareForWrites) ? SpaceLevel.LOW : SpaceLevel.AMPLE;
 }
 
 /**
@@ -37,11 +62,31 @@ export function spaceLevel(freeBytes: number, before: SpaceLevel, reserves: Rese
  */
 export class SpaceWatch {
   level = SpaceLevel.AMPLE;
+  /** Undefined while the disk is not short. */
+  need: SpaceNeed | undefined;
   private freeBytes: number | undefined;
+  private pages: FreePages = { reusableBytes: 0, pinnedBytes: 0 };
+  /** Bytes of the entries that were accepted since the last `refresh`. */
+  private acceptedBytes = 0;
+  /** Since when only the hysteresis has kept the level, on the monotonic clock. */
+  private betterSinceMs: number | undefined;
   private sinceMs: number | undefined;
 
   constructor(private readonly options: NodeOptions) {
     this.refresh();
+  }
+
+  /** Near or below `spaceReserveBytes`: the node gives up its log and its snapshot files early. */
+  get isShort(): boolean {
+    return this.need !== undefined;
+  }
+
+  /** Whether a held state has taken more space than is left for writes, and its end would leave enough. */
+  get isPressedByHold(): boolean {
+    const { freeBytes = Number.POSITIVE_INFINITY, options, pages } = this;
+    const isAmple = (bytes: number) =>
+      spaceLevel(freeBytes, SpaceLevel.AMPLE, options.config, pages.reusableBytes + bytes) === SpaceLevel.AMPLE;
+    return this.isShort && isAmple(pages.pinnedBytes) && !isAmple(-pages.pinnedBytes);
   }
 
   /** Below `spaceReserveBytes`: the node refuses client proposals and declines leadership. */
@@ -56,33 +101,37 @@ export class SpaceWatch {
 
   /** Whether the disk could take this many more bytes without becoming low. */
   canSpare(bytes: number): boolean {
-    const { freeBytes = Number.POSITIVE_INFINITY, level, options } = this;
-    return spaceLevel(freeBytes - bytes, level, options.config) === SpaceLevel.AMPLE;
+    return this.levelWith(-bytes) === SpaceLevel.AMPLE;
   }
 
-  /** Reads the free space, and returns whether the level changed. */
+  /** Reads the free space, and returns whether peers should hear of it at once. */
   refresh(): boolean {
-    const { store, config, wallClock, logger } = this.options;
+    const { store, wallClock, logger } = this.options;
     const before = this.level;
     this.freeBytes = store.freeBytes();
-    if (this.freeBytes !== undefined) this.level = spaceLevel(this.freeBytes, before, config);
-    if (this.level === before) return false;
-    const facts = { freeBytes: this.freeBytes, reserveBytes: this.reserveBytes };
+    this.pages = store.freePages;
+    this.acceptedBytes = 0;
+    if (this.freeBytes === undefined) return false;
+    this.level = this.nextLevel(this.freeBytes);
+    const needBefore = this.need;
+    this.need = this.needAt(this.freeBytes);
+    if (this.level === before) return JSON.stringify(this.need) !== JSON.stringify(needBefore);
+    const facts = { freeBytes: this.freeBytes, ...this.pages, reserveBytes: this.reserveBytes };
     logger[this.level > before ? 'warn' : 'info'](logMessages[this.level], facts);
     this.sinceMs = wallClock();
     return true;
   }
 
-  /** E_NO_SPACE if a proposal does not fit. @param fullPeers peers with full disks that a quorum needs */
-  refusalOf(proposal: Proposal, fullPeers: readonly number[]): RaftctlError | undefined {
-    const fits = !this.isLow || (!this.isFull && this.isRemedy(proposal));
-    if (fits && fullPeers.length === 0) return undefined;
-    const { id, store } = this.options;
-    if (fits) return noSpace(`no majority has space for writes: the disk is full on ${nodeList(fullPeers)}`);
-    const reserve = formatBytes(this.reserveBytes);
-    const free = `${formatBytes(this.freeBytes ?? 0)} free, and needs an eighth more than its reserve of ${reserve}`;
-    const facts = [`data directory: ${store.status().dataDir}`];
-    return noSpace(`the disk of node ${id} has ${free}: it refuses writes`, facts);
+  /** E_NO_SPACE if a proposal does not fit, E_OVERLOADED if it might not. Otherwise it counts as accepted. */
+  refusalOf(proposal: Proposal, quorum?: PeerDisks): RaftctlError | undefined {
+    const isTight = this.isLow || (quorum?.blockingNearlyFullDisks.length ?? 0) > 0;
+    const isRemedy = isTight && this.isRemedy(proposal);
+    if (this.isLow && !isRemedy) return this.ownRefusal();
+    const peers = (isRemedy ? quorum?.blockingFullDisks : quorum?.blockingNearlyFullDisks) ?? [];
+    if (peers.length > 0) return noSpace(`no majority has space for writes: the disk is full on ${nodeList(peers)}`);
+    if (this.accept(proposal.payload.length)) return undefined;
+    const message = `the disk of node ${this.options.id} has too little space for this many writes at once`;
+    return new RaftctlError('E_OVERLOADED', message, { retryable: true });
   }
 
   /**
@@ -90,7 +139,10 @@ export class SpaceWatch {
    * entry, up to that entry. Until it is committed, the leader serves no reads and renews no leases (Thesis §6.4).
    */
   fit(message: Message): Message | undefined {
-    if (!this.isFull || message.msgType !== MessageType.APPEND || message.entries.length === 0) return message;
+    if (message.msgType !== MessageType.APPEND || message.entries.length === 0) return message;
+    if (!this.isFull) {
+      return this.accept(message.entries.reduce((sum, { data }) => sum + data.length, 0)) ? message : undefined;
+    }
     const at = message.entries.findIndex(
       ({ term, entryType, data }) => term === message.term && entryType === EntryType.NORMAL && data.length === 0,
     );
@@ -102,29 +154,99 @@ export class SpaceWatch {
 
   /** @throws RaftctlError E_NO_SPACE if not even a control command fits */
   requireForControl(fullPeers: readonly number[]): void {
-    const refusal = this.refusalOf({ kind: CommandKind.CONTROL, payload: new Uint8Array() }, fullPeers);
+    const quorum = { blockingFullDisks: fullPeers, blockingNearlyFullDisks: fullPeers };
+    const refusal = this.refusalOf({ kind: CommandKind.CONTROL, payload: new Uint8Array() }, quorum);
     if (refusal !== undefined) throw refusal;
   }
 
-  /** @throws RaftctlError E_NO_SPACE if a snapshot of this size would use the reserve for entries */
-  requireForSnapshot(bytes: number): void {
+  /**
+   * Whether a snapshot of this size leaves the reserve for entries.
+   * @param isRelief it may use a part of that reserve, because it replaces a far larger state
+   */
+  fitsSnapshot(bytes: number, isRelief = false, freeBytes = this.freeBytes): boolean {
+    const { config, store } = this.options;
+    const leftBytes = (freeBytes ?? Number.POSITIVE_INFINITY) - bytes;
+    if (isRelief) return leftBytes >= config.appendReserveBytes * realShareForEntries;
+    return spaceLevel(leftBytes, SpaceLevel.AMPLE, config, store.freePages.reusableBytes) !== SpaceLevel.FULL;
+  }
+
+  /** @throws RaftctlError E_NO_SPACE unless `fitsSnapshot` */
+  requireForSnapshot(bytes: number, isRelief = false): void {
     const { id, config, store } = this.options;
     // The figure of the last tick is too old: a transfer can use the whole reserve within a second.
     const freeBytes = store.freeBytes();
-    if (freeBytes === undefined || freeBytes - bytes >= config.appendReserveBytes) return;
+    if (freeBytes === undefined || this.fitsSnapshot(bytes, isRelief, freeBytes)) return;
     const free = `${formatBytes(freeBytes)} free, its reserve of ${formatBytes(config.appendReserveBytes)} included`;
     throw noSpace(`node ${id} has no space for a snapshot of about ${formatBytes(bytes)}: its disk has ${free}`);
   }
 
   report(): SpaceStatus {
-    const { spaceReserveBytes: reserveBytes, appendReserveBytes } = this.options.config;
-    return { level: this.level, freeBytes: this.freeBytes, reserveBytes, appendReserveBytes, sinceMs: this.sinceMs };
+    const { level, freeBytes, sinceMs } = this;
+    const { config, store, historyBytes } = this.options;
+    const { spaceReserveBytes: reserveBytes, appendReserveBytes, historyMs } = config;
+    const use = { ...this.pages, stateBytes: store.snapshots.stateBytes, historyBytes: historyBytes?.(), historyMs };
+    return { level, freeBytes, reserveBytes, appendReserveBytes, sinceMs, nearlyFull: this.need?.isNearlyFull, ...use };
   }
 
-  /** Control commands and deletions may end the shortage, so they may use the first reserve. */
+  private nextLevel(freeBytes: number): SpaceLevel {
+    const { config, clock } = this.options;
+    const level = this.levelWith(0);
+    const plainLevel = spaceLevel(freeBytes, SpaceLevel.AMPLE, config, this.pages.reusableBytes);
+    this.betterSinceMs = plainLevel < level ? (this.betterSinceMs ?? clock()) : undefined;
+    return this.betterSinceMs !== undefined && clock() - this.betterSinceMs >= leavingMs ? plainLevel : level;
+  }
+
+  /** The level if the database had this many more bytes of free pages. */
+  private levelWith(bytes: number): SpaceLevel {
+    const { freeBytes = Number.POSITIVE_INFINITY, level, options, pages } = this;
+    return spaceLevel(freeBytes, level, options.config, pages.reusableBytes + bytes);
+  }
+
+  private needAt(freeBytes: number): SpaceNeed | undefined {
+    const { config, store } = this.options;
+    const { spaceReserveBytes, appendReserveBytes } = config;
+    const usableBytes = freeBytes + this.pages.reusableBytes;
+    const shortBytes = Math.ceil(spaceReserveBytes * shortFactor) - usableBytes;
+    if (shortBytes <= 0 && !this.isLow) return undefined;
+    const realLeftBytes = freeBytes - appendReserveBytes * realShareForWrites;
+    const gainsUpToBytes = store.snapshots.stateBytes - appendReserveBytes * realShareForEntries;
+    const reliefBytes = Math.min(realLeftBytes + this.pages.reusableBytes, gainsUpToBytes);
+    return {
+      // The end of a hold frees its pages without a compaction.
+      missingBytes: Math.max(0, shortBytes - this.pages.pinnedBytes),
+      isNearlyFull: this.isLow && (usableBytes < appendReserveBytes * nearlyFullFactor || realLeftBytes < 0),
+      snapshotBytesMax: this.isFull && realLeftBytes > 0 ? Math.max(0, Math.floor(reliefBytes)) : 0,
+    };
+  }
+
+  /** The level is a tick old. Within a tick, a burst must not fill the disk even if no page is reused. */
+  private accept(bytes: number): boolean {
+    const { freeBytes = Number.POSITIVE_INFINITY, acceptedBytes, options } = this;
+    const leftBytes = freeBytes - (acceptedBytes + bytes) * copiesOfEntry;
+    if (acceptedBytes > 0 && leftBytes < options.config.appendReserveBytes * untouchedShare) return false;
+    this.acceptedBytes += bytes;
+    return true;
+  }
+
+  /** Control commands may use the first reserve. Deletions may end the shortage, so they may use half of the second. */
   private isRemedy({ kind, payload }: Proposal): boolean {
-    if (kind !== CommandKind.MACHINE) return kind === CommandKind.CONTROL;
-    return this.options.stateMachine.freesSpace?.(payload) ?? false;
+    if (kind !== CommandKind.MACHINE) return kind === CommandKind.CONTROL && !this.isFull;
+    const { freeBytes = Number.POSITIVE_INFINITY, options } = this;
+    if (freeBytes < options.config.appendReserveBytes * realShareForEntries) return false;
+    return options.stateMachine.freesSpace?.(payload) ?? false;
+  }
+
+  private ownRefusal(): RaftctlError {
+    const { id, store, config } = this.options;
+    const freeBytes = this.freeBytes ?? 0;
+    const isForJournal = this.levelWith(Number.POSITIVE_INFINITY) === this.level && this.pages.reusableBytes > 0;
+    const [hasBytes, boundBytes] = isForJournal
+      ? [freeBytes, config.appendReserveBytes * realShareForWrites]
+      : [freeBytes + this.pages.reusableBytes, this.reserveBytes];
+    const reserve = `its reserve of ${formatBytes(boundBytes)}${isForJournal ? ' for the journal' : ''}`;
+    const free = `${formatBytes(hasBytes)} free, and needs more than ${reserve}`;
+    const facts = [`data directory: ${store.status().dataDir}`];
+    return noSpace(`the disk of node ${id} has ${free}: it refuses writes`, facts);
   }
 
   private get reserveBytes(): number {

@@ -22,6 +22,7 @@ export class QuorumWatch {
   #isDistant: boolean | undefined;
   #mayAnyLead: boolean | undefined;
   #fullDisks: readonly number[] | undefined;
+  #nearlyFullDisks: readonly number[] | undefined;
 
   constructor(private readonly context: QuorumContext) {}
 
@@ -31,6 +32,7 @@ export class QuorumWatch {
     this.#isDistant = undefined;
     this.#mayAnyLead = undefined;
     this.#fullDisks = undefined;
+    this.#nearlyFullDisks = undefined;
   }
 
   /** Whether this node reaches a majority of the incoming and of the outgoing voters. */
@@ -62,11 +64,16 @@ export class QuorumWatch {
 
   /** The peers with full disks, if there is no quorum without them. Otherwise empty. */
   get blockingFullDisks(): readonly number[] {
-    if (this.#fullDisks === undefined) {
-      const full = this.#links.filter(({ space }) => space === SpaceLevel.FULL).map(({ id }) => id);
-      this.#fullDisks = this.#shortfall(this.#links.filter(({ id }) => !full.includes(id))) ? full : [];
-    }
+    this.#fullDisks ??= this.#neededAmong(({ space }) => space === SpaceLevel.FULL);
     return this.#fullDisks;
+  }
+
+  /** Like `blockingFullDisks`, and includes the peers that have space only for deletions. */
+  get blockingNearlyFullDisks(): readonly number[] {
+    this.#nearlyFullDisks ??= this.#neededAmong(
+      (link) => link.space === SpaceLevel.FULL || link.spaceNeed?.isNearlyFull,
+    );
+    return this.#nearlyFullDisks;
   }
 
   /** This node and its connected peers. Not cached. */
@@ -94,6 +101,13 @@ export class QuorumWatch {
 
   get #links(): readonly LinkStatus[] {
     return this.context.options.transport.links();
+  }
+
+  #neededAmong(isAffected: (link: LinkStatus) => boolean | undefined): number[] {
+    const links = this.#links;
+    return this.#shortfall(links.filter((link) => !isAffected(link)))
+      ? links.filter(isAffected).map(({ id }) => id)
+      : [];
   }
 
   /** Describes the first set of voters that has no majority over these links, if there is one. */

@@ -2,7 +2,7 @@ import type { BootstrapSpec } from '../../gen/raftctl/v1/cluster.js';
 import type { NodeContext } from '../context.js';
 import type { Candidacy } from '../leadership/candidacy.js';
 import { selfAbilities } from '../options.js';
-import type { PeerIdentity } from '../ports.js';
+import type { LogStore, PeerIdentity } from '../ports.js';
 import { lossShownBy } from './data-loss.js';
 import type { KnownPeers } from './known-peers.js';
 import type { MemberUpdates } from './updates.js';
@@ -27,8 +27,7 @@ export function selfIdentity(
       return context.seedClusterId;
     },
     get firstConfiguration() {
-      // A recovery or a restore gives all nodes the same state, however they began.
-      return store.bootstrapSpec && store.identity.incarnation === 1 ? describeSets(store.bootstrapSpec) : undefined;
+      return firstConfigurationOf(store);
     },
     planId: store.identity.origin?.planId,
     memberAddresses: () => context.members.map((member) => ({ id: member.id, address: member.address })),
@@ -49,8 +48,7 @@ export function selfIdentity(
     },
     isKnown: (other) => peers.isKnown(other),
     get members() {
-      const members = context.members.map((member) => ({ id: member.id, instance: member.instance }));
-      return { configIndex: context.applied.configIndex, members };
+      return appliedMembers(context);
     },
     get declinesLeadership() {
       return !context.core.raft.campaigns || context.space.isLow;
@@ -64,6 +62,9 @@ export function selfIdentity(
     get space() {
       return context.space.level;
     },
+    get spaceNeed() {
+      return context.space.need;
+    },
     get committed() {
       return committedOnDisk(context);
     },
@@ -76,6 +77,15 @@ export function selfIdentity(
       return updates.hasMoved;
     },
   };
+}
+
+function firstConfigurationOf({ bootstrapSpec, identity }: LogStore): string | undefined {
+  // A recovery or a restore gives all nodes the same state, however they began.
+  return bootstrapSpec && identity.incarnation === 1 ? describeSets(bootstrapSpec) : undefined;
+}
+
+function appliedMembers({ members, applied }: NodeContext): PeerIdentity['members'] {
+  return { configIndex: applied.configIndex, members: members.map(({ id, instance }) => ({ id, instance })) };
 }
 
 function committedOnDisk({ core }: NodeContext): PeerIdentity['committed'] {

@@ -4,12 +4,14 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { open, type RootDatabase } from 'lmdb';
 import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
 import type { StorageStatus } from '../../gen/raftctl/v1/cluster.js';
+import type { FreePages } from '../../node/ports.js';
 import { type Bytes, joined } from '../../wire/index.js';
 import { damagedData, diskError } from '../damage.js';
 import { bytesOfBlocks } from '../directory/disk-space.js';
 import { HOLD_MS_MAX, VALUE_BUFFER_BYTES_MAX } from '../limits.js';
+import { type FileUse, FreePageWatch } from './free-pages.js';
 import { copyStored, recordChecksum, storedBytes } from './sealed-record.js';
-import { binary, HeldTransaction, statsOf, Table, type Write } from './table.js';
+import { binary, HeldTransaction, statsOf, Table, treeBytes, type Write } from './table.js';
 
 /** Name of the database file within the data directory. */
 export const DATA_FILE = 'data.mdb';
@@ -92,6 +94,7 @@ export class Environment {
   readonly tables: readonly Table[];
   #lastWrite: Promise<void> = Promise.resolve();
   #held: HeldTransaction[] = [];
+  readonly #freePages: FreePageWatch;
   /** Reused for the values of each transaction, which saves garbage collections. Absent while LMDB may read it. */
   #spareBuffer: Buffer | undefined;
 
@@ -100,6 +103,18 @@ export class Environment {
     this.meta = new Table('meta', database);
     this.states = [new Table('state-a', database), new Table('state-b', database)];
     this.tables = [this.log, this.meta, ...this.states];
+    this.#freePages = new FreePageWatch(this.fileUse);
+  }
+
+  get fileUse(): FileUse {
+    const { lastPageNumber, pageSize, free } = statsOf(this.database);
+    const usedBytes = this.tables.reduce((sum, table) => sum + table.treeBytes, treeBytes({ ...free, pageSize }));
+    return { fileBytes: (lastPageNumber + 1) * pageSize, usedBytes };
+  }
+
+  /** As of the last transaction. */
+  get freePages(): FreePages {
+    return this.#freePages.estimate(this.#isHeld);
   }
 
   get stats(): DatabaseStats {
@@ -111,13 +126,13 @@ export class Environment {
   /** The sizes that the `offline` commands show. */
   get details() {
     const { lastTxnId, pageSize, free } = statsOf(this.database);
-    const freeListBytes = (free.treeBranchPageCount + free.treeLeafPageCount + free.overflowPages) * pageSize;
+    const freeListBytes = treeBytes({ ...free, pageSize });
     return { ...this.stats, lastTransaction: lastTxnId, pageBytes: pageSize, freeListBytes };
   }
 
   /**
-   * Holds the database as it is now, in a read transaction. LMDB cannot reuse freed pages meanwhile, so writes grow the
-   * file. The first read or write after `limitMs` therefore ends the hold.
+   * Holds the database as it is now, in a read transaction. LMDB cannot reuse the pages that are freed meanwhile.
+   * The first read or write after `limitMs` therefore ends the hold.
    */
   hold(limitMs = HOLD_MS_MAX): HeldTransaction {
     const held = new HeldTransaction(this.database.useReadTransaction(), limitMs);
@@ -144,6 +159,10 @@ export class Environment {
     await this.database.close();
   }
 
+  get #isHeld(): boolean {
+    return this.#held.some((held) => !held.isReleased);
+  }
+
   /** Every turn rewrites some meta records. Only the last version of each needs to be written. */
   #withoutOldMetaRecords(writes: readonly Write[]): Write[] {
     const records: Write[] = [];
@@ -168,6 +187,7 @@ export class Environment {
     // All guards run before the first write, so that one that throws leaves no partial transaction.
     for (const { table, key } of writes) table.guard?.(key);
     const before = statsOf(this.database).lastTxnId;
+    const wasHeld = this.#isHeld;
     const buffer = this.#takeBuffer(writes);
     const values = storedValues(writes, buffer);
     const queueAll = () => {
@@ -182,6 +202,8 @@ export class Environment {
     }
     // lmdb's shared read transaction may be older than this commit.
     this.database.resetReadTxn();
+    const writtenBytes = values.reduce((sum, value) => sum + (value?.length ?? 0), 0);
+    this.#freePages.onCommit(this.fileUse, writtenBytes, wasHeld);
   }
 }
 

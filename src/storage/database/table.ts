@@ -42,6 +42,11 @@ export class Table {
     return (treeLeafPageCount + overflowPages) * pageSize;
   }
 
+  /** Bytes of all its pages. */
+  get treeBytes(): number {
+    return treeBytes(statsOf(this.#handle));
+  }
+
   /** Adds a write to the transaction that `Environment.write` has opened. */
   queue(key: Uint8Array, value: Uint8Array | undefined): void {
     if (value === undefined) void this.#handle.remove(key);
@@ -124,6 +129,11 @@ export class HeldTransaction {
 type TreeStats = Record<'pageSize' | 'treeBranchPageCount' | 'treeLeafPageCount' | 'overflowPages', number>;
 type Stats = TreeStats &
   Record<'lastPageNumber' | 'lastTxnId' | 'mapSize' | 'numReaders', number> & { free: TreeStats };
+
+/** Bytes of all pages of a tree. */
+export function treeBytes({ treeBranchPageCount, treeLeafPageCount, overflowPages, pageSize }: TreeStats): number {
+  return (treeBranchPageCount + treeLeafPageCount + overflowPages) * pageSize;
+}
 
 /** The results of `mdb_stat` and `mdb_env_info`, which lmdb types as an empty object. */
 export function statsOf(database: Database<Uint8Array, Uint8Array>): Stats {

@@ -1,15 +1,19 @@
 import { constants } from 'node:fs';
-import { chmod, copyFile, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
-import { basename, dirname, join, relative, sep } from 'node:path';
+import { chmod, copyFile, mkdir, mkdtemp, readdir, readlink, rename, rm, stat, symlink } from 'node:fs/promises';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { codeOf, RaftctlError, usageError } from '../../base/errors.js';
 import { diskError, inconsistent } from '../damage.js';
 import { DATA_FILE, type Environment, openEnvironment, READERS_FILE, WriteBatch } from '../database/environment.js';
 import { bootRecord } from '../database/meta-records.js';
+import { freeOnFileSystem } from '../directory/disk-space.js';
 import { IDENTITY_FILE, RETIRED_FILE, readIdentity } from '../directory/identity.js';
 import { COMPACT_FOLDER, exists, PARTIAL, removeAll, syncPath } from '../directory/small-files.js';
 import { checkDirectory } from './check.js';
 import { DATA_NAMES, type OfflineDirectory } from './directory.js';
 import { type OfflineReading, readOffline } from './reading.js';
+
+/** Space that a compacted database needs in addition to its used pages: the readers file, and two transactions. */
+const MARGIN_BYTES = 1024 * 1024;
 
 /**
  * Copies a node's files before a command changes them, and returns the path of the copy. If `wanted` exists, the path
@@ -78,42 +82,69 @@ async function copyFolder(from: string, to: string, names?: readonly string[]): 
 
 /**
  * Rewrites the database of a stopped node without its free pages. The new file is compared with the old one, and then
- * replaces it atomically.
+ * replaces it atomically. It is built next to the backup if the node's disk has no space for it.
  * @param backupPath as for `backUpDirectory`. The backup is made last, so that a failed compaction leaves none.
  * @throws RaftctlError E_CORRUPT if the old file is damaged or the new one differs; E_DISK
  */
 export async function compactDatabase(path: string, backupPath?: string) {
-  const partial = join(path, COMPACT_FOLDER);
-  const [oldFile, newFile] = [join(path, DATA_FILE), join(partial, DATA_FILE)];
+  const oldFile = join(path, DATA_FILE);
   const digestOf = (reading: OfflineReading) => `${reading.logDigest()} ${reading.stateDigest()}`;
+  const local = join(path, COMPACT_FOLDER);
+  let partial = local;
   let changed: 'no' | 'unknown' = 'no';
   try {
-    await removeAll(partial);
+    await removeAll(local);
     const digest = await readOffline(path, async (reading) => {
+      const fits = (await freeOnFileSystem(path)) >= reading.environment.fileUse.usedBytes + MARGIN_BYTES;
+      if (fits || backupPath === undefined) await mkdir(local, { mode: 0o700 });
+      else partial = await mkdtemp(`${resolve(backupPath)}${PARTIAL}-`);
       await writeCompacted(reading.environment, partial);
       return digestOf(reading);
     });
     if (digest !== (await readOffline(partial, digestOf))) {
       throw new RaftctlError('E_CORRUPT', `the compacted database of ${path} differs from the original`);
     }
+    const newFile = join(partial, DATA_FILE);
     const sizes = { bytesBefore: (await stat(oldFile)).size, bytesAfter: (await stat(newFile)).size };
     const backup = backupPath === undefined ? '' : await backUpDirectory(path, backupPath);
-    await rename(newFile, oldFile);
     changed = 'unknown';
+    await (partial === local ? rename(newFile, oldFile) : replaceFromElsewhere(path, newFile));
     await syncPath(path);
     await rm(join(path, READERS_FILE), { force: true });
     return { ...sizes, backup };
   } catch (thrown) {
-    throw diskError(`${path} cannot be compacted`, thrown, { changed });
+    const hint =
+      changed === 'no'
+        ? 'name a writable folder on a disk with space: --backup-dir DIR'
+        : `keep ${partial} if ${oldFile} links to it; free some space, and run this command again`;
+    throw diskError(`${path} cannot be compacted`, thrown, { changed, hint });
   } finally {
-    await removeAll(partial);
+    await removeAll(local);
+    const linked = await readlink(oldFile).catch(() => '');
+    if (dirname(linked) !== partial) await removeAll(partial);
   }
+}
+
+/**
+ * Replaces the database if its disk cannot hold both files. A link to the new file first takes the place of the old one,
+ * which frees the space. So the directory has a complete database at every moment.
+ */
+async function replaceFromElsewhere(path: string, newFile: string): Promise<void> {
+  const [next, target] = [join(path, COMPACT_FOLDER), join(path, DATA_FILE)];
+  await syncPath(dirname(dirname(newFile)));
+  // A full disk may have no block for the link. LMDB recreates this file.
+  await rm(join(path, READERS_FILE), { force: true });
+  await symlink(newFile, next);
+  await rename(next, target);
+  await syncPath(path);
+  await copyFile(newFile, next);
+  await syncPath(next);
+  await rename(next, target);
 }
 
 async function writeCompacted(environment: Environment, to: string): Promise<void> {
   const boot = bootRecord.read(environment);
   if (boot === undefined) throw inconsistent('it does not name its owner');
-  await mkdir(to, { mode: 0o700 });
   await environment.writeCompacted(to);
   await chmod(join(to, DATA_FILE), 0o600);
   // One of the two meta pages of a compacted file is empty, which the page check takes for a lost transaction. Two more

@@ -47,7 +47,7 @@ export class SnapshotCatalog {
       if (name.endsWith(PARTIAL)) await rm(path);
       else if (name.endsWith(COMPLETE)) await catalog.#loadFile(path, clusterId);
     }
-    await catalog.#prune();
+    await catalog.prune();
     return catalog;
   }
 
@@ -75,7 +75,7 @@ export class SnapshotCatalog {
       // The list owns the handle now, even if an old file cannot be removed.
       handle = undefined;
       if (replaced !== undefined) await this.#forget(replaced);
-      await this.#prune();
+      await this.prune();
       return info;
     } catch (thrown) {
       await handle?.close();
@@ -89,6 +89,14 @@ export class SnapshotCatalog {
     const entry = this.#entries[0];
     if (entry === undefined || entry.info.index < index) return undefined;
     return { info: entry.info, chunks: (reader) => this.#chunks(entry, reader === 'passing') };
+  }
+
+  /** Removes all but the newest files. Their readers can finish. */
+  async prune(kept = SNAPSHOTS_KEPT): Promise<void> {
+    for (const entry of this.#entries.slice(kept)) {
+      await rm(entry.path, { force: true });
+      await this.#forget(entry);
+    }
   }
 
   async close(): Promise<void> {
@@ -110,13 +118,6 @@ export class SnapshotCatalog {
   #insert(path: string, handle: FileHandle, info: SnapshotInfo): void {
     const entry = { path, handle, info, readers: 0, removed: false };
     this.#entries = [...this.#entries, entry].sort((a, b) => b.info.index - a.info.index || b.info.term - a.info.term);
-  }
-
-  async #prune(): Promise<void> {
-    for (const entry of this.#entries.slice(SNAPSHOTS_KEPT)) {
-      await rm(entry.path, { force: true });
-      await this.#forget(entry);
-    }
   }
 
   async #putAside(path: string, reason: string): Promise<void> {

@@ -17,6 +17,7 @@ import type { DiskFailure } from '../directory/disk-failure.js';
 import { checkSameCluster } from '../directory/identity.js';
 import type { CommitQueue } from '../journal/commit-queue.js';
 import type { Sweeper } from '../journal/sweeper.js';
+import { SNAPSHOT_IDLE_MS } from '../limits.js';
 import { chunksOf, KeyspaceReader } from '../state/keyspace-reader.js';
 import type { SnapshotCatalog } from './catalog.js';
 import { IncomingSnapshot } from './receive.js';
@@ -42,6 +43,9 @@ export class NodeSnapshots implements SnapshotStore {
   /** Header of the received snapshot that is complete in the idle keyspace. */
   #staged: SnapshotFileHeader | undefined;
   #closed = false;
+  /** When a file was last written or opened. */
+  #usedMs = 0;
+  #removing: Promise<void> | undefined;
   #onStart: () => (created: SnapshotInfo) => void = () => () => {};
   /** The core asks for a snapshot several times a second. A repeated failure is logged only once. */
   #loggedFailure: string | undefined;
@@ -60,7 +64,22 @@ export class NodeSnapshots implements SnapshotStore {
   }
 
   open(index: number): SnapshotSource | undefined {
-    return this.parts.catalog.open(index);
+    this.#usedMs = this.parts.clock();
+    return this.#removing === undefined ? this.parts.catalog.open(index) : undefined;
+  }
+
+  removeIdle(): void {
+    const { catalog, clock, failure } = this.parts;
+    // The wall clock may have gone back.
+    const isIdle = this.#creating === undefined && Math.abs(clock() - this.#usedMs) >= SNAPSHOT_IDLE_MS;
+    if (!isIdle || this.#closed) return;
+    this.#removing ??= failure
+      .watch(catalog.prune(0))
+      // The node has been told of the failure.
+      .catch(() => undefined)
+      .finally(() => {
+        this.#removing = undefined;
+      });
   }
 
   /** Callers share a running snapshot. If the state has changed since it began, they share the next one. */
@@ -126,6 +145,7 @@ export class NodeSnapshots implements SnapshotStore {
     await this.#incoming?.abort();
     await this.#next?.catch(() => undefined);
     await this.#creating?.done.catch(() => undefined);
+    await this.#removing;
     await this.parts.catalog.close();
   }
 
@@ -134,6 +154,7 @@ export class NodeSnapshots implements SnapshotStore {
     const done = this.parts.failure.watch(this.#writeFile()).finally(() => {
       this.#creating = undefined;
       this.writtenBytes = 0;
+      this.#usedMs = this.parts.clock();
     });
     this.#creating = { index: this.store.flushedApplied, done };
     onCreated(await done);
@@ -143,7 +164,7 @@ export class NodeSnapshots implements SnapshotStore {
   /** Reads the applied index and all records in one read transaction, so that they match while writes continue. */
   async #writeFile(): Promise<SnapshotInfo> {
     const { environment, commits, catalog, clock } = this.parts;
-    await commits.settled();
+    await Promise.all([commits.settled(), this.#removing]);
     if (this.#closed) throw storeClosed();
     const { nodeId, clusterId, incarnation, stateMachine } = this.store.identity;
     const held = environment.hold();

@@ -171,6 +171,8 @@ class Table {
     const table = this.environment.machine.table(this.name);
     for (let at = 0; at < table.size; at += 16) pages++;
     return {
+      free: { treeBranchPageCount: 0, treeLeafPageCount: 0, overflowPages: 0 },
+      treeBranchPageCount: 0,
       treeLeafPageCount: pages,
       overflowPages: 0,
       pageSize: PAGE_BYTES,

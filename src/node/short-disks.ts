@@ -1,0 +1,54 @@
+import { SpaceLevel } from '../gen/raftctl/v1/member.js';
+import type { NodeContext } from './context.js';
+
+/** With less to gain, a short disk keeps its log and its snapshot files. */
+export const TRIMMED_BYTES_MIN = 4 * 1024 * 1024;
+
+/** The bytes by which the state should shrink for the voter with the shortest disk; 0 if all have enough space. */
+export function shortageBytes(context: NodeContext): number {
+  const { store, transport } = context.options;
+  const ofPeers = transport.links().map(({ id, space, spaceNeed }) => {
+    if (spaceNeed === undefined || !context.isVoter(id)) return 0;
+    if (space !== SpaceLevel.FULL) return spaceNeed.missingBytes;
+    // A full node applies no compaction. It gains only from a snapshot that is small enough.
+    return spaceNeed.snapshotBytesMax && store.snapshots.stateBytes - spaceNeed.snapshotBytesMax;
+  });
+  return Math.max(context.space.need?.missingBytes ?? 0, ...ofPeers);
+}
+
+/**
+ * The index up to which a node that is short of space should compact its log now, if any. It keeps entries for absent
+ * members only if it has no space for the snapshot that they would need instead.
+ */
+export function trimIndex(context: NodeContext): number | undefined {
+  const { id, store } = context.options;
+  if (store.logBytes < TRIMMED_BYTES_MIN) return undefined;
+  const canSnapshot = context.space.fitsSnapshot(store.snapshots.stateBytes);
+  if (canSnapshot && !context.space.isShort) return undefined;
+  const needed = context.members.flatMap((member) => {
+    const link = context.linkTo(member.id);
+    const isServed = context.isLeader && link?.connected && link.space !== SpaceLevel.FULL;
+    if (member.id === id || (canSnapshot && !isServed)) return [];
+    const progress = context.isLeader ? context.core.raft.tracker.progress.get(member.id) : undefined;
+    return progress === undefined ? (link?.commit ?? 0) : Math.max(progress.matched, progress.pendingSnapshot);
+  });
+  const index = Math.min(store.flushedApplied, ...needed);
+  const share = (index + 1 - store.firstIndex()) / (store.lastIndex() + 1 - store.firstIndex());
+  return store.logBytes * share >= TRIMMED_BYTES_MIN ? index : undefined;
+}
+
+/**
+ * Whether a full follower waits for a new snapshot. It cannot store the entries that lead up to a deletion, but it can
+ * take the smaller state that results.
+ */
+export function isReliefDue(context: NodeContext): boolean {
+  if (!context.isLeader) return false;
+  const { store, transport } = context.options;
+  return transport.links().some(({ id, spaceNeed }) => {
+    const bytesMax = spaceNeed?.snapshotBytesMax ?? 0;
+    const progress = context.core.raft.tracker.progress.get(id);
+    if (bytesMax === 0 || progress === undefined || progress.matched >= store.flushedApplied) return false;
+    const isOffered = progress.matched + 1 < store.firstIndex() && (store.snapshots.list()[0]?.bytes ?? 0) < bytesMax;
+    return !isOffered && store.snapshots.stateBytes <= bytesMax;
+  });
+}

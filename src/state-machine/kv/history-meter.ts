@@ -1,0 +1,63 @@
+import type { KvPosition } from '../../gen/raftctl/v1/store.js';
+import type { StateView } from '../../node/ports.js';
+import { endOf } from './history.js';
+import { changeKey, decodeChange, readRevisions } from './records.js';
+
+/** The work of one step. */
+const STEP_CHANGES_MAX = 1000;
+const STEP_BYTES_MAX = 4 * 1024 * 1024;
+
+/** Neighbouring parts are merged up to this size, which bounds the memory of the meter. */
+const PART_BYTES = 256 * 1024;
+
+/** A compaction at `revision` frees `bytes`, in addition to those of the earlier parts. */
+interface Part {
+  revision: number;
+  bytes: number;
+}
+
+/** Measures the old values that a compaction would free. It reads each change once, the oldest first. */
+export class HistoryMeter {
+  #parts: Part[] = [];
+  #next: KvPosition = endOf(0);
+
+  /** The bytes of the old values that were found so far. */
+  get bytes(): number {
+    return this.#parts.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  /** Reads some more changes, up to a revision. Returns whether that revision is reached. */
+  step(view: StateView, revision: number): boolean {
+    const { compacted } = readRevisions(view);
+    this.#parts = this.#parts.filter((part) => part.revision > compacted);
+    if (this.#next.revision <= compacted) this.#next = endOf(compacted);
+    if (this.#next.revision > revision) return true;
+    let [changes, readBytes] = [0, 0];
+    for (const { value } of view.range({ start: changeKey(this.#next), end: changeKey(endOf(revision)) })) {
+      const { at, prev } = decodeChange(value);
+      this.#next = at;
+      if (changes++ === STEP_CHANGES_MAX || readBytes >= STEP_BYTES_MAX) return false;
+      const replacedBytes = (prev && view.get(changeKey(prev))?.length) ?? 0;
+      if (replacedBytes > 0) this.#add(at.revision, replacedBytes);
+      readBytes += value.length + replacedBytes;
+    }
+    this.#next = endOf(revision);
+    return true;
+  }
+
+  /** The first revision whose compaction frees this many bytes, or else all that were found. 0 if there are none. */
+  revisionThatFrees(wantedBytes: number): number {
+    let sum = 0;
+    for (const { revision, bytes } of this.#parts) {
+      sum += bytes;
+      if (sum >= wantedBytes) return revision;
+    }
+    return this.#parts.at(-1)?.revision ?? 0;
+  }
+
+  #add(revision: number, bytes: number): void {
+    const last = this.#parts.at(-1);
+    if (last === undefined || last.bytes >= PART_BYTES) this.#parts.push({ revision, bytes });
+    else Object.assign(last, { revision, bytes: last.bytes + bytes });
+  }
+}
