@@ -5,6 +5,7 @@ import type { Hook } from '@oclif/core';
 import { ExitCode } from '../base/error-codes.js';
 import { reasonOf, usageError } from '../base/errors.js';
 import { writtenFiles } from './files/write-file.js';
+import { escapeControl } from './terminal/style.js';
 
 /** Runs the command that the arguments name, and exits. @param root folder of the package */
 export async function runProgram(root: string): Promise<never> {
@@ -14,7 +15,7 @@ export async function runProgram(root: string): Promise<never> {
   // A broken stderr must not change the exit code.
   process.stderr.on('error', () => undefined);
   endOnFailure(process.stdout, (sentence) => {
-    const written = writtenFiles.map(({ path }) => `  ${path} is written\n`);
+    const written = writtenFiles.map(({ path }) => `  ${escapeControl(path)} is written\n`);
     process.stderr.write(`${sentence}\n${written.join('')}`);
     process.exit(written.length > 0 ? ExitCode.partial : ExitCode.error);
   });

@@ -372,7 +372,7 @@ describe('refusals that change nothing', () => {
     await expect(rebuild()).rejects.toMatchObject({ code: 'E_USAGE', exitCode: 2 });
     const letter = join(temporaryFolder(), 'letter.txt');
     await writeFile(letter, 'dear reader');
-    await expect(rebuild(letter)).rejects.toMatchObject({ code: 'E_CORRUPT' });
+    await expect(rebuild(letter)).rejects.toThrow('is text, and not a snapshot');
     const elsewhere = { ...plan, start: { ...plan.start, term: plan.start.term + 1 } };
     const { snapshot } = await applyRecovery(elsewhere, { dataDir: base, planId });
     await expect(rebuild(snapshot)).rejects.toMatchObject({ code: 'E_REFUSED' });
