@@ -11,7 +11,7 @@ import { dirFlag, numberFlag } from '../../src/cli/command/flags.js';
 export default class CertsCreate extends BaseCommand<typeof CertsCreate> {
   static override summary = 'create a CA, and certificates for nodes and clients';
   static override description =
-    'For a lab, or a small cluster whose CA key is kept safe. Uses the CA in --dir, or creates one; no file is overwritten. Certificates contain the cluster id, so give cluster bootstrap the same --cluster-id. Only the owner can read the keys.';
+    'For a lab, or a small cluster whose CA key is kept safe. Uses the CA in --dir, or creates one; no file is overwritten. The folder and the CA must be yours, or those of the user who ran sudo. Certificates contain the cluster id, so give cluster bootstrap the same --cluster-id. Only the owner can read the keys.';
   static override examples = [
     'raftctl certs create --dir certs --node 1=10.0.0.1 --node 2=10.0.0.2 --node 3=10.0.0.3 --client admin:ops',
     'raftctl certs create --dir certs --client viewer:grafana --client operator:ci --days 30',

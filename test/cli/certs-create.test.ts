@@ -1,8 +1,18 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import CertsCreate from '../../commands/certs/create.js';
 import { identityIn } from '../../src/base/certificate-identity.js';
 import { type CertsData, createCerts } from '../../src/cli/access/certificates.js';
@@ -102,4 +112,26 @@ test('a run that cannot write its last file leaves none, so that it can be repea
   symlinkSync('nowhere', join(dir, 'node-1.pem'));
   expect((await create('--node', '1=localhost')).exitCode).not.toBe(0);
   expect(readdirSync(dir)).toEqual(['node-1.pem']);
+});
+
+describe.runIf(process.getuid?.() === 0)('as root', () => {
+  const other = 4321;
+  afterEach(() => vi.unstubAllEnvs());
+
+  test.each(['.', 'ca.pem', 'ca-key.pem'])('signs only for the caller of sudo if %s is theirs', async (file) => {
+    await create('--node', '1=localhost');
+    chownSync(join(dir, file), other, other);
+    vi.stubEnv('SUDO_UID', String(other + 1));
+    const { stderr } = await create('--node', '2=localhost');
+    expect(stderr).toContain('belongs to another user');
+    expect(readdirSync(dir)).not.toContain('node-2.pem');
+    vi.stubEnv('SUDO_UID', String(other));
+    expect((await create('--node', '2=localhost')).exitCode).toBe(0);
+  });
+});
+
+test('does not sign with an authority that other users can change', async () => {
+  await create('--node', '1=localhost');
+  chmodSync(join(dir, 'ca.pem'), 0o666);
+  expect((await create('--node', '2=localhost')).stderr).toContain('other users can change');
 });

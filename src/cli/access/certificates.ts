@@ -1,10 +1,23 @@
 import { X509Certificate } from 'node:crypto';
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import {
+  chmodSync,
+  closeSync,
+  existsSync,
+  fstatSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  type Stats,
+  statSync,
+} from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { isHostName } from '../../base/address.js';
 import { formatIdentity, isClientName, isClusterId } from '../../base/certificate-identity.js';
 import { codeOf, messageOf, RaftctlError, usageError } from '../../base/errors.js';
+import { accessText, refuseOpenFile } from '../../base/file-access.js';
 import { type ClientRole, clientRoles, isClientRole } from '../../base/permissions.js';
 import { CertificateAuthority, newClusterId, newToken, tokenLine } from '../../credentials/index.js';
 import { findDuplicate } from '../command/flag-values.js';
@@ -51,7 +64,8 @@ export function parseClientCertificate(text: string) {
 
 /**
  * Creates certificates, and their CA unless it exists. It never overwrites a file.
- * @throws RaftctlError E_CONFLICT if a file exists, E_USAGE for an invalid plan or folder
+ * @throws RaftctlError E_CONFLICT if a file exists, E_REFUSED for an authority or a folder of another user, E_USAGE
+ * for an invalid plan or folder
  */
 export function createCerts(plan: CertsPlan, now: Date) {
   const { dir, nodes, clients, days } = plan;
@@ -63,6 +77,9 @@ export function createCerts(plan: CertsPlan, now: Date) {
     ...clients.map((who) => ({ file: who.name, hosts: [], who })),
   ];
   if (wanted.length === 0) throw usageError('nothing to make: give --node ID=HOST or --client ROLE:NAME');
+  const folder = existsSync(dir) ? statSync(dir) : undefined;
+  // The owner of a folder can replace its files. Root can do that anywhere.
+  if (folder !== undefined && folder.uid !== 0) requireOwn(dir, folder);
   refuseTaken(dir, ['ca', ...wanted.map(({ file }) => file)]);
   const newFiles: NewFile[] = [];
   const { authority, clusterId } = openAuthority(plan, now, newFiles);
@@ -141,11 +158,9 @@ function openAuthority({ dir, clusterId }: CertsPlan, now: Date, newFiles: NewFi
 function loadAuthority(certFile: string, keyFile: string, wantedId: string | undefined) {
   let authority: CertificateAuthority;
   try {
-    authority = CertificateAuthority.load({
-      cert: readFileSync(certFile, 'utf8'),
-      key: readFileSync(keyFile, 'utf8'),
-    });
+    authority = CertificateAuthority.load({ cert: readOwnFile(certFile), key: readOwnFile(keyFile) });
   } catch (thrown) {
+    if (thrown instanceof RaftctlError) throw thrown;
     throw usageError(`${certFile} is not an authority that can sign: ${messageOf(thrown)}`);
   }
   const clusterId = authority.name.startsWith(authorityName) ? authority.name.slice(authorityName.length) : wantedId;
@@ -154,6 +169,30 @@ function loadAuthority(certFile: string, keyFile: string, wantedId: string | und
     throw new RaftctlError('E_CONFLICT', `${certFile} is the authority of cluster ${clusterId}, not of ${wantedId}`);
   }
   return { authority, clusterId };
+}
+
+/** Reads a file of the authority. It checks the open file, so that no other can take its place in between. */
+function readOwnFile(path: string): string {
+  requireOwn(path, lstatSync(path));
+  const file = openSync(path, 'r');
+  try {
+    const stats = fstatSync(file);
+    requireOwn(path, stats);
+    refuseOpenFile(path, stats, process, { code: 'E_USAGE', isSecret: false });
+    return readFileSync(file, 'utf8');
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** A user who plants an authority keeps its key, and can then issue any identity of the cluster. */
+function requireOwn(path: string, stats: Stats): void {
+  const caller = process.getuid?.() ?? stats.uid;
+  if (stats.uid === caller || (caller === 0 && process.env['SUDO_UID'] === String(stats.uid))) return;
+  throw new RaftctlError('E_REFUSED', `${path} belongs to another user, who could issue any identity of the cluster`, {
+    facts: [accessText(stats)],
+    hint: 'run this as that user, or give a --dir of your own; if you trust that authority, copy ca.pem and ca-key.pem there',
+  });
 }
 
 /** The new files, and the next step. */
