@@ -11,6 +11,8 @@ export type CertificateIdentity =
   | { readonly kind: 'node'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'client'; readonly clusterId: string; readonly role: ClientRole; readonly name: string };
 
+export type NodeCertificateIdentity = Extract<CertificateIdentity, { kind: 'node' }>;
+
 const prefix = 'spiffe://raftctl/';
 
 /** Whether the text is a valid name for a client certificate or a token. */

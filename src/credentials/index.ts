@@ -7,5 +7,5 @@
  *     token.ts       tokens and their hashes
  */
 export { CertificateAuthority, type CertificateRequest, type CertifiedKey } from './authority.js';
-export { certificatesIn, checkCertifiedKey, isCertifiedBy, type PemFile } from './pem-check.js';
+export { asTrustAnchors, certificatesIn, checkCertifiedKey, isCertifiedBy, type PemFile } from './pem-check.js';
 export { isToken, newClusterId, newToken, tokenHash, tokenLine } from './token.js';

@@ -1,5 +1,6 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { type ErrorDetails, messageOf, RaftctlError } from '../base/errors.js';
+import { objectId, sequence } from './der.js';
 
 /** A PEM file, with its name for error messages. */
 export interface PemFile {
@@ -40,22 +41,46 @@ export function certificatesIn(file: PemFile): X509Certificate[] {
   return blocks.map((pem, at) => parse(`certificate ${at + 1} in ${file.name}`, () => new X509Certificate(pem)));
 }
 
+const anyExtendedKeyUsage = '2.5.29.37.0';
+
+/**
+ * The CA file for a TLS server, in which every authority is a trust anchor. Node's servers ignore the option
+ * `allowPartialTrustChain`, so each intermediate is marked as trusted, as by `openssl x509 -addtrust`. The mark
+ * overrides the extended key usages of the certificate, so it repeats them.
+ */
+export function asTrustAnchors(ca: Uint8Array): string {
+  return Buffer.from(ca)
+    .toString('latin1')
+    .replace(certificatePattern, (pem, label: string) => {
+      const certificate = new X509Certificate(pem);
+      if (label.startsWith('TRUSTED') || certificate.checkIssued(certificate)) return pem;
+      const trust = sequence(sequence(...(certificate.keyUsage ?? [anyExtendedKeyUsage]).map(objectId)));
+      const lines = Buffer.concat([certificate.raw, trust])
+        .toString('base64')
+        .replace(/.{1,64}/g, '$&\n');
+      return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----`;
+    });
+}
+
 /** Longest certificate chain that is followed. */
 const chainMax = 10;
 
-/** Whether one of the authorities has signed the certificate, or a link of its chain. */
+/** Whether one of the authorities has signed the certificate, or a link of its chain. Each link must sign the last. */
 export function isCertifiedBy(authorities: readonly X509Certificate[], certificate: X509Certificate): boolean {
-  let link: X509Certificate | undefined = certificate;
-  for (let links = 0; link !== undefined && links < chainMax; links++) {
-    const { fingerprint256 } = link;
-    const issued = link;
-    const isOurs = (authority: X509Certificate) =>
-      authority.fingerprint256 === fingerprint256 ||
-      (issued.checkIssued(authority) && issued.verify(authority.publicKey));
+  let link = certificate;
+  for (let links = 0; links < chainMax; links++) {
+    const isOurs = (one: X509Certificate) => one.fingerprint256 === link.fingerprint256 || hasSigned(one, link);
     if (authorities.some(isOurs)) return true;
-    link = link.issuerCertificate;
+    // The peer chooses this chain, and TLS ignores the certificates that it does not need.
+    const next = link.issuerCertificate;
+    if (next === undefined || !hasSigned(next, link)) return false;
+    link = next;
   }
   return false;
+}
+
+function hasSigned(issuer: X509Certificate, certificate: X509Certificate): boolean {
+  return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 }
 
 /** Parses the first certificate of the file. */

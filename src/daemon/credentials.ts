@@ -7,7 +7,7 @@ import type { Logger } from '../base/logger.js';
 import { TokenTable } from '../control/index.js';
 import type { CredentialsStatus, NodeCertificate } from '../node/options.js';
 import type { TlsFiles } from './daemon-options.js';
-import { handshakeProblem, readTlsFiles, type TlsMaterial } from './tls-files.js';
+import { readTlsFiles, type TlsMaterial } from './tls-files.js';
 
 const credentialsPollMs = 10_000;
 
@@ -164,12 +164,6 @@ export class Credentials {
     const tls = await readTlsFiles(files, nodeId);
     const [was, is] = [before.identity.clusterId, tls.identity.clusterId];
     if (was !== is) throw new RaftctlError('E_TLS', `the certificate is for cluster ${is} now, and was for ${was}`);
-    // If all nodes took such a CA file, they would cut each other off.
-    if (before.issuers.length > 0 && tls.issuers.length === 0) {
-      throw new RaftctlError('E_TLS', `no authority in ${files.ca} has signed the certificate ${files.cert}`);
-    }
-    const problem = before.issuers.length > 0 ? await handshakeProblem(tls) : undefined;
-    if (problem !== undefined) throw new RaftctlError('E_TLS', `TLS refuses the certificate ${files.cert} ${problem}`);
     const address = this.#observer?.address?.();
     if (address !== undefined && before.shown.covers(address) && !tls.shown.covers(address)) {
       const message = `the certificate ${files.cert} does not name ${address}; if the node moves, name both addresses`;

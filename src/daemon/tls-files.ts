@@ -11,14 +11,12 @@ import {
   type SecureContextOptions,
 } from 'node:tls';
 import { parseAddress } from '../base/address.js';
-import { type CertificateIdentity, identityIn } from '../base/certificate-identity.js';
+import { identityIn, type NodeCertificateIdentity } from '../base/certificate-identity.js';
 import { messageOf, RaftctlError, refusePemAsPath } from '../base/errors.js';
 import { refuseOpenFile } from '../base/file-access.js';
-import { certificatesIn, checkCertifiedKey, isCertifiedBy } from '../credentials/index.js';
+import { asTrustAnchors, certificatesIn, checkCertifiedKey, isCertifiedBy } from '../credentials/index.js';
 import type { NodeCertificate } from '../node/options.js';
 import type { TlsFiles } from './daemon-options.js';
-
-type NodeIdentityOfCertificate = Extract<CertificateIdentity, { kind: 'node' }>;
 
 /** The validated contents of the TLS files. */
 export interface TlsMaterial extends SecureContextOptions {
@@ -31,7 +29,7 @@ export interface TlsMaterial extends SecureContextOptions {
   readonly issuers: readonly X509Certificate[];
   /** For dialling peers. Creating one blocks the loop for milliseconds, and a dead peer is dialled twice a second. */
   readonly dialContext: SecureContext;
-  readonly identity: NodeIdentityOfCertificate;
+  readonly identity: NodeCertificateIdentity;
   /** The facts that other nodes are told. */
   readonly shown: NodeCertificate;
   /** When `cert` becomes valid, in Unix milliseconds. */
@@ -40,7 +38,8 @@ export interface TlsMaterial extends SecureContextOptions {
 
 /**
  * Reads a node's certificate, key and authority. The certificate must name `nodeId`.
- * @throws RaftctlError E_TLS if a file is missing or invalid, or other users can read the key
+ * @throws RaftctlError E_TLS if a file is missing or invalid, other users can read the key, or two nodes with
+ * these files would refuse each other
  */
 export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<TlsMaterial> {
   for (const path of [files.ca, files.cert, files.key]) refusePemAsPath(path);
@@ -52,7 +51,7 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
   const certificate = checkCertifiedKey({ name: files.cert, bytes: cert }, { name: files.key, bytes: key }, Date.now());
   let dialContext: SecureContext;
   try {
-    dialContext = createSecureContext({ ca, cert, key });
+    dialContext = createSecureContext({ ca, cert, key, allowPartialTrustChain: true });
   } catch (cause) {
     throw new RaftctlError('E_TLS', `the certificate ${files.cert} cannot be used with the key ${files.key}`, {
       facts: [messageOf(cause)],
@@ -62,6 +61,13 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
   const identity = checkIdentity(files.cert, certificate, nodeId);
   const chain = certificatesIn({ name: files.cert, bytes: cert });
   const issuers = authorities.filter((authority) => chain.some((link) => isCertifiedBy([authority], link)));
+  if (issuers.length === 0) {
+    throw new RaftctlError('E_TLS', `no authority in ${files.ca} has signed the certificate ${files.cert}`, {
+      hint: 'give the CA file of the cluster; if an intermediate authority has signed it, append that to the certificate',
+    });
+  }
+  const problem = await handshakeProblem({ ca, cert, key, dialContext });
+  if (problem !== undefined) throw new RaftctlError('E_TLS', `TLS refuses the certificate ${files.cert} ${problem}`);
   return {
     ca,
     cert,
@@ -79,9 +85,14 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
  * Why two nodes with these files would refuse each other; undefined if they would not. A handshake in memory lets
  * OpenSSL judge key usages, path lengths and extensions.
  */
-export async function handshakeProblem({ ca, cert, key, dialContext }: TlsMaterial): Promise<string | undefined> {
+async function handshakeProblem({
+  ca,
+  cert,
+  key,
+  dialContext,
+}: Pick<TlsMaterial, 'ca' | 'cert' | 'key' | 'dialContext'>): Promise<string | undefined> {
   const [accepted, socket] = duplexPair();
-  const server = createServer({ ca, cert, key, requestCert: true, rejectUnauthorized: false });
+  const server = createServer({ ca: asTrustAnchors(ca), cert, key, requestCert: true, rejectUnauthorized: false });
   const asClient = new Promise<string | undefined>((resolve) => {
     server.on('tlsClientError', ({ message }) => resolve(`as a client: ${message}`));
     server.on('secureConnection', ({ authorized, authorizationError }) =>
@@ -142,7 +153,7 @@ function readPem(path: string): Promise<Buffer> {
   });
 }
 
-function checkIdentity(path: string, { subjectAltName }: X509Certificate, nodeId: number): NodeIdentityOfCertificate {
+function checkIdentity(path: string, { subjectAltName }: X509Certificate, nodeId: number): NodeCertificateIdentity {
   const identity = identityIn(subjectAltName);
   if (identity?.kind !== 'node') {
     throw new RaftctlError('E_TLS', `the certificate ${path} is not that of a node`, {

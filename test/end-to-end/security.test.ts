@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -110,7 +110,9 @@ describe('a cluster with mutual TLS', () => {
     expect((await raftctl(strange, cluster.folder)).exitCode).toBe(0);
     const joining = { join: [cluster.address(1)] };
     // Node 4 trusts the cluster, but the cluster does not trust node 4.
-    await cluster.startNode(4, { ...asNode(4, 'strange'), ...joining });
+    const ca = certificate('both');
+    writeFileSync(ca, `${readFileSync(certificate('ca'))}${readFileSync(certificate('ca', 'strange'))}`);
+    await cluster.startNode(4, { tls: { ...asNode(4, 'strange').tls, ca }, ...joining });
     await vi.waitUntil(
       () => /connection refused.*not one of our authority/.test(JSON.stringify(cluster.logger.warnings)),
       45_000,

@@ -11,7 +11,7 @@ import { parseAddress } from '../../base/address.js';
 import { assert } from '../../base/assert.js';
 import { identityIn } from '../../base/certificate-identity.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
-import { certificatesIn, isCertifiedBy } from '../../credentials/index.js';
+import { asTrustAnchors, certificatesIn, isCertifiedBy } from '../../credentials/index.js';
 import { monotonicClock } from '../host.js';
 import { type ConnectionLimits, ConnectionTable } from './connection-table.js';
 import { nameOf } from './read-pacer.js';
@@ -212,7 +212,8 @@ export class Listener {
   }
 
   #contextOf({ ca, cert, key }: Pems): SecureContextOptions {
-    return { ca, cert, key, ciphers, secureOptions, minVersion: this.security?.allowTls12 ? 'TLSv1.2' : 'TLSv1.3' };
+    const minVersion = this.security?.allowTls12 ? 'TLSv1.2' : 'TLSv1.3';
+    return { ca: asTrustAnchors(Buffer.from(String(ca))), cert, key, ciphers, secureOptions, minVersion };
   }
 
   #secureServer({ tls, withoutCertificate, isMember }: ListenerSecurity): TlsServer {
