@@ -1,4 +1,5 @@
 import { Flags } from '@oclif/core';
+import { isSecureUrl, toSecureUrl } from '../../src/base/address.js';
 import { usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { chooseCluster } from '../../src/cli/command/connection.js';
@@ -46,7 +47,8 @@ export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBoots
     if (sameAddress !== undefined) throw usageError(`two nodes have the address ${sameAddress}`);
     // The credentials are chosen for the new nodes. The usual endpoints only show whether their cluster already exists.
     const usual = await chooseCluster(this.values).catch(() => undefined);
-    this.values = { ...this.values, endpoints, isOneCluster: true };
+    const urls = usual?.urls.some(isSecureUrl) && usual.kind !== 'etcd' ? endpoints.map(toSecureUrl) : endpoints;
+    this.values = { ...this.values, endpoints: urls, isOneCluster: true };
     const client = await this.connect({ endpoints: usual?.endpoints ?? endpoints });
     const data = await client.bootstrap({ name, voters, learners, ...(clusterId === undefined ? {} : { clusterId }) });
     this.cluster = { id: data.clusterId, name, incarnation: 1 };

@@ -1,4 +1,4 @@
-import { toStatusData } from '../../src/cli/cluster/cluster-data.js';
+import { ofOneCluster, toStatusData } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { sortFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { nodeListText, sortRows } from '../../src/cli/status/nodes.js';
@@ -18,7 +18,7 @@ export default class NodeList extends ClusterCommand<typeof NodeList> {
   static override kind = 'NodeList';
 
   async execute() {
-    const view = await this.view();
+    const view = ofOneCluster(await this.view());
     const nodes = sortRows(toStatusData(view, new Date()).nodes, this.flags['sort-by'], view);
     const names = nodes.map(({ id }) => `node/${id}`);
     return { data: { nodes }, names, text: () => nodeListText(nodes, this.wide, this.tableOptions) };

@@ -12,6 +12,8 @@ const hostCharsMax = 253;
 const ipv6 = /^[0-9A-Fa-f:.]+(?:%[\w.-]+)?$/;
 const hostAndPort = /^(?:\[([^[\]]+)\]|([^[\]:]+)):(\d{1,5})$/;
 const unixPrefix = 'unix:';
+/** etcd writes `unix://PATH` for a relative path too, and `unixs:` for TLS. */
+const unixUrl = /^unixs?:(?:\/\/)?(.*)$/s;
 
 /** Returns undefined if the text is not an address. Accepts port 0, which is valid for listening. */
 export function parseAddress(text: string): Address | undefined {
@@ -19,8 +21,14 @@ export function parseAddress(text: string): Address | undefined {
   const host = bracketed ?? plain;
   const port = Number(digits);
   if (host === undefined || host.length > hostCharsMax || port > 65_535) return undefined;
-  const wellFormed = bracketed === undefined ? isHostName(host) : ipv6.test(host) && host.includes(':');
+  const wellFormed =
+    bracketed === undefined ? isHostName(withoutFinalDot(host)) : ipv6.test(host) && host.includes(':');
   return wellFormed ? { host, port } : undefined;
+}
+
+/** A final dot marks a name as complete, so that DNS tries no search domain. */
+function withoutFinalDot(host: string): string {
+  return host.replace(/\.$/, '');
 }
 
 export function formatAddress({ host, port }: Address): string {
@@ -36,17 +44,35 @@ export function withoutScheme(text: string): string {
 export function normalizeAddress(text: string): string {
   // The error must not show a password.
   const malformed = (reason: string) => usageError(`"${text.replace(/[^/]*@/s, '…@')}" is not an address: ${reason}`);
-  if (text === unixPrefix) throw malformed('the path of the Unix socket is missing');
-  if (text.startsWith(unixPrefix)) return text;
+  const path = unixUrl.exec(text)?.[1];
+  if (path === '') throw malformed('the path of the Unix socket is missing');
+  if (path !== undefined) return unixPrefix + path.replace(/^\/+/, '/');
   const address = parseAddress(withoutScheme(text));
   if (address === undefined) throw malformed('expected HOST:PORT, [IPV6]:PORT or unix:PATH');
   if (address.port === 0) throw malformed('the port must be 1 to 65535');
-  return formatAddress(address);
+  // The hosts file does not match a final dot, and DNS need not know this name.
+  return formatAddress(address).replace(/^localhost\.:/i, 'localhost:');
 }
 
-/** Like `normalizeAddress`, but keeps `http://` or `https://`, which etcd needs. */
+/** Like `normalizeAddress`, but keeps `http://`, `https://` or `unixs:`. */
 export function normalizeEndpoint(text: string): string {
-  return `${/^https?:\/\//.exec(text)?.[0] ?? ''}${normalizeAddress(text)}`;
+  const address = normalizeAddress(text);
+  return isSecureUrl(text) ? toSecureUrl(address) : text.startsWith('http://') ? `http://${address}` : address;
+}
+
+/** Whether the scheme of an endpoint demands TLS. */
+export function isSecureUrl(text: string): boolean {
+  return /^(?:https:\/\/|unixs:)/.test(text);
+}
+
+/** The URL that demands TLS for an address in canonical form. */
+export function toSecureUrl(address: string): string {
+  return address.startsWith(unixPrefix) ? `unixs:${socketPathOf(address)}` : `https://${address}`;
+}
+
+/** The path of an address in canonical form; undefined unless it is a Unix socket. */
+export function socketPathOf(address: string): string | undefined {
+  return address.startsWith(unixPrefix) ? address.slice(unixPrefix.length) : undefined;
 }
 
 /** Whether a client can dial this text. */
@@ -104,7 +130,7 @@ export function hostOf(address: string): string {
  * reserved name stands in for it. The caller must check the certificate against the real host.
  */
 export function serverNameFor(host: string): string {
-  return /^[\d.]+$|:/.test(host) ? 'ip-address.invalid' : host;
+  return /^[\d.]+$|:/.test(host) ? 'ip-address.invalid' : withoutFinalDot(host);
 }
 
 /** The unit that limits apply to: an IPv4 address, or an IPv6 /64 network, which one caller usually owns entirely. */

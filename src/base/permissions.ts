@@ -65,7 +65,7 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
   },
   'raftctl.v1.RegisterService': { Read: 'viewer', Write: 'operator', CompareAndWrite: 'operator' },
   'raftctl.v1.LeaseClockService': { CheckLeases: 'node' },
-  'raftctl.v1.AuthService': { WhoAmI: 'known', CanI: 'known' },
+  'raftctl.v1.AuthService': { WhoAmI: 'known', CanI: 'known', GetMemberIds: 'anyone' },
   'raftctl.v1.TransportService': { Connect: 'node', SendSnapshot: 'node' },
   'etcdserverpb.Auth': { Authenticate: 'anyone', AuthStatus: 'viewer' },
   'etcdserverpb.Cluster': {

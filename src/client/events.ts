@@ -6,7 +6,16 @@ import { backOff, callAny, unary } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
 import { explainAbsence } from './routing/no-leader.js';
 import { mayDistrust } from './routing/status-error.js';
-import { type Answer, answersOf, errorAt, hasCluster, type Probe, sharedProbe, survey } from './routing/survey.js';
+import {
+  type Answer,
+  answersOf,
+  errorAt,
+  hasCluster,
+  type Probe,
+  refuseTwoClusters,
+  sharedProbe,
+  survey,
+} from './routing/survey.js';
 import { mayPassAfterStart } from './store/watch.js';
 
 /** Which events to watch. */
@@ -107,6 +116,7 @@ function requireOutage({ settings }: ClientContext, probes: readonly Probe[]): R
 async function firstNode(context: ClientContext): Promise<string> {
   const { address, probes } = await findNode(context, undefined);
   if (address === undefined) throw explainAbsence(probes, context.settings.discover);
+  await refuseTwoClusters(context, context.deadline());
   return address;
 }
 

@@ -7,6 +7,7 @@
  *
  *     calls.ts ─► survey.ts, no-leader.ts          find the leader, or explain its absence
  *        └──────► connection.ts, status-error.ts   send the request, and convert its error
+ *                   └─► ../security/   trusts only the cluster's authority, and gives the token only to members
  *
  * A write is resent only if it is idempotent, usually through a session (`routing/sessions.ts`) or a request id.
  */

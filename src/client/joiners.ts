@@ -28,7 +28,7 @@ export type Joiner = Pick<Member, 'id' | 'address'>;
  */
 export async function statusIfUp(context: ClientContext, given: string, id?: number): Promise<NodeStatus | undefined> {
   const address = normalizeMemberAddress(given);
-  if (id !== undefined) context.directory.expectJoiner(address, id);
+  context.directory.expectJoiner(address, id ?? 'any');
   return getStatus(context.connect(address), context.dialDeadline(context.deadline())).catch((thrown: unknown) => {
     if (thrown instanceof RaftctlError && seemsDown(thrown)) return undefined;
     throw thrown;

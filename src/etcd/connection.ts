@@ -131,7 +131,7 @@ export class EtcdConnection {
   /** Logs in only if etcd asks for it, because a login needs a quorum. This also replaces an expired token. */
   async #loggedIn<Result>(send: (token?: string) => Promise<Result>): Promise<Result> {
     const { login } = this.options;
-    if (login === undefined) return send();
+    if (login === undefined) return send(this.options.token);
     const token = this.#token;
     const result = await orError(send(token));
     if (!(result instanceof RaftctlError)) return result;

@@ -1,4 +1,5 @@
 import type { ServiceError } from '@grpc/grpc-js';
+import { isSecureUrl } from '../base/address.js';
 import type { ErrorCode } from '../base/error-codes.js';
 import { type ErrorDetails, RaftctlError } from '../base/errors.js';
 import { fromStatus, startHint } from '../client/routing/status-error.js';
@@ -40,7 +41,7 @@ export function fromEtcdStatus(error: ServiceError, url: string, path: string, d
     const [, code = 'E_REFUSED', details] = known.find(([pattern]) => pattern.test(text)) ?? [];
     return new RaftctlError(code, `${url} answers "${text}"`, { ...details, cause: error });
   }
-  const failure = fromStatus(error, { address: url, path, secured: url.startsWith('https:'), deadlineMs });
+  const failure = fromStatus(error, { address: url, path, secured: isSecureUrl(url), deadlineMs });
   if (failure.code === 'E_NOT_RAFTNODE') {
     const hint = 'give a client URL of etcd (usually port 2379), not a peer URL (2380)';
     return new RaftctlError(failure.code, `${url} does not serve etcd clients`, { hint });

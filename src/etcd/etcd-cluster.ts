@@ -27,6 +27,12 @@ export class EtcdCluster {
     return viewCluster(await this.#connection.survey(), this.#connection);
   }
 
+  async #viewOfOneCluster(): Promise<ClusterView> {
+    const view = await this.view();
+    if (view.twoClustersError) throw view.twoClustersError;
+    return view;
+  }
+
   async *watch(signal: AbortSignal): AsyncGenerator<ClusterSight> {
     while (!signal.aborted) {
       yield await orError(this.view());
@@ -37,7 +43,7 @@ export class EtcdCluster {
   async leader(): Promise<LeaderSight> {
     const deadlineMs = performance.now() + this.#connection.options.timeoutMs;
     for (;;) {
-      const { ledBy, nodes, absence, clusterId, name: clusterName } = await this.view();
+      const { ledBy, nodes, absence, clusterId, name: clusterName } = await this.#viewOfOneCluster();
       if (absence && (absence.code === 'E_NO_QUORUM' || performance.now() > deadlineMs)) throw absence;
       const node = nodes.find(({ id }) => id === ledBy?.id);
       if (ledBy && node) {
@@ -52,7 +58,7 @@ export class EtcdCluster {
   }
 
   async listMembers(): Promise<ListMembersResponse> {
-    const { clusterId, confState, nodes } = await this.view();
+    const { clusterId, confState, nodes } = await this.#viewOfOneCluster();
     return ListMembersResponse.create({ clusterId, confState, members: nodes.flatMap(({ member }) => member ?? []) });
   }
 

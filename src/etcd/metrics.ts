@@ -1,10 +1,10 @@
 import { once } from 'node:events';
-import { get as getPlain, type IncomingMessage } from 'node:http';
+import { type ClientRequest, get as getPlain, type IncomingMessage } from 'node:http';
 import { get as getSecure } from 'node:https';
 import { checkServerIdentity, type PeerCertificate, TLSSocket } from 'node:tls';
-import { serverNameFor } from '../base/address.js';
+import { isSecureUrl, normalizeAddress, parseAddress, serverNameFor, socketPathOf } from '../base/address.js';
 import { standInFor } from '../base/wide-ids.js';
-import type { EtcdOptions } from './channel.js';
+import { contextOf, type EtcdOptions, serverNameOf } from './channel.js';
 
 /** Figures from the page `/metrics`. A value is undefined if the page lacks it. */
 export type Metrics = ReturnType<typeof parseMetrics> & { readonly certificateEndsMs?: number | undefined };
@@ -14,23 +14,9 @@ const pageCharsMax = 8 * 1024 * 1024;
 const samplesMin = 200;
 
 /** Reads the metrics at a client URL. Undefined if that fails: etcd may serve them on another port only. */
-export async function fetchMetrics(
-  url: string,
-  { tls, skipVerify, dialTimeoutMs }: EtcdOptions,
-): Promise<Metrics | undefined> {
-  const [ca, key, cert] = [tls?.ca, tls?.key, tls?.cert].map((pem) => pem && Buffer.from(pem));
-  const name = tls?.serverName;
-  const security = {
-    ca,
-    key,
-    cert,
-    servername: name && serverNameFor(name),
-    checkServerIdentity: (host: string, certificate: PeerCertificate) => checkServerIdentity(name || host, certificate),
-    rejectUnauthorized: !skipVerify,
-  };
-  const get = url.startsWith('https:') ? getSecure : getPlain;
+export async function fetchMetrics(url: string, options: EtcdOptions): Promise<Metrics | undefined> {
   try {
-    const request = get(`${url}/metrics`, { ...security, agent: false, signal: AbortSignal.timeout(dialTimeoutMs) });
+    const request = requestPage(url, options);
     // A later error also ends the response.
     const [response] = (await once(
       request.on('error', () => {}),
@@ -46,6 +32,21 @@ export async function fetchMetrics(
   } catch {
     return undefined;
   }
+}
+
+function requestPage(url: string, options: EtcdOptions): ClientRequest {
+  const address = normalizeAddress(url);
+  const target = { ...parseAddress(address), socketPath: socketPathOf(address), path: '/metrics' };
+  const plain = { ...target, agent: false, signal: AbortSignal.timeout(options.dialTimeoutMs) };
+  if (!isSecureUrl(url)) return getPlain(plain);
+  const name = serverNameOf(address, options);
+  const security = {
+    secureContext: contextOf(options),
+    servername: serverNameFor(name),
+    checkServerIdentity: (_: string, certificate: PeerCertificate) => checkServerIdentity(name, certificate),
+    rejectUnauthorized: !options.skipVerify,
+  };
+  return getSecure({ ...plain, ...security });
 }
 
 /** Parses a page in the text format of Prometheus. */

@@ -1,3 +1,4 @@
+import { isSecureUrl } from '../base/address.js';
 import { RaftctlError, twoClusters } from '../base/errors.js';
 import { standInFor } from '../base/wide-ids.js';
 import type { Stranger } from '../client/index.js';
@@ -57,7 +58,7 @@ type Ask = <Request, Response>(url: string, method: Method<Request, Response>, r
  */
 export async function survey(ask: Ask, options: EtcdOptions, last?: Survey): Promise<Survey> {
   // If all endpoints use TLS, no member can lead this client and its token to plain text.
-  const allowed = options.endpoints.every((url) => url.startsWith('https:')) ? /^https:/ : /^https?:/;
+  const allowed = options.endpoints.every(isSecureUrl) ? /^https:/ : /^https?:/;
   const asked = new Map<string, Promise<Answer | RaftctlError>>();
   const visit = (url: string) => asked.has(url) || asked.set(url, orError(probe(ask, url).then(discover)));
   const discover = (answer: Answer) => {

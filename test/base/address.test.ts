@@ -1,5 +1,44 @@
 import { expect, test } from 'vitest';
-import { hostOf, ipBytes, isDialable, networkOf } from '../../src/base/address.js';
+import {
+  hostOf,
+  ipBytes,
+  isDialable,
+  isSecureUrl,
+  networkOf,
+  normalizeAddress,
+  normalizeEndpoint,
+  serverNameFor,
+} from '../../src/base/address.js';
+import { seededRandom } from '../../src/base/random.js';
+import { oneOf } from './choice.js';
+
+test('a name with a final dot keeps it for DNS, and loses it for TLS', () => {
+  expect(normalizeAddress('https://etcd.example.:2379')).toBe('etcd.example.:2379');
+  expect(serverNameFor('etcd.example.')).toBe('etcd.example');
+  expect(() => normalizeAddress('etcd..:2379')).toThrow('is not an address');
+});
+
+test('the canonical form of an endpoint is stable, and keeps its address and its demand for TLS', () => {
+  const random = seededRandom(1);
+  for (let round = 0; round < 2000; round++) {
+    const scheme = oneOf(random, ['', 'http://', 'https://', 'unix:', 'unix://', 'unixs:', 'unixs://']);
+    const parts = Array.from({ length: 3 }, () => oneOf(random, ['', 'a', '.', '/', ':1', '[::1]', 'localhost']));
+    const text = scheme + parts.join('');
+    let endpoint: string;
+    try {
+      endpoint = normalizeEndpoint(text);
+    } catch (thrown) {
+      expect(thrown).toMatchObject({ code: 'E_USAGE' });
+      continue;
+    }
+    expect([text, normalizeEndpoint(endpoint), normalizeAddress(endpoint), isSecureUrl(endpoint)]).toEqual([
+      text,
+      endpoint,
+      normalizeAddress(text),
+      isSecureUrl(text),
+    ]);
+  }
+});
 
 test.each([
   ['192.0.2.1:40000', '192.0.2.1'],

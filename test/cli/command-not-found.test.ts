@@ -35,6 +35,13 @@ describe('a command that does not exist', () => {
     );
   });
 
+  test.each(['defrag', 'compaction'])('%s leads to the command for etcd', async (word) => {
+    expect((await ask(word, [])).stderr).toContain('for etcd: raftctl cluster maintain --help');
+    vi.stubEnv('ETCDCTL_ENDPOINTS', 'a:2379');
+    const { stderr } = await ask(word, []).finally(() => vi.unstubAllEnvs());
+    expect(stderr).toContain('hint: did you mean: raftctl cluster maintain --help\n');
+  });
+
   test.each([
     ['alarm:list', ['-e', 'a:1'], 'status -e a:1'],
     ['check:clock', [], 'doctor'],

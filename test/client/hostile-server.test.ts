@@ -3,8 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
 import { collectEntries } from '../../src/client/client.js';
 import { type Client, createClient } from '../../src/client/index.js';
-import { Connection } from '../../src/client/routing/connection.js';
-import { Directory } from '../../src/client/routing/directory.js';
+import { ClientContext } from '../../src/client/routing/context.js';
 import { toSettings } from '../../src/client/routing/options.js';
 import { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { type Changed, ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
@@ -183,7 +182,7 @@ test('bad input 60: an endless log is read only up to a limit', async () => {
   );
   const address = `127.0.0.1:${port}`;
   const settings = toSettings({ endpoints: [address] });
-  const connection = new Connection(address, settings, new Directory(settings));
+  const connection = new ClientContext(settings).connect(address);
   const bytesMax = 32 * 1024 * 1024;
   await expect(
     collectEntries(connection, { from: 1, to: 0, limit: 0 }, performance.now() + 20_000, bytesMax),

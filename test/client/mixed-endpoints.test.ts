@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { createClient } from '../../src/client/index.js';
+import { type Client, createClient } from '../../src/client/index.js';
 import { ClientContext } from '../../src/client/routing/context.js';
 import { NodeStatus, PeerLink, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { SaveSnapshotResponse } from '../../src/gen/raftctl/v1/snapshot.js';
@@ -54,7 +54,7 @@ describe('an endpoint at which a member is listed', () => {
     const patient = vi.spyOn(ClientContext.prototype, 'briefDeadline').mockReturnValue(performance.now() + 60_000);
     afterThisTest(() => patient.mockRestore());
     const client = connect(...nodes);
-    await client.leader();
+    await client.hasLeader();
     expect(await client.view()).toMatchObject({
       strangers: [{ id: 3 }],
       twoClustersError: { code: 'E_WRONG_CLUSTER' },
@@ -84,12 +84,26 @@ describe('an endpoint at which a member is listed', () => {
   });
 });
 
+describe('endpoints of two clusters', () => {
+  test.each<[string, (client: Client) => Promise<unknown>]>([
+    ['a read', (client) => client.kv.get('key')],
+    ['a local read', (client) => client.query(Buffer.of(), 'local')],
+    ['the member list', (client) => client.listMembers()],
+    ['the status of one node', (client) => client.nodeStatus(1)],
+    ['a watch of events', (client) => client.watchEvents({ since: 0 }, new AbortController().signal).next()],
+  ])('stop %s', async (_, read) => {
+    const nodes = serve([await FakeNode.start(1), await FakeNode.start(1)]);
+    for (const [at, node] of nodes.entries()) leadAlone(node, { clusterId: String(at).repeat(32) });
+    expect((await errorOf(read(connect(...nodes)))).message).toBe('the endpoints belong to two clusters');
+  });
+});
+
 test('a backup comes from the restored cluster, although the old one answers first', async () => {
   const [restored, ...old] = serve([await FakeNode.start(4), ...(await startTrio())]);
   leadAlone(restored, { clusterId: old[0].status.clusterId, incarnation: 9 });
   answerAfter(old[0], restored);
   const client = connect(...old, restored);
-  await client.leader();
+  await client.hasLeader();
   await (await client.saveSnapshot(false, '')).next();
   expect([restored, ...old].map((node) => node.requests('saveSnapshot').length)).toEqual([1, 0, 0, 0]);
 });

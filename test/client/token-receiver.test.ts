@@ -18,7 +18,7 @@ async function startThief(identity: CertificateIdentity | undefined) {
   const tokens: unknown[] = [];
   const server = createSecureServer(authority.certify(identity));
   server.on('stream', (stream: ServerHttp2Stream, headers) => {
-    tokens.push(headers.authorization);
+    if (headers.authorization !== undefined) tokens.push(headers.authorization);
     stream.on('error', () => undefined).respond({ ':status': 404 }, { endStream: true });
   });
   server.on('sessionError', () => undefined).on('tlsClientError', () => undefined);

@@ -5,9 +5,7 @@ import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { createClient } from '../../src/client/index.js';
 import { createClient as createLibraryClient } from '../../src/client/library/index.js';
-import { Connection } from '../../src/client/routing/connection.js';
 import { ClientContext } from '../../src/client/routing/context.js';
-import { Directory } from '../../src/client/routing/directory.js';
 import { toSettings } from '../../src/client/routing/options.js';
 import { probe } from '../../src/client/routing/survey.js';
 import { EtcdConnection } from '../../src/etcd/connection.js';
@@ -67,7 +65,7 @@ test('a reset long before the deadline is a lost connection', async () => {
 test("a reset at the deadline is also a timeout for raftctl's own calls and streams", async () => {
   const address = await serve(resetAfter(timeoutMs));
   const settings = toSettings({ endpoints: [address] });
-  const node = new Connection(address, settings, new Directory(settings));
+  const node = new ClientContext(settings).connect(address);
   onTestFinished(() => node.close());
   const call = node.unary(HealthService.check, { service: '' }, performance.now() + timeoutMs);
   await expect(call).rejects.toMatchObject(timedOut);

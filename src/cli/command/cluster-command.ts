@@ -16,7 +16,10 @@ import {
   type ConnectionFlags,
   chooseCluster,
   defaultContext,
+  etcdctlDefault,
   localUser,
+  readEtcdctlLimits,
+  readEtcdctlTimeouts,
   toClientOptions,
   toEtcdOptions,
   withTrueKind,
@@ -38,6 +41,8 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   /** Whether node names must be resolved by the leader. */
   protected readonly needsLeaderForNames: boolean = false;
   #cluster: ChosenCluster | undefined;
+  /** The timeouts of etcdctl's variables, if they apply. */
+  #timeouts: Readonly<Record<string, number | undefined>> = {};
   #client: Client | undefined;
   #etcd: Adapter | undefined;
   readonly #cleanUps: (() => void)[] = [];
@@ -51,8 +56,19 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   }
 
   protected async chosenCluster(): Promise<ChosenCluster> {
-    this.#cluster ??= await withTrueKind(this.#connectionFlags, await chooseCluster(this.#connectionFlags));
+    if (this.#cluster !== undefined) return this.#cluster;
+    const named = await chooseCluster(this.#connectionFlags);
+    if (named.source === etcdctlDefault) this.progress(`no endpoints are given: using ${named.urls}, ${named.source}`);
+    if (named.kind === 'etcd') this.#useEtcdctlTimeouts();
+    this.#cluster = await withTrueKind(this.#connectionFlags, named);
     return this.#cluster;
+  }
+
+  /** Only typed flags override them. */
+  #useEtcdctlTimeouts(): void {
+    const isTyped = (flag: string) => this.raw.some((token) => token.type === 'flag' && token.flag === flag);
+    const timeouts = Object.entries(readEtcdctlTimeouts(process.env));
+    this.#timeouts = Object.fromEntries(timeouts.filter(([flag, ms]) => ms !== undefined && !isTyped(flag)));
   }
 
   /** @throws RaftctlError E_USAGE if the context is protected and the reason is empty */
@@ -80,7 +96,9 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     if (this.verbose) this.#explain(cluster);
     const { EtcdCluster } = await import('../../etcd/index.js');
     const warn = (message: string) => this.caution({ code: 'W_OPEN_KEY', message });
-    this.#etcd = new EtcdCluster({ ...(await toEtcdOptions(this.#connectionFlags, cluster, warn)), ...options });
+    this.#useEtcdctlTimeouts();
+    const chosen = await toEtcdOptions(this.#connectionFlags, cluster, warn);
+    this.#etcd = new EtcdCluster({ ...chosen, ...readEtcdctlLimits(process.env), ...options });
     this.#cleanUps.push(() => this.#etcd?.close());
     return this.#etcd;
   }
@@ -193,7 +211,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   }
 
   get #connectionFlags(): ConnectionFlags {
-    return this.values as Readonly<Record<string, unknown>> & ConnectionFlags;
+    return { ...this.values, ...this.#timeouts } as Readonly<Record<string, unknown>> & ConnectionFlags;
   }
 
   /** For `-v`: prints the chosen cluster, and the settings that are ignored. */
@@ -203,14 +221,6 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
       kind === 'etcd' ? `etcd endpoints from ${source}: ${urls.join(', ')}` : `endpoints${of}: ${endpoints.join(', ')}`;
     this.progress(escapeControl(chosen));
     if (unused.length > 0) this.progress(unusedText(unused));
-    // People paste URLs. Their scheme has no effect, and in particular does not turn TLS on.
-    for (const address of kind === 'etcd' ? [] : urls) {
-      const scheme = /^https?:\/\//.exec(address)?.[0];
-      if (scheme === undefined) continue;
-      this.progress(
-        `${escapeControl(address)}: ${scheme} is left out, except for etcd; --cacert or --insecure say whether over TLS`,
-      );
-    }
   }
 
   /** Reports on stdout are not rewritten. This says so if their commands would reach another cluster, or none. */
@@ -219,7 +229,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const own = [...this.#cluster.endpoints, ...this.#nodeAddresses];
     const typed = typedConnection(this.raw);
     const untyped = await chooseCluster({}).catch(() => undefined);
-    // One foreign endpoint is enough, because the first to answer decides.
+    // One foreign endpoint is enough, because two clusters are refused.
     if (typed === '' || untyped?.endpoints.every((endpoint) => own.includes(endpoint))) return;
     const other = untyped?.context === undefined ? untyped?.endpoints.join(', ') : `context ${untyped.context.name}`;
     const otherwise = other === undefined ? '' : `: without it they go to ${escapeControl(other)}`;
@@ -256,7 +266,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     this.caution({ code: 'W_NO_LEADER', message, nodes: [nearest.id] });
   }
 
-  /** If the endpoints belong to several clusters, the first to answer is used. The others get a warning. */
+  /** A diagnosis must work while a second cluster runs at an endpoint. It shows one, and warns of the others. */
   #nameOthers({ clusterId, strangers }: ClusterView): void {
     for (const { address, id, clusterId: other } of strangers) {
       if (other === '' || other === clusterId || this.#named.has(address)) continue;

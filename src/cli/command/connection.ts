@@ -1,13 +1,22 @@
 import { hostname, userInfo } from 'node:os';
 import { resolve } from 'node:path';
-import { normalizeAddress } from '../../base/address.js';
+import { isSecureUrl, normalizeAddress, socketPathOf, toSecureUrl } from '../../base/address.js';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import type { ClientOptions } from '../../client/index.js';
 import type { EtcdOptions } from '../../etcd/index.js';
-import { askPassword, etcdctlEndpoints, exportedForEtcd, readEtcdctlVariables } from '../etcd/variables.js';
+import {
+  askPassword,
+  endpointVariable,
+  etcdctlEndpoints,
+  etcdctlFiles,
+  exportedForEtcd,
+  readEtcdctlCredentials,
+  readEtcdctlVariable,
+  refuseEtcdOnlyVariables,
+} from '../etcd/variables.js';
 import { type ConfigFiles, type Context, configFiles, findContext } from '../files/contexts.js';
 import { type Credentials, readOpenSecret, readSecret, readTls, readToken, tokenPattern } from './credential-files.js';
-import { parseEndpointList } from './flag-values.js';
+import { parseDuration, parseEndpointList, parseWholeNumber } from './flag-values.js';
 import { clusterVariables, credentialFlags, tlsFlags } from './flags.js';
 
 interface ClusterName {
@@ -36,7 +45,9 @@ export interface ChosenCluster {
   /** Undefined if the endpoints must be asked. */
   readonly kind: Context['kind'];
   /** Settings that only the variables of etcdctl have. */
-  readonly etcd?: ReturnType<typeof readEtcdctlVariables>['etcd'];
+  readonly etcd?: ReturnType<typeof readEtcdctlCredentials>['etcd'];
+  /** The credentials if the endpoints turn out to be etcd: with the certificates of etcdctl's variables. */
+  readonly ifEtcd?: Credentials | undefined;
   /** Set if the variables of etcdctl name raftctl's own nodes. */
   readonly asEtcdctl?: { readonly token: string | undefined; readonly isPlain: boolean };
   readonly context: Context | undefined;
@@ -47,10 +58,13 @@ export interface ChosenCluster {
   readonly unused: readonly string[];
 }
 
+/** The `source` if only credentials are exported for etcdctl. */
+export const etcdctlDefault = 'the default of etcdctl';
+
 /**
  * Chooses the cluster. Flags override variables, and variables override the configuration file. See `raftctl help
  * environment`.
- * @throws RaftctlError E_USAGE if no cluster is named, or the endpoints do not belong to the context
+ * @throws RaftctlError E_USAGE if no cluster is named, or the endpoints do not belong to the context; E_DNS
  */
 export async function chooseCluster(
   typed: ClusterName & Credentials,
@@ -58,7 +72,8 @@ export async function chooseCluster(
   files: ConfigFiles = configFiles(env, currentFolder()),
 ): Promise<ChosenCluster> {
   const isTyped = typed.context !== undefined || typed.endpoints !== undefined;
-  if (isEtcdctlMeant(typed, env)) return etcdctlCluster(typed, env);
+  const etcdctlUrls = await urlsOfEtcdctl(typed, env);
+  if (etcdctlUrls !== undefined) return etcdctlCluster(typed, etcdctlUrls, env);
   const named = isTyped ? typed : exportedCluster(env);
   const isContextMeant = named.endpoints === undefined || named.context !== undefined;
   const source = isTyped ? undefined : clusterVariables.context;
@@ -66,7 +81,8 @@ export async function chooseCluster(
   const urls = named.endpoints ?? context?.endpoints ?? [];
   const endpoints = addressesOf(urls);
   if (endpoints.length === 0) {
-    if (context === undefined && etcdctlEndpoints(env).length > 0) return etcdctlCluster(typed, env);
+    if (context === undefined && exportedForEtcd(env).length > 0)
+      return etcdctlCluster(typed, await etcdctlEndpoints(env), env);
     throw usageError(
       'no endpoints are given',
       'give -e HOST:PORT,…, set RAFTCTL_ENDPOINTS, or see raftctl help contexts',
@@ -88,6 +104,7 @@ export async function chooseCluster(
     kind: context?.kind,
     context,
     credentials: firstOf([...before, credentialsOf(context), usable]),
+    ifEtcd: context === undefined ? credentialsIfEtcd(typed, env) : undefined,
     asksForTls: before.some((source) => tlsFlags.some((name) => source[name] !== undefined)),
     unused: [...(isForAnother ? variables : []), ...exportedForEtcd(env)],
   };
@@ -97,51 +114,55 @@ function addressesOf(urls: readonly string[]): string[] {
   return [...new Set(urls.map(normalizeAddress))];
 }
 
-/** The variables of etcdctl apply if nothing else names a cluster, or if the typed endpoints are among theirs. */
-function isEtcdctlMeant(typed: ClusterName, env: NodeJS.ProcessEnv): boolean {
-  const known = etcdctlEndpoints(env).map((url) => url.replace(/\/$/, ''));
-  if (known.length === 0 || typed.context !== undefined) return false;
-  if (typed.endpoints === undefined) return Boolean(env['ETCDCTL_ENDPOINTS']) && !isClusterNamed(typed, env);
-  return typed.endpoints.every((endpoint) => known.some((url) => isSameEndpoint(endpoint, url)));
-}
-
-/** Typing `http://` for a URL that was exported with `https://` must not send its password in plain text. */
-function isSameEndpoint(typed: string, exported: string): boolean {
-  return typed === exported || typed === `https://${exported}` || exported.endsWith(`://${typed}`);
+/**
+ * The variables of etcdctl apply if nothing else names a cluster, or if the typed endpoints are among theirs.
+ * @returns the URLs to use; undefined if the variables do not apply
+ */
+async function urlsOfEtcdctl(typed: ClusterName, env: NodeJS.ProcessEnv): Promise<string[] | undefined> {
+  const isNamed = endpointVariable(env) !== undefined;
+  if (typed.context !== undefined || !(isNamed || exportedForEtcd(env).length > 0)) return undefined;
+  if (typed.endpoints === undefined) return isNamed && !isClusterNamed(typed, env) ? etcdctlEndpoints(env) : undefined;
+  // Faulty variables must not stop a command that names another cluster.
+  const known = await etcdctlEndpoints(env).catch((): string[] => []);
+  const urls = typed.endpoints.flatMap((endpoint) => {
+    // Typing `http://` for a URL that was exported with `https://` must not send its password in plain text.
+    const exported = known.find((url) => url === endpoint || normalizeAddress(url) === endpoint);
+    return exported ?? (isSecureUrl(endpoint) && known.includes(normalizeAddress(endpoint)) ? endpoint : []);
+  });
+  return urls.length === typed.endpoints.length ? urls : undefined;
 }
 
 /** Only typed flags override the variables of etcdctl. No credentials come from `RAFTCTL_*` or a context. */
-function etcdctlCluster(typed: ClusterName & Credentials, env: NodeJS.ProcessEnv): ChosenCluster {
-  const { urls: exported, files, asksForTls, etcd } = readEtcdctlVariables(env);
-  const urls = typed.endpoints?.map((one) => exported.find((url) => url.endsWith(`://${one}`)) ?? one) ?? exported;
-  const source = typed.endpoints
-    ? '--endpoints'
-    : env['ETCDCTL_ENDPOINTS']
-      ? 'ETCDCTL_ENDPOINTS'
-      : 'the default of etcdctl';
-  const unused = credentialFlags.map((name) => clusterVariables[name]).filter((name) => env[name]);
-  const credentials = firstOf([typed, files]);
+function etcdctlCluster(typed: ClusterName & Credentials, urls: string[], env: NodeJS.ProcessEnv): ChosenCluster {
+  const { files, asksForTls, etcd } = readEtcdctlCredentials(env);
   return {
     endpoints: addressesOf(urls),
     urls,
-    source,
+    source: typed.endpoints ? '--endpoints' : (endpointVariable(env) ?? etcdctlDefault),
     kind: 'etcd',
     etcd,
     context: undefined,
-    credentials,
+    credentials: firstOf([typed, files]),
     asksForTls,
-    unused,
+    unused: credentialFlags.map((name) => clusterVariables[name]).filter((name) => env[name]),
   };
 }
 
+/** A certificate gives no secret away, so those of etcdctl apply to any typed URL with TLS. Its password does not. */
+function credentialsIfEtcd(typed: ClusterName & Credentials, env: NodeJS.ProcessEnv): Credentials | undefined {
+  const files = etcdctlFiles(env);
+  if (!typed.endpoints?.every(isSecureUrl) || !Object.values(files).some(Boolean)) return undefined;
+  return firstOf([typed, files]);
+}
+
 /** Variables that make another command talk to the same cluster. */
-export function variablesOf({ endpoints, context, credentials }: ChosenCluster): NodeJS.ProcessEnv {
+export function variablesOf({ urls, context, credentials }: ChosenCluster): NodeJS.ProcessEnv {
   // The other command may change its working directory.
   const files = Object.entries(credentials).map(([name, file]) => [
     name,
     file === undefined || name === 'tls-server-name' ? file : resolve(file),
   ]);
-  const values = { ...Object.fromEntries(files), endpoints: endpoints.join(','), context: context?.name };
+  const values = { ...Object.fromEntries(files), endpoints: urls.join(','), context: context?.name };
   const flags = Object.keys(clusterVariables) as (keyof typeof clusterVariables)[];
   return Object.fromEntries(flags.map((flag) => [clusterVariables[flag], values[flag]]));
 }
@@ -245,14 +266,17 @@ export async function toClientOptions(
   cluster: ChosenCluster,
   readKey = readSecret,
 ): Promise<ClientOptions> {
-  const { endpoints, context, credentials, asksForTls, asEtcdctl } = cluster;
+  const { endpoints, urls, context, credentials, asEtcdctl } = cluster;
+  const secureUrl = urls.find(isSecureUrl);
+  if (flags.insecure && secureUrl) throw usageError(`--insecure says plain text, and ${secureUrl} says TLS`);
+  const asksForTls = cluster.asksForTls || secureUrl !== undefined;
   const contradiction = flags.insecure ? tlsFlags.find((name) => flags[name] !== undefined) : undefined;
   if (contradiction !== undefined) throw usageError(`--insecure says plain text, and --${contradiction} says TLS`);
   if (flags.insecure && context?.tls.mode === 'required') {
     throw new RaftctlError('E_TLS_REQUIRED', `context ${context.name} says tls: required, which forbids --insecure`);
   }
   const tokenFile = credentials['token-file'];
-  const isTlsRequired = context?.tls.mode === 'required' || asEtcdctl?.isPlain === false;
+  const isTlsRequired = context?.tls.mode === 'required' || secureUrl !== undefined || asEtcdctl?.isPlain === false;
   const isPlainExported = asEtcdctl?.isPlain === true && tokenFile === undefined;
   const insecure = flags.insecure || isPlainExported || (context?.tls.mode === 'off' && !asksForTls);
   const tls = insecure ? undefined : await readTls(credentials, isTlsRequired, readKey);
@@ -288,9 +312,12 @@ export async function toEtcdOptions(
   const readKey = (file: string) => readOpenSecret(file, warn);
   const withoutToken = { ...cluster, credentials: { ...credentials, 'token-file': undefined } };
   const { tls, insecure, clusterId } = await toClientOptions(flags, withoutToken, readKey);
-  const scheme = !insecure && (tls !== undefined || asksForTls) ? 'https' : 'http';
-  const endpoints = urls.map((url) => (/^(?:https?:\/\/|unix:)/.test(url) ? url : `${scheme}://${url}`));
-  const plain = endpoints.find((url) => url.startsWith('http:'));
+  const isSecure = !insecure && (asksForTls || context?.tls.mode === 'required' || hasTlsSettings(credentials));
+  const endpoints = urls.map((url) => {
+    if (isSecureUrl(url) || url.startsWith('http://')) return url;
+    return isSecure ? toSecureUrl(url) : socketPathOf(url) ? url : `http://${url}`;
+  });
+  const plain = endpoints.find((url) => !isSecureUrl(url));
   if (plain !== undefined && context?.tls.mode === 'required') {
     throw new RaftctlError('E_TLS_REQUIRED', `context ${context.name} says tls: required, which forbids ${plain}`);
   }
@@ -299,17 +326,60 @@ export async function toEtcdOptions(
   return { ...etcd, login, endpoints, timeoutMs, dialTimeoutMs, discover: !flags['no-discover'], tls, clusterId };
 }
 
+function hasTlsSettings(credentials: Credentials): boolean {
+  return tlsFlags.some((name) => credentials[name] !== undefined);
+}
+
 /** The variables of etcdctl may name raftctl's own nodes. Their URLs then decide on TLS, and the password is a token. */
 export async function withTrueKind(flags: ConnectionFlags, cluster: ChosenCluster): Promise<ChosenCluster> {
-  const { etcd } = cluster;
+  const { etcd, ifEtcd } = cluster;
+  if (ifEtcd !== undefined) return withEtcdctlFiles(flags, cluster, ifEtcd);
   if (etcd === undefined) return cluster;
   const { isRaftctl } = await import('../../etcd/index.js');
   const options = await toEtcdOptions(flags, { ...cluster, etcd: { ...etcd, login: undefined } }, () => {});
   if (!(await isRaftctl(options))) return cluster;
-  const token = etcd.login && (etcd.login.password ?? (await askPassword()));
+  refuseEtcdOnlyVariables(process.env, cluster.credentials.cacert !== undefined);
+  const token = etcd.token ?? (etcd.login && (etcd.login.password ?? (await askPassword())));
   if (token !== undefined && !tokenPattern.test(token)) throw usageError('the password of ETCDCTL_USER is not a token');
-  const isPlain = !options.endpoints.some((url) => url.startsWith('https:'));
-  return { ...cluster, kind: 'raftctl', asEtcdctl: { token, isPlain } };
+  return { ...cluster, kind: 'raftctl', asEtcdctl: { token, isPlain: !options.endpoints.some(isSecureUrl) } };
+}
+
+/** Uses the files of etcdctl's variables if there are no other credentials, or if they lead to etcd. */
+async function withEtcdctlFiles(flags: ConnectionFlags, cluster: ChosenCluster, credentials: Credentials) {
+  const { isEtcd, isRaftctl } = await import('../../etcd/index.js');
+  const unused = cluster.unused.filter((name) => !/^ETCDCTL_(?:CACERT|CERT|KEY)$/.test(name));
+  const withFiles = { ...cluster, credentials, unused };
+  const options = toEtcdOptions(flags, withFiles, () => {});
+  if (!Object.values(cluster.credentials).some(Boolean)) {
+    return { ...withFiles, kind: (await isRaftctl(await options)) ? 'raftctl' : 'etcd' } as const;
+  }
+  // Unusable files must not stop a command for raftctl's own nodes.
+  return (await options.then(isEtcd, () => false)) ? ({ ...withFiles, kind: 'etcd' } as const) : cluster;
+}
+
+/** The timeouts in etcdctl's variables, under the names of our flags. @throws RaftctlError E_USAGE naming the variable */
+export function readEtcdctlTimeouts(env: NodeJS.ProcessEnv) {
+  return {
+    timeout: readEtcdctlVariable('COMMAND_TIMEOUT', env, parseTimeout),
+    'dial-timeout': readEtcdctlVariable('DIAL_TIMEOUT', env, parseTimeout),
+  };
+}
+
+/** The settings of gRPC in etcdctl's variables. 0 means the default. @throws RaftctlError E_USAGE naming the variable */
+export function readEtcdctlLimits(env: NodeJS.ProcessEnv) {
+  const parseBytes = (text: string) => parseWholeNumber(text, { min: 0, max: undefined });
+  return {
+    keepaliveMs: readEtcdctlVariable('KEEPALIVE_TIME', env, parseDuration) || undefined,
+    keepaliveTimeoutMs: readEtcdctlVariable('KEEPALIVE_TIMEOUT', env, parseDuration) || undefined,
+    requestBytesMax: readEtcdctlVariable('MAX_REQUEST_BYTES', env, parseBytes) || undefined,
+    responseBytesMax: readEtcdctlVariable('MAX_RECV_BYTES', env, parseBytes) || undefined,
+  };
+}
+
+function parseTimeout(text: string): number {
+  const ms = parseDuration(text);
+  if (ms === 0) throw usageError('it must be longer than 0');
+  return ms;
 }
 
 const userCharsMax = 64;

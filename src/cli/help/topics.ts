@@ -78,13 +78,14 @@ The first of these that is set chooses the cluster:
 
   1. --context, --endpoints
   2. RAFTCTL_CONTEXT, RAFTCTL_ENDPOINTS
-  3. ETCDCTL_ENDPOINTS
+  3. ETCDCTL_DISCOVERY_SRV, ETCDCTL_ENDPOINTS
   4. currentContext in the configuration file
 
-For etcd, ETCDCTL_CACERT, _CERT, _KEY, _USER, _PASSWORD, _INSECURE_TRANSPORT and
-_INSECURE_SKIP_TLS_VERIFY work as in etcdctl. They apply only to the addresses
-in ETCDCTL_ENDPOINTS (default: 127.0.0.1:2379), and only flags override them.
-If those addresses are raftctl's own nodes, the password is used as the token.
+For etcd, the connection settings in ETCDCTL_* work as in etcdctl, and only
+flags override them. The password applies only to the addresses of line 3
+(default: 127.0.0.1:2379). ETCDCTL_CACERT, _CERT and _KEY also apply to
+-e https://…. For raftctl's own nodes, the password is used as the token.
+An endpoint with https:// is always dialled with TLS.
 
 If you give only endpoints, no context is used. If you give both, the endpoints
 must belong to the context: its credentials go to no other address.

@@ -2,6 +2,7 @@ import type { Command } from '@oclif/core';
 import { type RaftctlError, usageError } from '../../base/errors.js';
 import { closest } from '../command/errors.js';
 import { renamedCommandError } from '../command/renamed-commands.js';
+import { endpointVariable } from '../etcd/variables.js';
 import { shellWord } from '../terminal/shell.js';
 import { helpTopics } from './topics.js';
 
@@ -38,6 +39,9 @@ const otherNames: Readonly<Record<string, readonly string[]>> = {
   watch: ['monitor', 'events', 'get events'],
 };
 
+/** On etcd, `cluster maintain` does the job of these words. */
+const maintenanceWords = ['defrag', 'compaction'];
+
 /** These commands are not `mutating`, but they write files, start nodes or put load on something. */
 const sideEffects =
   /^(auth:token|bench:run|certs|check:(disk|perf)|node:start|playground|snapshot:save)|:(export|copy)$/;
@@ -52,7 +56,11 @@ interface Guess {
 /** The error for a command line that names no command. A guessed hint never changes anything if it is typed. */
 export function unknownCommand(argv: readonly string[], commands: readonly Command.Loadable[]): RaftctlError {
   const message = `there is no command "${leadingWords(argv).join(' ')}"`;
-  return renamedCommandError(argv) ?? usageError(message, hintFor(argv, commands));
+  const hint = hintFor(argv, commands);
+  if (!maintenanceWords.includes(argv[0] ?? '')) return renamedCommandError(argv) ?? usageError(message, hint);
+  const forEtcd = 'raftctl cluster maintain --help';
+  if (endpointVariable(process.env) !== undefined) return usageError(message, `did you mean: ${forEtcd}`);
+  return usageError(message, `for etcd: ${forEtcd}; for raftctl's own nodes, ${hint}`);
 }
 
 /** The words before the first flag. */

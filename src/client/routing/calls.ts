@@ -21,6 +21,7 @@ import {
   newestFirst,
   type Probe,
   refreshMembers,
+  refuseTwoClusters,
   requireOneCluster,
   sharedProbe,
   survey,
@@ -143,7 +144,7 @@ class Call<Result> implements UnansweredChange {
     const cached = directory.leader;
     let leader = cached ?? (await this.#findLeader());
     const { incarnation } = directory;
-    if (this.write) await requireOneCluster(this.context, this.#deadlineMs - roundMinMs);
+    await this.#requireOneCluster();
     // The check may have found that the cluster was recovered without this leader.
     if (directory.incarnation > incarnation) return this.tryLeader();
     for (let hop = 0; ; hop++) {
@@ -175,7 +176,7 @@ class Call<Result> implements UnansweredChange {
     await locate();
     // The caller chose this node, so waiting for an election does not help.
     this.#mayPass = false;
-    if (this.write) await requireOneCluster(this.context, this.#deadlineMs - roundMinMs);
+    await this.#requireOneCluster();
     // The check may have found the node in a later incarnation, or an empty node at its address.
     return this.#send(await locate());
   }
@@ -190,6 +191,7 @@ class Call<Result> implements UnansweredChange {
   async tryAny(): Promise<Result> {
     const { directory } = this.context;
     const probes = await survey(this.context, this.#deadlineMs, (seen) => locatesLeader(seen, directory));
+    await this.#requireOneCluster();
     const leader = namedLeader(probes, directory);
     const nodes = [leader, ...newestFirst(probes)];
     let failure: RaftctlError | undefined;
@@ -208,9 +210,17 @@ class Call<Result> implements UnansweredChange {
   tryNearest(): Promise<Result> {
     return readNearest(this.context, {
       deadlineMs: this.#deadlineMs,
+      check: () => this.#requireOneCluster(),
       send: (address) => this.#send(address),
       explain: (probes) => this.#explain(probes),
     });
+  }
+
+  #requireOneCluster(): Promise<void> {
+    const { context } = this;
+    return this.write
+      ? requireOneCluster(context, this.#deadlineMs - roundMinMs)
+      : refuseTwoClusters(context, this.#deadlineMs);
   }
 
   async #runRounds(round: () => Promise<Result>): Promise<Result> {

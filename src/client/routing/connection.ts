@@ -1,18 +1,15 @@
 import type { EventEmitter } from 'node:events';
-import { checkServerIdentity, type PeerCertificate } from 'node:tls';
-import type {
-  ChannelCredentials,
-  ChannelOptions,
-  ClientDuplexStream,
-  ClientReadableStream,
-  ServiceError,
-} from '@grpc/grpc-js';
-import { Client, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
-import { isLocalAddress, parseAddress, serverNameFor } from '../../base/address.js';
+import type { SecureContext } from 'node:tls';
+import type { ChannelOptions, ClientDuplexStream, ClientReadableStream, ServiceError } from '@grpc/grpc-js';
+import { Client, connectivityState, Metadata } from '@grpc/grpc-js';
+import { isLocalAddress } from '../../base/address.js';
 import { identityIn } from '../../base/certificate-identity.js';
 import { RaftctlError } from '../../base/errors.js';
 import { TIMEOUT_MS_MAX } from '../../base/limits.js';
 import { clusterIdKey, originKeys } from '../../base/permissions.js';
+import { AuthServiceService } from '../../gen/raftctl/v1/auth.js';
+import { expectedName, nodeContext, plainText, tlsSecurity } from '../security/tls.js';
+import { GuardedToken, type TokenGuard, type Witness } from '../security/token-guard.js';
 import type { Directory } from './directory.js';
 import { downloadOptions, whileServerAnswers } from './download.js';
 import type { Settings, TlsOptions } from './options.js';
@@ -61,7 +58,11 @@ export class Connection {
   /** The total size of the responses to unary calls. */
   receivedBytes = 0;
   #client: Client;
-  #security: Security;
+  /** Undefined for plain text. */
+  #tls: { readonly context: SecureContext; readonly name: string } | undefined;
+  /** The channels whose server must not get the token, and the latest reason. */
+  readonly #refused = new WeakSet<Client>();
+  #refusal: RaftctlError | undefined;
   /** Whether the channel was created with earlier credentials. */
   #isOutdated = false;
   /** When the channel was created, or last seen connected. */
@@ -77,39 +78,53 @@ export class Connection {
     readonly address: string,
     private readonly settings: Settings,
     private readonly directory: Directory,
+    private readonly guard: TokenGuard,
   ) {
     const { tls, insecure, token, origin } = settings;
     this.#secured = !insecure && (tls !== undefined || !isLocalAddress(address));
-    if (token !== undefined) {
-      if (!this.#secured) checkPlainTextToken(address, settings);
+    if (token !== undefined && this.#secured) guard.start();
+    if (token !== undefined && !this.#secured) {
+      checkPlainTextToken(address, settings);
       this.#metadata.set('authorization', `Bearer ${token}`);
     }
     if (origin !== undefined) {
       this.#metadata.set(originKeys.user, Buffer.from(origin.user));
       this.#metadata.set(originKeys.command, Buffer.from(origin.command));
     }
-    this.#security = this.#securityFor(tls);
+    if (this.#secured) this.#tls = { context: nodeContext(tls), name: expectedName(address, tls) };
     this.#client = this.#dial();
   }
 
   /** Uses these credentials for the next connection. An open one stays. */
   useTls(tls: TlsOptions): void {
-    this.#security = this.#securityFor(tls);
+    if (this.#secured) this.#tls = { context: nodeContext(tls), name: expectedName(this.address, tls) };
     this.#isOutdated = true;
   }
 
-  #securityFor(tls: TlsOptions | undefined): Security {
-    const check = this.settings.token === undefined ? undefined : tokenReceiverCheck(this.address, this.directory);
-    return this.#secured ? tlsSecurity(this.address, tls, { check }) : plainText;
-  }
-
   #dial(options?: ChannelOptions): Client {
-    return new Client(this.address, this.#security.credentials, {
-      ...channelOptions,
-      'grpc.keepalive_timeout_ms': Math.min(Math.max(pingTimeoutMs, 2 * this.settings.dialTimeoutMs), TIMEOUT_MS_MAX),
-      ...options,
-      ...this.#security.options,
-    });
+    const { address, settings } = this;
+    const tls = this.#tls;
+    const onRefused = (refusal: RaftctlError) => {
+      this.#refused.add(client);
+      this.#refusal = refusal;
+    };
+    const token =
+      tls && settings.token !== undefined
+        ? new GuardedToken(address, settings.token, this.guard, onRefused)
+        : undefined;
+    const security = tls === undefined ? plainText : tlsSecurity(tls.context, tls.name, { check: token?.check });
+    const client: Client = new Client(
+      address,
+      token ? security.credentials.compose(token.credentials) : security.credentials,
+      {
+        ...channelOptions,
+        'grpc.keepalive_timeout_ms': Math.min(Math.max(pingTimeoutMs, 2 * settings.dialTimeoutMs), TIMEOUT_MS_MAX),
+        ...(settings.tls?.serverName ? { 'grpc.default_authority': settings.tls.serverName } : {}),
+        ...options,
+        ...security.options,
+      },
+    );
+    return client;
   }
 
   /** Names the client's cluster as soon as it is known, because another cluster may take the address later. */
@@ -124,14 +139,16 @@ export class Connection {
   /**
    * Replaces a channel that stays unconnected. grpc-js waits minutes for a silent address, such as that of a deleted
    * container or a cut-off region. Meanwhile it does not resolve the name again, and TCP retries ever more rarely.
+   * Also replaces a channel whose server was refused the token, because it may become a member, or be replaced.
    */
   #current(): Client {
     const state = this.#client.getChannel().getConnectivityState(false);
     const nowMs = performance.now();
     const isDue = this.#isOutdated || nowMs - this.#freshMs > 2 * this.settings.dialTimeoutMs;
-    if (state === connectivityState.READY) {
+    const isRefused = this.#refused.has(this.#client);
+    if (state === connectivityState.READY && !isRefused) {
       this.#freshMs = nowMs;
-    } else if (state !== connectivityState.SHUTDOWN && isDue) {
+    } else if (state !== connectivityState.SHUTDOWN && (isDue || isRefused)) {
       this.#client.close();
       this.#client = this.#dial();
       this.#isOutdated = false;
@@ -189,6 +206,19 @@ export class Connection {
       const cancel = () => call.cancel();
       signal?.addEventListener('abort', cancel, { once: true });
       if (signal?.aborted) cancel();
+    });
+  }
+
+  /** Asks for the members, without the token. Undefined if no node is reached. Never rejects. */
+  askMemberIds(deadlineMs: number): Promise<Witness | undefined> {
+    const [codec, options] = [codecOf(AuthServiceService.getMemberIds), { deadline: toWallClock(deadlineMs) }];
+    return new Promise((resolve) => {
+      const call = this.#current().makeUnaryRequest(...codec, {}, options, (_, report) => {
+        this.#calls.delete(call);
+        const server = identityIn(call.getAuthContext()?.sslPeerCertificate?.subjectaltname);
+        resolve(server?.kind === 'node' ? { ...server, address: this.address, report } : undefined);
+      });
+      this.#calls.add(call);
     });
   }
 
@@ -260,6 +290,7 @@ export class Connection {
   }
 
   failure(error: ServiceError, path: string, deadlineMs?: number): RaftctlError {
+    if (this.#refusal !== undefined && error.details?.endsWith(tokenWithheld)) return this.#refusal;
     return fromStatus(error, { address: this.address, path, secured: this.#secured, deadlineMs });
   }
 
@@ -282,48 +313,6 @@ export function codecOf<Request, Response>(method: Method<Request, Response>) {
 /** gRPC takes wall-clock deadlines, but starts its timer at once. Converting per call makes clock jumps harmless. */
 function toWallClock(deadlineMs: number): number {
   return deadlineMs === Infinity ? Infinity : Date.now() + Math.min(deadlineMs - performance.now(), TIMEOUT_MS_MAX);
-}
-
-/** The credentials of a channel, and the options that go with them. */
-interface Security {
-  readonly credentials: ChannelCredentials;
-  readonly options: ChannelOptions;
-}
-
-type CertificateCheck = (certificate: PeerCertificate) => Error | undefined;
-
-export const plainText: Security = { credentials: credentials.createInsecure(), options: {} };
-
-/** The server's certificate must name `tls.serverName`, or else the dialled host. It must also pass `check`. */
-export function tlsSecurity(
-  address: string,
-  tls: TlsOptions | undefined,
-  { check, ...verify }: { check?: CertificateCheck | undefined; rejectUnauthorized?: boolean },
-): Security {
-  const name = tls?.serverName || (parseAddress(address)?.host ?? 'localhost');
-  const [ca, key, cert] = [tls?.ca, tls?.key, tls?.cert].map((pem) => (pem === undefined ? null : Buffer.from(pem)));
-  return {
-    credentials: credentials.createSsl(ca, key, cert, {
-      ...verify,
-      checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate) ?? check?.(certificate),
-    }),
-    options: {
-      'grpc.ssl_target_name_override': serverNameFor(name),
-      ...(tls?.serverName ? { 'grpc.default_authority': name } : {}),
-    },
-  };
-}
-
-/**
- * A token is sent only to a server whose certificate names the expected node. The same authority also certifies
- * clients, removed nodes and other clusters, and any of them could listen at the address.
- */
-function tokenReceiverCheck(address: string, directory: Directory): CertificateCheck {
-  return (certificate) => {
-    const holder = identityIn(certificate.subjectaltname);
-    const reason = holder?.kind === 'node' ? directory.objectionTo(address, holder) : 'its certificate names no node';
-    return reason === undefined ? undefined : new Error(`${tokenWithheld} ${reason}`);
-  };
 }
 
 /** Even a local address needs `insecure`: another user could listen on the port of a stopped node. */

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { TokenGuard, type Witness } from '../security/token-guard.js';
 import { Connection } from './connection.js';
 import { Directory } from './directory.js';
 import type { Settings, TlsOptions } from './options.js';
@@ -19,14 +20,17 @@ export class ClientContext {
   readonly directory: Directory;
   readonly sessions: Sessions;
   readonly unanswered: Set<UnansweredChange>;
-  /** Whether all endpoints are known to belong to one cluster. Set only on the root. */
+  /** Whether a check has found only one cluster at the endpoints. That is enough for reads. Set only on the root. */
+  hasCheckedEndpoints = false;
+  /** Whether that check was made for a write. The first write may come long after the first read. */
   isOneCluster = false;
-  /** The check that sets `isOneCluster`, while it runs. */
+  /** The check, while it runs. */
   endpointCheck: Promise<void> | undefined;
   #isClosed = false;
   /** Replaces `settings.tls`. Set only on the root. */
   #renewed: { readonly tls: TlsOptions } | undefined;
   readonly #connections: Map<string, Connection>;
+  readonly #guard: TokenGuard;
 
   constructor(
     readonly settings: Settings,
@@ -38,6 +42,17 @@ export class ClientContext {
     this.sessions = root?.sessions ?? new Sessions(settings.clientId);
     this.unanswered = root?.unanswered ?? new Set();
     this.#connections = root ? root.#connections : new Map();
+    this.#guard = root ? root.#guard : new TokenGuard(settings, this.directory, (...ask) => this.#askMemberIds(...ask));
+  }
+
+  async #askMemberIds(address: string, deadlineMs: number): Promise<Witness | undefined> {
+    try {
+      return await this.connect(address).askMemberIds(deadlineMs);
+    } catch (thrown) {
+      // The client is closed, or may not dial this address.
+      if (thrown instanceof RaftctlError) return undefined;
+      throw thrown;
+    }
   }
 
   /** A context with the same connections and session, whose calls send nothing after the signal is aborted. */
@@ -50,7 +65,7 @@ export class ClientContext {
     if (this.root.#isClosed) throw closedError();
     const connection =
       this.#connections.get(address) ??
-      new Connection(address, { ...this.settings, ...this.root.#renewed }, this.directory);
+      new Connection(address, { ...this.settings, ...this.root.#renewed }, this.directory, this.#guard);
     this.#connections.set(address, connection);
     return connection;
   }

@@ -40,6 +40,8 @@ export class Directory {
   askedMs = 0;
   /** The configured addresses, in canonical form. */
   readonly endpoints: readonly string[];
+  /** Nodes that were last known not to be members. */
+  readonly outsiders = new Set<number>();
   readonly #addressOf = new Map<number, string>();
   /** The data directory of the node that has last answered under each id. */
   readonly #instanceOf = new Map<number, string | undefined>();
@@ -66,7 +68,7 @@ export class Directory {
   /** The addresses whose last status was of the client's cluster. */
   readonly #confirmed = new Set<string>();
   /** By address, the new nodes that the caller has named and that no member list has shown yet. */
-  readonly #joiners = new Map<string, number>();
+  readonly #joiners = new Map<string, number | 'any'>();
 
   /** @throws RaftctlError E_USAGE for missing or malformed endpoints */
   constructor(private readonly settings: Settings) {
@@ -167,9 +169,13 @@ export class Directory {
     this.leader = address === undefined ? undefined : { id: to, address, term: leader.term + 1 };
   }
 
-  /** Allows the token for a new node, even if a member is still listed at its address. */
-  expectJoiner(address: string, id: number): void {
+  /** Allows the token for a new node, although it is not a member. With its id, a member may still be listed there. */
+  expectJoiner(address: string, id: number | 'any'): void {
     this.#joiners.set(address, id);
+  }
+
+  joinerAt(address: string): number | 'any' | undefined {
+    return this.#joiners.get(address);
   }
 
   /** Why the certified node is not the expected one at this address; undefined if it is acceptable. */
@@ -279,8 +285,14 @@ export class Directory {
       if (!this.#addressOf.has(id)) this.#add(id, address);
       else if (hasMoved) this.#addressOf.set(id, address);
     }
+    if (isNewer && listed.length > 0) this.#noteOutsiders(listed);
     if (isNewer) this.#listed = { index, members: new Map(listed.map((member) => [member.id, member])) };
     if (index === this.#listed.index && listed.length > 0) this.#forgetRemoved();
+  }
+
+  #noteOutsiders(listed: readonly Member[]): void {
+    for (const id of this.#listed.members.keys()) this.outsiders.add(id);
+    for (const { id } of listed) this.outsiders.delete(id);
   }
 
   /** If a node cannot dial a peer's listed address, the one that the peer advertises is the better guess. */

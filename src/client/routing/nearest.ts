@@ -20,6 +20,8 @@ const downloadBytesPerMsMin = 125;
 /** A read that any node can serve. */
 interface LocalRead<Result> {
   readonly deadlineMs: number;
+  /** Throws if the endpoints belong to two clusters. */
+  readonly check: () => Promise<void>;
   readonly send: (address: string) => Promise<Result>;
   /** The error if no node answers. */
   readonly explain: (probes: readonly Probe[]) => RaftctlError;
@@ -37,6 +39,7 @@ export async function readNearest<Result>(context: ClientContext, read: LocalRea
     directory.nearest ??= found;
     known = directory.nearest;
   }
+  await read.check();
   const node = known;
   const first = readFrom(context, read, node);
   let answer = first;

@@ -1,8 +1,12 @@
-import type { RaftctlError } from '../../base/errors.js';
+import { isSecureUrl } from '../../base/address.js';
+import { type RaftctlError, usageError } from '../../base/errors.js';
 
 /** The options of a client. Only `endpoints` is required. */
 export interface ClientOptions {
-  /** Addresses of nodes: `host:port`, `[v6]:port` or `unix:path`. One live node is enough to find the cluster. */
+  /**
+   * Addresses of nodes: `host:port`, `[v6]:port` or `unix:path`. One live node is enough to find the cluster.
+   * If one begins with `https://`, all connections use TLS.
+   */
   readonly endpoints: readonly string[];
   /** Timeout of one call, including its retries. Default: 10 000. */
   readonly timeoutMs?: number;
@@ -10,7 +14,7 @@ export interface ClientOptions {
   readonly dialTimeoutMs?: number;
   /** If set, all connections use TLS. By default only connections to other machines do. */
   readonly tls?: TlsOptions;
-  /** Authenticates the client instead of a certificate. It is never sent to another machine in plain text. */
+  /** Authenticates the client instead of a certificate. It goes only to members, and never to another machine in plain text. */
   readonly token?: string | undefined;
   /**
    * For the audit trail: the user, such as `anna@desk`, and the command, such as `member replace`. The user is recorded
@@ -36,7 +40,7 @@ export interface ClientOptions {
 
 /** TLS credentials, as the contents of PEM files. */
 export interface TlsOptions {
-  /** The authorities that sign the nodes' certificates. Default: those that the machine trusts. */
+  /** The authorities that sign the nodes' certificates. Default: only those of `NODE_EXTRA_CA_CERTS`. */
   readonly ca?: string | Uint8Array;
   /** The client certificate. Requires `key`. */
   readonly cert?: string | Uint8Array;
@@ -56,9 +60,14 @@ export type Settings = ReturnType<typeof toSettings>;
 /**
  * Fills in the defaults.
  * @param unknownOutcomeHint replaces the advice to repeat a command with its request id
+ * @throws RaftctlError E_USAGE for `insecure` with an endpoint that demands TLS
  */
 export function toSettings(options: ClientOptions, unknownOutcomeHint?: string) {
   const dialTimeoutMs = options.dialTimeoutMs ?? defaultDialTimeoutMs;
   const { timeoutMs = defaultTimeoutMs, discover = true } = options;
-  return { ...options, timeoutMs, dialTimeoutMs, discover, unknownOutcomeHint };
+  const secureUrl = options.endpoints.find(isSecureUrl);
+  if (secureUrl !== undefined && options.insecure)
+    throw usageError('insecure says plain text, and an endpoint says TLS');
+  const tls = options.tls ?? (secureUrl === undefined ? undefined : {});
+  return { ...options, tls, timeoutMs, dialTimeoutMs, discover, unknownOutcomeHint };
 }

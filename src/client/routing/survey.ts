@@ -186,10 +186,8 @@ export async function getStatus(node: Connection, deadlineMs: number, signal?: A
  */
 export async function requireOneCluster({ root }: ClientContext, deadlineMs: number): Promise<void> {
   if (root.isOneCluster) return;
-  root.endpointCheck ??= checkEndpoints(root).finally(() => (root.endpointCheck = undefined));
-  const expired = Promise.withResolvers<void>();
-  const timer = setTimeout(expired.resolve, Math.max(0, Math.min(deadlineMs - performance.now(), TIMEOUT_MS_MAX)));
-  await Promise.race([root.endpointCheck, expired.promise]).finally(() => clearTimeout(timer));
+  const check = sharedCheck(root).then(() => (root.isOneCluster = true));
+  await waitUntil(deadlineMs, check);
   // A member that seems down does not fail the call. Only an unknown endpoint does.
   const silent = root.directory.unknownEndpoints();
   if (root.isOneCluster || silent.length === 0) return;
@@ -200,6 +198,31 @@ export async function requireOneCluster({ root }: ClientContext, deadlineMs: num
   });
 }
 
+/**
+ * The same check before the first read. A silent endpoint does not fail a read, and gets at most half of its time.
+ * @throws RaftctlError E_WRONG_CLUSTER
+ */
+export async function refuseTwoClusters(context: ClientContext, deadlineMs: number): Promise<void> {
+  const { root, settings, directory } = context;
+  // There is no doubt if the caller has named the cluster, or if only empty nodes have answered.
+  if (root.hasCheckedEndpoints || settings.clusterId !== undefined || directory.clusterId === undefined) return;
+  await waitUntil((performance.now() + deadlineMs) / 2, sharedCheck(root));
+  const error = directory.twoClustersError();
+  if (error !== undefined) throw error;
+}
+
+function sharedCheck(root: ClientContext): Promise<void> {
+  root.endpointCheck ??= checkEndpoints(root).finally(() => (root.endpointCheck = undefined));
+  return root.endpointCheck;
+}
+
+/** Waits for the work, or until the deadline. */
+async function waitUntil(deadlineMs: number, work: Promise<unknown>): Promise<void> {
+  const expired = Promise.withResolvers<void>();
+  const timer = setTimeout(expired.resolve, Math.max(0, Math.min(deadlineMs - performance.now(), TIMEOUT_MS_MAX)));
+  await Promise.race([work, expired.promise]).finally(() => clearTimeout(timer));
+}
+
 async function checkEndpoints(context: ClientContext): Promise<void> {
   const { directory } = context;
   await Promise.all([
@@ -208,7 +231,7 @@ async function checkEndpoints(context: ClientContext): Promise<void> {
   ]);
   const error = directory.twoClustersError();
   if (error !== undefined) throw error;
-  context.root.isOneCluster = true;
+  context.root.hasCheckedEndpoints = true;
 }
 
 export function isAnswer(probe: Probe): probe is Answer {

@@ -155,5 +155,15 @@ export function authService(node: NodeApi, clusterId: string | undefined): Handl
         }),
       };
     }),
+    // It takes no turn among the reads: a late answer could send a token to a removed node.
+    getMemberIds: unary('reads', () => {
+      const { members, removed, configIndex } = node.listMembers();
+      return {
+        members: members.map(({ id }) => id),
+        removed: removed.flatMap(({ member }) => member?.id ?? []),
+        incarnation: node.status().incarnation,
+        configIndex,
+      };
+    }),
   };
 }
