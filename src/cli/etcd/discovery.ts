@@ -16,7 +16,7 @@ const queryTimeoutMs = 2000;
 
 /**
  * The client URLs in the SRV records of a domain, those with TLS first.
- * @throws RaftctlError E_DNS if there are none. No other address stands in, because it may lead to another cluster.
+ * @throws RaftctlError E_DNS without a record. There is no default address, because it may lead to another cluster.
  */
 export async function discoverEndpoints({ domain, name, allowsPlainText }: Discovery): Promise<string[]> {
   const resolver = new dns.Resolver({ timeout: queryTimeoutMs, tries: 2 });

@@ -24,7 +24,7 @@ interface Verification {
 
 export const plainText: Security = { credentials: credentials.createInsecure(), options: {} };
 
-/** For raftctl's nodes. A public authority cannot know who is a node, so the system's store does not count. */
+/** For raftctl's nodes. A public authority must not certify a node, so the system's store does not count. */
 export function nodeContext(tls: TlsOptions | undefined): SecureContext {
   return contextOf(tls, () => getCACertificates('extra'));
 }

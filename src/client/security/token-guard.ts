@@ -97,7 +97,10 @@ export class TokenGuard {
     if (objector !== undefined) directory.outsiders.add(nodeId);
     else if (reporters.length > 0 || joiner === 'any' || !directory.outsiders.has(nodeId)) return undefined;
     const source = objector === undefined ? '' : `, says node ${objector.nodeId} at ${objector.address}`;
-    const hint = 'give only the endpoints of current members';
+    const hint =
+      joiner === 'any'
+        ? `to take this removed node back, name it as ${nodeId}=${address}`
+        : 'give only the endpoints of current members';
     return withheld(address, `node ${nodeId} is not a member${source}`, hint);
   }
 }

@@ -155,7 +155,7 @@ export function authService(node: NodeApi, clusterId: string | undefined): Handl
         }),
       };
     }),
-    // It takes no turn among the reads: a late answer could send a token to a removed node.
+    // This call does not queue with the reads: a late answer could send a token to a removed node.
     getMemberIds: unary('reads', () => {
       const { members, removed, configIndex } = node.listMembers();
       return {
