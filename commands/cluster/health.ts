@@ -26,7 +26,7 @@ export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> 
     const { 'require-tolerance': requireTolerance, 'max-lag': maxLag } = this.flags;
     const cluster = assess(ofOneCluster(await this.view()), { requireTolerance, maxLag });
     const data = toHealthData(cluster);
-    this.fail(healthError(data, outageOf(cluster)));
+    this.fail(healthError(data, outageOf(cluster), cluster.findings));
     return { data, text: () => healthText(data, this.wide, this.style, this.tableOptions) };
   }
 }

@@ -41,6 +41,7 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
     PromoteChange: 'admin',
     UpdateMember: 'admin',
     Announce: 'node',
+    Introduce: 'admin',
   },
   'raftctl.v1.LeaderService': { TransferLeader: 'operator', StepDown: 'operator', PreferZone: 'operator' },
   'raftctl.v1.NodeService': {

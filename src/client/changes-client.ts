@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RaftctlError, rethrowAfterChanges } from '../base/errors.js';
+import { normalizeMemberAddress } from '../base/address.js';
+import { optional, RaftctlError, rethrowAfterChanges } from '../base/errors.js';
 import { noKnownAddress } from '../base/peer-facts.js';
 import { untilAborted } from '../base/until-aborted.js';
 import type * as member from '../gen/raftctl/v1/member.js';
@@ -9,6 +10,7 @@ import {
   ChangeResult,
   MemberServiceService as Members,
 } from '../gen/raftctl/v1/member.js';
+import { statusIfUp } from './joiners.js';
 import { callAny, callLeader, checkBeforeRead, isTransient, unary, type Write } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
@@ -150,12 +152,30 @@ export async function* changeMembers(
   request: member.ChangeMembersRequest,
   caller: Caller,
 ): ChangeEvents {
+  if (!request.dryRun && context.settings.tls !== undefined) await introduce(context, request.peers);
   try {
     yield* sendChange(context, request, caller);
   } catch (thrown) {
     if (!isMissingAddress(thrown) || !(await awaitAddresses(context, request, caller.signal))) throw thrown;
     yield* sendChange(context, request, caller);
   }
+}
+
+/**
+ * Tells new nodes the members, since a certificate alone does not show them who is one. A node that misses this still
+ * learns it from its `--join`, or from two members.
+ */
+async function introduce(context: ClientContext, peers: readonly member.Member[]): Promise<void> {
+  if (peers.length === 0) return;
+  const members = (await callAny(context, unary(Members.listMembers, {}))).members.map(({ id }) => id);
+  const tell = async ({ id, address }: member.Member) => {
+    const status = await statusIfUp(context, address, id);
+    if (status?.id !== id || status.members.length > 0) return;
+    await context
+      .connect(normalizeMemberAddress(address))
+      .unary(Members.introduce, { members }, context.dialDeadline());
+  };
+  await Promise.all(peers.map((peer) => optional(tell(peer))));
 }
 
 /** Whether the leader has refused a change because it knows no address of a new node. */

@@ -145,6 +145,8 @@ export interface NodeApi {
   listMembers(): Configuration & { members: Member[]; announced: Member[]; removed: Tombstone[] };
   /** Registers a node's address. Throws E_REFUSED for a member's id with a different data directory. */
   announce(announcement: AnnounceRequest): AnnounceResponse;
+  /** Names the members from which a fresh node may take its data. */
+  introduce(members: readonly number[]): void;
   /** Starts a change and streams its events, the plan first. The change continues if the caller stops reading. */
   changeMembers(request: ChangeMembersRequest, options?: CallOptions): AsyncIterable<ChangeMembersResponse>;
   /** Recent changes, newest first. A limit of 0 means all. */

@@ -154,6 +154,7 @@ export class RaftNode implements NodeApi {
 
   listMembers: NodeApi['listMembers'] = () => this.parts.roster.list();
   announce: NodeApi['announce'] = (request) => this.parts.roster.announce(request);
+  introduce: NodeApi['introduce'] = (members) => this.parts.peers.hearAdmin(members);
   updateMember: NodeApi['updateMember'] = (request, call) => this.parts.updates.update(request, call);
 
   changeMembers: NodeApi['changeMembers'] = (request, call) => this.parts.changes.change(request, call);

@@ -25,6 +25,8 @@ interface Refusal {
   readonly removedAsOf?: number;
   /** The sender knows the receiver as a member that has had other data. */
   readonly isWiped?: boolean;
+  /** The receiver has no members yet, and nothing shows it that the sender is one. */
+  readonly lacksWitness?: boolean;
   /** Entries that the receiver has lost. */
   readonly lost?: LostEntries;
 }
@@ -84,6 +86,8 @@ export function admit(hello: PeerHello, identity: PeerIdentity, events: Transpor
     if (committed !== undefined) events.onCommitted?.(committed);
   } else if (verdict.lost !== undefined) {
     events.onLost?.(verdict.lost);
+  } else if (verdict.lacksWitness) {
+    events.onMembers?.(from, { configIndex: hello.configIndex, members: hello.members.map(({ id }) => ({ id })) });
   } else if (verdict.isWiped) {
     events.onWiped?.([address, ...hello.members.flatMap((member) => (member.id === hello.to ? [] : member.address))]);
   } else if (verdict.incarnations !== undefined && incarnation > identity.incarnation && identity.isKnown(from)) {
@@ -240,8 +244,9 @@ function checkMember({ from, configIndex }: PeerHello, identity: PeerIdentity): 
     const reason = `node ${from} is not a member of the cluster since index ${identity.configIndex} or before`;
     return { ...denied(reason), removedAsOf: identity.configIndex };
   }
-  if (identity.clusterId === '' && identity.seedClusterId === undefined) {
-    return denied(`node ${identity.nodeId} has not reached its cluster yet: it waits for an answer from its --join`);
+  if (identity.configIndex === 0 && identity.seedClusterId === undefined) {
+    const reason = `node ${identity.nodeId} has not reached its cluster yet: it waits for a second member, or for an answer from its --join`;
+    return { ...denied(reason), lacksWitness: true };
   }
   return denied(
     `node ${from} is not a member as far as node ${identity.nodeId} knows, and no member has told it otherwise: ` +

@@ -95,6 +95,7 @@ export class FakeNode implements NodeApi {
   listMembers() {
     return { configIndex: 1, confState, members: [], announced: [], removed: [] };
   }
+  introduce: NodeApi['introduce'] = () => {};
   announce: NodeApi['announce'] = () => ({ clusterId: 'c1', isMember: false, addresses: [] });
   changeMembers: NodeApi['changeMembers'] = async function* () {
     yield ChangeMembersResponse.fromPartial({ unchanged: true });

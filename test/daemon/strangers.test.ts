@@ -2,10 +2,12 @@ import { join } from 'node:path';
 import { ChannelCredentials, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { CertificateIdentity } from '../../src/base/certificate-identity.js';
+import { createClient } from '../../src/client/library/index.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { KvServiceClient, KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
 import { ChangeMembersRequest, type Member, MemberServiceClient } from '../../src/gen/raftctl/v1/member.js';
+import { afterThisTest } from '../clean-up.js';
 import { unary } from '../control/control-server.js';
 import { RunningDaemons } from './running-daemons.js';
 import { offerSnapshot, SpeakingPeer } from './speaking-peer.js';
@@ -87,6 +89,43 @@ async function change(ids: number[]): Promise<void> {
     await running.until(nodeAt(id), ({ members }) => members.length === ids.length, admin);
   }
 }
+
+describe('a fresh node without --join', () => {
+  test('takes no snapshot from a removed node, and then joins on the word of two members', async () => {
+    await change([1, 2]);
+    await nodeAt(3).stop();
+    nodes.push(await startNode(4));
+    const said = { from: 3, to: 4, configIndex: later, members: [3, 4].map((id) => ({ id, address: '' })) };
+    const snapshot = { data: new Uint8Array(), metadata: { index: 1000, term: 50, confState: { voters: [3] } } };
+    const offer = () =>
+      offerSnapshot(nodeAt(4), nodeCredentials(3), said, {
+        msgType: MessageType.SNAPSHOT,
+        term: 50,
+        snapshot,
+      } as object);
+    // The first attempt must not vouch for the second.
+    for (const ended of [await offer(), await offer()]) expect(ended).toMatchObject({ code: status.PERMISSION_DENIED });
+
+    const peers = [{ id: 4, address: nodeAt(4).address }];
+    const request = ChangeMembersRequest.fromPartial({ peers, voters: { ids: [1, 2] }, learners: { ids: [4] } });
+    running
+      .clientOf(MemberServiceClient, await leaderOf(), admin)
+      .changeMembers(request)
+      .on('error', () => {})
+      .resume();
+    await running.until(nodeAt(4), ({ members }) => members.length === 3, admin);
+  });
+
+  test('joins a single member on the word of the admin who adds it', async () => {
+    await change([1]);
+    nodes.push(await startNode(4));
+    const { cert, key } = authority.certify({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'a' });
+    const client = createClient({ endpoints: [nodeAt(1).address], tls: { ca: authority.cert, cert, key } });
+    afterThisTest(() => client.close());
+    await client.changeMembers({ learners: [4], peers: [{ id: 4, address: nodeAt(4).address }] });
+    await running.until(nodeAt(4), ({ members }) => members.length === 2, admin);
+  });
+});
 
 describe('a valid certificate of a node that is not a member', () => {
   test('is heard by no node, whatever its holder says of its configuration', async () => {

@@ -1,5 +1,4 @@
 import { RaftctlError } from '../../base/errors.js';
-import { replaceCommand } from '../../base/peer-facts.js';
 import { counted, formatBytes } from '../../base/words.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { phaseText } from '../cluster/configuration.js';
@@ -135,11 +134,14 @@ export async function healthText({ checks, verdict }: HealthData, wide: boolean,
 }
 
 /** The error to exit with, unless the cluster is healthy. @param outage from `outageOf` */
-export function healthError({ verdict, checks }: HealthData, outage: RaftctlError | undefined) {
+export function healthError(
+  { verdict, checks }: HealthData,
+  outage: RaftctlError | undefined,
+  findings: Assessment['findings'],
+) {
   if (verdict === 'healthy') return undefined;
   if (outage !== undefined) return outage;
   const facts = checks.filter(({ status }) => status !== 'ok').map(({ id, message }) => `${id}: ${message}`);
-  const lost = checks.find(({ code }) => code === 'W_LOST_ENTRIES')?.nodes[0];
-  const hint = lost === undefined ? 'raftctl status' : replaceCommand(lost);
+  const hint = findings.find(({ code }) => code === 'W_LOST_ENTRIES')?.next?.join('; then ') ?? 'raftctl status';
   return new RaftctlError('E_UNHEALTHY', 'the cluster is not healthy', { facts, hint });
 }

@@ -105,6 +105,13 @@ export function memberService(node: NodeApi, trail: AuditTrail): Handlers<Member
       checkAbilities(request.abilities);
       return node.announce(request);
     }),
+    introduce: unary('changes', ({ members }) => {
+      if (members.length === 0 || members.length > listItemsMax)
+        throw badField('members', `must name 1 to ${listItemsMax} nodes`);
+      checkNodeIds('members', members);
+      node.introduce(members);
+      return {};
+    }),
   };
 }
 

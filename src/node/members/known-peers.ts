@@ -15,7 +15,7 @@ const pageBytes = 1024 * 1024;
 interface OwnRecords extends Pick<NodeContext, 'members' | 'memberById' | 'joinError'> {
   readonly applied: Pick<AppliedMark, 'configIndex'>;
   readonly core: Pick<RawNode, 'raft'>;
-  readonly options: Pick<NodeOptions, 'seeds'>;
+  readonly options: Pick<NodeOptions, 'seeds' | 'certificate'>;
 }
 
 /**
@@ -26,22 +26,30 @@ interface OwnRecords extends Pick<NodeContext, 'members' | 'memberById' | 'joinE
  *  2. an unapplied change in its log;
  *  3. a later configuration reported by a known member, or by a seed node (`--join`).
  *
- * A fresh node without seeds accepts every peer. Seeds that have failed count as none, or the node would never get data.
+ * A fresh node has no configuration, and may have no seed that answers. With TLS, it then accepts a peer that an admin or
+ * another peer has named as a member. So the word of a removed node is not enough. Without TLS any program can claim any
+ * id, and the node accepts every peer.
  */
 export class KnownPeers {
-  /** The last report of each member. */
+  /** The last report of each member, or on a fresh node of each peer. */
   readonly #reported = new Map<number, PeerMembers>();
   #reportedBySeed: PeerMembers | undefined;
+  #namedByAdmin: readonly number[] = [];
   /** Cache of the members that unapplied entries add. */
   #addedInLog: { readonly part: string; readonly ids: ReadonlySet<number> } = { part: '', ids: new Set() };
 
   constructor(private readonly context: OwnRecords) {}
 
-  /** Stores a peer's member list, if the peer is a member. */
+  /** Stores a peer's member list, if the peer is a member or this node needs witnesses. */
   hear(from: number, reported: PeerMembers): void {
-    const { context } = this;
-    for (const id of this.#reported.keys()) if (context.memberById(id) === undefined) this.#reported.delete(id);
-    if (context.memberById(from) !== undefined) this.#reported.set(from, reported);
+    const isHeard = (id: number) => this.#needsWitness || this.context.memberById(id) !== undefined;
+    for (const id of this.#reported.keys()) if (!isHeard(id)) this.#reported.delete(id);
+    if (isHeard(from)) this.#reported.set(from, reported);
+  }
+
+  /** Stores the members of the cluster to which an admin adds this node. */
+  hearAdmin(ids: readonly number[]): void {
+    this.#namedByAdmin = ids;
   }
 
   /** Stores a seed node's member list. */
@@ -51,7 +59,7 @@ export class KnownPeers {
 
   /** Whether `id` is a member, as far as this node can tell. */
   isKnown(id: number): boolean {
-    if (this.context.members.length === 0 && !this.#hasSeeds) return true;
+    if (this.context.members.length === 0 && !this.#hasSeeds) return !this.#needsWitness || this.#hasWitness(id);
     return this.find(id) !== undefined || this.#isInLog(id);
   }
 
@@ -60,6 +68,17 @@ export class KnownPeers {
     const own = this.context.memberById(id);
     const reported = this.#newest()?.members.find((member) => member.id === id);
     return reported === undefined ? own : { id, instance: reported.instance ?? own?.instance };
+  }
+
+  get #needsWitness(): boolean {
+    const { members, options } = this.context;
+    return members.length === 0 && options.certificate !== undefined;
+  }
+
+  #hasWitness(id: number): boolean {
+    const isNamedBy = ([from, { members }]: [number, PeerMembers]) =>
+      from !== id && members.some((one) => one.id === id);
+    return this.#namedByAdmin.includes(id) || this.#reported.entries().some(isNamedBy);
   }
 
   /** Whether a seed has named the members, or may still do so in its first attempt. */
