@@ -1,5 +1,6 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { type ErrorDetails, messageOf, RaftctlError } from '../base/errors.js';
+import { strayFacts } from '../base/pasted-text.js';
 import { objectId, sequence } from './der.js';
 
 /** A PEM file, with its name for error messages. */
@@ -38,7 +39,9 @@ const certificatePattern = /-----BEGIN ((?:X509 |TRUSTED )?CERTIFICATE)-----[^-]
 export function certificatesIn(file: PemFile): X509Certificate[] {
   certificateIn(file);
   const blocks = Buffer.from(file.bytes).toString('latin1').match(certificatePattern) ?? [];
-  return blocks.map((pem, at) => parse(`certificate ${at + 1} in ${file.name}`, () => new X509Certificate(pem)));
+  return blocks.map((pem, at) =>
+    parse(`certificate ${at + 1} in ${file.name}`, () => new X509Certificate(pem), file.bytes),
+  );
 }
 
 const anyExtendedKeyUsage = '2.5.29.37.0';
@@ -86,16 +89,20 @@ function hasSigned(issuer: X509Certificate, certificate: X509Certificate): boole
 /** Parses the first certificate of the file. */
 function certificateIn({ name, bytes }: PemFile): X509Certificate {
   const text = Buffer.from(bytes).toString('latin1');
-  if (!text.includes('-----BEGIN ')) throw refusal(`${name} is not a certificate: it is not a PEM file`);
+  if (!text.includes('-----BEGIN ')) {
+    throw refusal(`${name} is not a certificate: it is not a PEM file`, { facts: pasteFacts(bytes) });
+  }
   if (!/-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----/.test(text)) {
     throw refusal(`${name} holds no certificate`, isKey(text) ? { hint: 'it holds a key: are the two swapped?' } : {});
   }
-  return parse(`the certificate in ${name}`, () => new X509Certificate(bytes));
+  return parse(`the certificate in ${name}`, () => new X509Certificate(bytes), bytes);
 }
 
 function keyIn({ name, bytes }: PemFile): KeyObject {
   const text = Buffer.from(bytes).toString('latin1');
-  if (!text.includes('-----BEGIN ')) throw refusal(`${name} is not a private key: it is not a PEM file`);
+  if (!text.includes('-----BEGIN ')) {
+    throw refusal(`${name} is not a private key: it is not a PEM file`, { facts: pasteFacts(bytes) });
+  }
   if (!isKey(text)) {
     const hint = text.includes('CERTIFICATE-----') ? 'it holds a certificate: are the two swapped?' : undefined;
     throw refusal(`${name} holds no private key`, { hint });
@@ -105,15 +112,31 @@ function keyIn({ name, bytes }: PemFile): KeyObject {
       hint: `openssl pkey -in ${name} -out PLAIN, with mode 0600`,
     });
   }
-  return parse(`the private key in ${name}`, () => createPrivateKey(Buffer.from(bytes)));
+  return parse(`the private key in ${name}`, () => createPrivateKey(Buffer.from(bytes)), bytes);
 }
 
-function parse<T>(subject: string, read: () => T): T {
+/** @param file searched for the cause of a failure */
+function parse<T>(subject: string, read: () => T, file: Uint8Array = new Uint8Array()): T {
   try {
     return read();
   } catch (cause) {
-    throw refusal(`${subject} is damaged`, { facts: [messageOf(cause)], cause });
+    throw refusal(`${subject} is damaged`, { facts: [...pasteFacts(file), messageOf(cause)], cause });
   }
+}
+
+/** What happens to PEM on its way through a YAML file, a JSON string or a variable. */
+const pasteMarks = [
+  [/^LS0tLS1CRUdJTi/, 'it is encoded once more, as in a Kubernetes secret; decode it with base64 -d'],
+  [/-----\\[nr]/, 'its line ends are written as \\n; replace them with real ones'],
+  [/^[ \t]+-----(?:BEGIN|END) /m, 'its lines are indented; remove the spaces in front'],
+  [/-----BEGIN [A-Z0-9 ]{1,40}----- ?[A-Z]/, 'its lines are joined; put the variable in quotes when you write it'],
+] as const;
+
+function pasteFacts(bytes: Uint8Array): string[] {
+  const text = new TextDecoder().decode(bytes);
+  if (text.includes('\ufffd')) return ['it is not UTF-8 text: it may be DER, an archive or UTF-16'];
+  const mark = pasteMarks.find(([pattern]) => pattern.test(text));
+  return mark === undefined ? strayFacts(text) : [mark[1]];
 }
 
 function isKey(text: string): boolean {

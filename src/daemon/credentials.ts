@@ -1,10 +1,11 @@
 import type { X509Certificate } from 'node:crypto';
 import type { Stats } from 'node:fs';
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import { refuseOpenFile } from '../base/file-access.js';
 import type { Logger } from '../base/logger.js';
 import { TokenTable } from '../control/index.js';
+import { CREDENTIAL_BYTES_MAX, readInputFile } from '../input/read-input.js';
 import type { CredentialsStatus, NodeCertificate } from '../node/options.js';
 import type { TlsFiles } from './daemon-options.js';
 import { readTlsFiles, type TlsMaterial } from './tls-files.js';
@@ -206,10 +207,11 @@ function tokensIn({ path, stats, text }: TokenFile): TokenTable {
   return TokenTable.parse(text, path);
 }
 
-/** @throws RaftctlError E_USAGE */
+/** @throws RaftctlError E_USAGE, E_TOO_LARGE */
 async function readTokenFile(path: string): Promise<TokenFile> {
+  const bytes = await readInputFile(path, { bytesMax: CREDENTIAL_BYTES_MAX });
   try {
-    return { path, stats: await stat(path), text: await readFile(path, 'utf8') };
+    return { path, stats: await stat(path), text: bytes.toString() };
   } catch (thrown) {
     throw new RaftctlError('E_USAGE', `cannot read ${path}: ${messageOf(thrown)}`, { cause: thrown });
   }

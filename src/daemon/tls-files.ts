@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { duplexPair } from 'node:stream';
 import {
   checkServerIdentity,
@@ -15,6 +15,7 @@ import { identityIn, type NodeCertificateIdentity } from '../base/certificate-id
 import { messageOf, RaftctlError, refusePemAsPath } from '../base/errors.js';
 import { refuseOpenFile } from '../base/file-access.js';
 import { asTrustAnchors, certificatesIn, checkCertifiedKey, isCertifiedBy } from '../credentials/index.js';
+import { CREDENTIAL_BYTES_MAX, readInputFile } from '../input/read-input.js';
 import type { NodeCertificate } from '../node/options.js';
 import type { TlsFiles } from './daemon-options.js';
 
@@ -148,8 +149,8 @@ function endOf(certificate: X509Certificate, others: readonly X509Certificate[])
 }
 
 function readPem(path: string): Promise<Buffer> {
-  return readFile(path).catch((cause: unknown) => {
-    throw new RaftctlError('E_TLS', `cannot read ${path}: ${messageOf(cause)}`, { cause });
+  return readInputFile(path, { bytesMax: CREDENTIAL_BYTES_MAX }).catch((cause: unknown) => {
+    throw new RaftctlError('E_TLS', messageOf(cause), { cause });
   });
 }
 

@@ -15,6 +15,9 @@ import { formatBytes } from '../base/words.js';
 /** The path that means standard input. */
 export const STANDARD_INPUT = '-';
 
+/** Size limit of a file with certificates, a key or tokens. */
+export const CREDENTIAL_BYTES_MAX = 1024 * 1024;
+
 /** The name of an input in messages. */
 export function inputName(path: string): string {
   return path === STANDARD_INPUT ? 'standard input' : path;

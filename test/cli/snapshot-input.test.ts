@@ -9,8 +9,9 @@ import { packTar } from 'modern-tar';
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { readRestorable } from '../../src/daemon/offline/snapshot-files.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
+import { installSnapshotFile, withStore } from '../../src/storage/offline/index.js';
 import { kvRecords } from '../state-machine/kv-client.js';
-import { snapshotFile } from '../storage/snapshot-bytes.js';
+import { clusterSpec, snapshotFile } from '../storage/snapshot-bytes.js';
 import { allCommands } from './all-commands.js';
 import { bareEnvironment } from './bare-environment.js';
 import { runCommand } from './run-command.js';
@@ -71,6 +72,14 @@ test('a restore takes a gzip file for the same snapshot, and refuses a pipe', as
   const facts = await readRestorable(fileWith(own));
   expect(await readRestorable(fileWith(gzipSync(own)))).toEqual(facts);
   await expect(readRestorable(pipeIn(own))).rejects.toThrow('reads the snapshot several times');
+});
+
+test('a recovery installs the snapshot inside a gzip file', async () => {
+  await withStore(mkdtempSync(join(folder, 'node-')), { nodeId: 1, stateMachine: 'kv' }, async (store) => {
+    await store.adopt(clusterSpec.clusterId, 'kv', 1);
+    await installSnapshotFile(store, fileWith(gzipSync(own)));
+    expect(store.lastIndex()).toBe(50);
+  });
 });
 
 const archive = await packTar([{ header: { name: 'prod.snap', size: own.length }, body: own }]);

@@ -44,6 +44,13 @@ function putExpiredAuthority(): void {
 }
 
 describe('credentials', () => {
+  test('are read only up to a limit', async () => {
+    writeFileSync(tokens, '#'.repeat(2 ** 20 + 1));
+    await expect(open()).rejects.toThrow('tokens has more than 1.0 MiB');
+    writeFileSync(tls.ca, '#'.repeat(2 ** 20 + 1));
+    await expect(open()).rejects.toThrow(`${tls.ca} has more than 1.0 MiB`);
+  });
+
   test('are reloaded only when their files change', async () => {
     const credentials = await open();
     const given: unknown[] = [];

@@ -6,15 +6,12 @@ import { isOpenSecret, refuseOpenFile } from '../../base/file-access.js';
 import { strayFacts } from '../../base/pasted-text.js';
 import type { TlsOptions } from '../../client/index.js';
 import { certificatesIn, checkCertifiedKey } from '../../credentials/index.js';
-import { inputName, readInputFile, STANDARD_INPUT } from '../../input/read-input.js';
+import { CREDENTIAL_BYTES_MAX as bytesMax, inputName, readInputFile, STANDARD_INPUT } from '../../input/read-input.js';
 import { decodeText } from '../files/read-file.js';
 import { type credentialFlags, tlsFlags } from './flags.js';
 
 /** Settings that secure a connection and identify the caller. */
 export type Credentials = { readonly [Name in (typeof credentialFlags)[number]]?: string | undefined };
-
-/** Size limit of a certificate, a key or a token. */
-const bytesMax = 1024 * 1024;
 
 /** A command may connect several times, but a pipe can be read only once. */
 const piped = new Map<string, Promise<Buffer>>();

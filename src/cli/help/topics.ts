@@ -27,7 +27,7 @@ export const exitMeanings: Readonly<Record<keyof typeof ExitCode, string>> = {
   refused: 'a check failed; nothing was changed',
   conflict: 'a concurrent change came first, or it is in use',
   notConfirmed: 'a confirmation is needed and was not given',
-  partial: 'some targets are done, others not',
+  partial: 'only a part is done; the message says which',
   differs: 'what is there differs from what is wanted',
   integrity: 'a checksum or an identity does not match',
 };
@@ -162,6 +162,10 @@ script with "|| exit": "set -e" ignores failures in pipes and conditions.
   printf '%s\\n' "$members" | jq -r '.data.members[].id'
   raftctl cluster health --require-tolerance 1 -q || exit
   raftctl watch --type leader,config --exec ./on-event.sh
+
+A file argument may be - for stdin, unless the command reads it several times.
+In listings, keys and values show a newline as \\n, other control characters
+as \\u{1b}, bytes that are not text as \\xff, and a backslash as \\\\.
 
 Commands never prompt if stdin or stdout is not a terminal. They change nothing,
 exit with 11 and name the flag to add. A membership change needs confirmation

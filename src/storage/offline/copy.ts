@@ -39,7 +39,11 @@ async function copyAtomically(from: string, to: string, hint: string, finish?: (
     await copyFolder(from, partial, [...DATA_NAMES, IDENTITY_FILE, RETIRED_FILE]);
     await finish?.(partial);
     await rename(partial, to);
-    await syncPath(dirname(to));
+    await syncPath(dirname(to)).catch(async (thrown: unknown) => {
+      // A failure must mean that there is no copy, and a backup that may vanish protects nothing.
+      await rename(to, partial);
+      throw thrown;
+    });
   } catch (thrown) {
     await removeAll(partial).catch(() => undefined);
     throw diskError(`${from} cannot be copied to ${to}`, thrown, { hint });
