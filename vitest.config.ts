@@ -60,6 +60,7 @@ const long = [
   'test/node/changes/{leaders-die,same-everywhere,taken-back}.test.ts',
   'test/end-to-end/{all-killed,clean-stop,minority,missed-change,new-addresses,simulator,snapshot}.test.ts',
   'test/end-to-end/{bad-input,command-environment,data-directory,node-environment}.test.ts',
+  'test/end-to-end/{run-twice,same-id}.test.ts',
   'test/end-to-end/{leader-killed,playground,security,simulator-mutants}.test.ts',
   'test/end-to-end/{changes-under-load,membership-plans,membership-spares}.test.ts',
   'test/end-to-end/{backup,older-disk,recover,recover-under-tls,restore-drill}.test.ts',

@@ -20,6 +20,7 @@ import {
 import { listEvents, type WatchOptions, watchEvents } from './events.js';
 import { checkJoiners, type Joiner, statusIfUp } from './joiners.js';
 import { KvClient, proposeOnce, type ReadConsistency, RegisterClient, read } from './kv-client.js';
+import { moveLeadership, preferZone } from './leadership.js';
 import { type BatchItem, type BatchOutcome, proposeStream } from './propose-stream.js';
 import { backOff, callAny, callLeader, callNode, checkBeforeRead, readLeader, unary } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
@@ -179,29 +180,20 @@ export class Client {
     return callLeader(this.#context, attempt, { idempotent: false, hint: 'raftctl member list' });
   }
 
-  /** Transfers the leadership, by default to the best voter. */
-  async transferLeader(target?: number, maxLag?: number): Promise<leader.TransferLeaderResponse> {
+  /** Transfers the leadership, by default to the best voter. @param isOnce as for `moveLeadership` */
+  transferLeader(target?: number, maxLag?: number, isOnce = false): Promise<leader.TransferLeaderResponse> {
     const attempt = unary(leader.LeaderServiceService.transferLeader, { target: target ?? 0, maxLag });
-    const response = await callLeader(this.#context, attempt, { idempotent: false, hint: 'raftctl leader show' });
-    this.#context.directory.learnHandOver(response.from, response.to);
-    return response;
+    return moveLeadership(this.#context, attempt, isOnce);
   }
 
   /** Sets the zone to which the leadership returns. An empty zone ends the preference. */
-  async preferZone(request: leader.PreferZoneRequest): Promise<leader.PreferZoneResponse> {
-    const attempt = unary(leader.LeaderServiceService.preferZone, request);
-    // The call itself changes the leader. A retry there would be audited twice, and report the wrong previous zone.
-    const response = await callLeader(this.#context, attempt, { idempotent: false, hint: 'raftctl status' });
-    this.#context.directory.learnHandOver(this.#context.directory.leader?.id, response.leader);
-    return response;
+  preferZone(request: leader.PreferZoneRequest): Promise<leader.PreferZoneResponse> {
+    return preferZone(this.#context, request);
   }
 
   /** Makes the leader a follower, by a transfer if possible. It then does not campaign for `cooldownMs`. */
-  async stepDown(cooldownMs?: number): Promise<leader.StepDownResponse> {
-    const attempt = unary(leader.LeaderServiceService.stepDown, { cooldownMs });
-    const response = await callLeader(this.#context, attempt, { idempotent: false, hint: 'raftctl leader show' });
-    this.#context.directory.learnHandOver(response.from, response.to);
-    return response;
+  stepDown(cooldownMs?: number, isOnce = false): Promise<leader.StepDownResponse & { unchanged?: boolean }> {
+    return moveLeadership(this.#context, unary(leader.LeaderServiceService.stepDown, { cooldownMs }), isOnce);
   }
 
   /** Makes a node give up the leadership and stop campaigning. Resolves when it has no calls in flight. */

@@ -4,7 +4,7 @@ import { RaftctlError } from '../base/errors.js';
 import { formatMismatch, ID_REUSE, isNamesake, sameReleaseHint } from '../base/peer-facts.js';
 import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import { type ListMembersResponse, type Member, MemberServiceService } from '../gen/raftctl/v1/member.js';
-import { type ClusterView, viewCluster } from './cluster-view.js';
+import { viewCluster } from './cluster-view.js';
 import { callAny, unary } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
 import { foundersOf, mayShareBootstrap } from './routing/directory.js';
@@ -39,8 +39,8 @@ export async function statusIfUp(context: ClientContext, given: string, id?: num
  * Checks new nodes before a change is requested. Once the change is in the log, a wrong node can only be removed.
  * @param acceptRisks as in the request
  * @returns the nodes that are not running yet; the change may start, and waits for them
- * @throws RaftctlError E_USAGE, E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE; E_REFUSED for another data format, a
- * former voter with another data directory, or a `--join` that does not reach the cluster
+ * @throws RaftctlError E_USAGE, E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE; E_REFUSED for another data format, or
+ * a former voter with another data directory
  */
 export async function checkJoiners(
   context: ClientContext,
@@ -77,7 +77,8 @@ async function checkJoiner(
   await checkMove(context, { ...status, address }, status.saysAddress ?? status.address, cluster);
   if (!acceptRisks.includes(ID_REUSE)) checkReturning({ ...status, address }, cluster);
   if (status.clusterId !== '') await checkHistory(context, status, cluster);
-  else if (clusterId !== '' && !hasHadData(id, cluster)) await checkSeeds(context, { ...status, address }, clusterId);
+  else if (clusterId !== '' && !isNamesake(status, cluster.members))
+    await checkSeeds(context, { ...status, address }, clusterId);
   return true;
 }
 
@@ -118,55 +119,29 @@ function checkReturning({ id, address, instance }: NodeStatus, { members, remove
   });
 }
 
-/** Whether a member has had data. If it was wiped since, its `--join` always fails, which must not block a change. */
-function hasHadData(id: number, { members }: ListMembersResponse): boolean {
-  return members.some((member) => member.id === id && member.instance !== undefined);
-}
-
 /**
- * A fresh node with `--join` takes data only from the cluster that has accepted its announcement. After a start, an
- * election or a restore, that may need one more attempt.
+ * A fresh node refuses this cluster if another one has accepted its announcement. After a start or a restore, it may
+ * need one more attempt. A `--join` that fails is no obstacle.
  */
 async function checkSeeds(context: ClientContext, first: NodeStatus, clusterId: string): Promise<void> {
-  const { address } = first;
+  const { id, address } = first;
   // A caller that has shortened the timeout wants an early answer.
   const { timeoutMs } = context.settings;
   const limitMs = timeoutMs < defaultTimeoutMs ? timeoutMs : Infinity;
   const startMs = performance.now();
+  const hasWaited = (waitMs: number) => performance.now() - startMs > Math.min(limitMs, waitMs);
   for (let status = first; status.seeds.length > 0 && status.seedClusterId !== clusterId;) {
-    const hasTried = (status.seedClusterId ?? status.joinError) !== undefined;
-    if (performance.now() - startMs > Math.min(limitMs, hasTried ? announcementWaitMs : silentSeedsWaitMs)) {
-      throw seedError({ ...status, address }, await viewCluster(context));
+    const { seedClusterId, joinError } = status;
+    if (seedClusterId === undefined && (joinError !== undefined || hasWaited(silentSeedsWaitMs))) return;
+    if (seedClusterId !== undefined && hasWaited(announcementWaitMs)) {
+      throw new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} asks to join another cluster`, {
+        facts: [`its --join last reached ${seedClusterId}`, `this cluster is ${clusterId}`],
+        hint: 'check --endpoints, or restart the node with another --join',
+      });
     }
     await pause(pollMs, undefined, { signal: context.signal });
     status = await getStatus(context.connect(address), context.dialDeadline());
   }
-}
-
-function seedError({ id, address, seeds, seedClusterId, joinError }: NodeStatus, view: ClusterView): RaftctlError {
-  if (seedClusterId !== undefined) {
-    return new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} asks to join another cluster`, {
-      facts: [`its --join last reached ${seedClusterId}`, `this cluster is ${view.clusterId}`],
-      hint: 'check --endpoints, or restart the node with another --join',
-    });
-  }
-  if (joinError === undefined) {
-    return new RaftctlError('E_REFUSED', `node ${id} at ${address} has not reached the cluster yet`, {
-      facts: [`no address of --join ${seeds.join(',')} has answered so far`],
-      hint: 'try again in a few seconds',
-      retryable: true,
-    });
-  }
-  const running = view.nodes
-    .filter((node) => node.member && node.isRunning && node.id !== id)
-    .map((node) => node.address);
-  const runningSeed = seeds.find((seed) => running.includes(seed));
-  return new RaftctlError('E_REFUSED', `node ${id} at ${address} has not reached the cluster`, {
-    facts: [`it takes no data until --join ${seeds.join(',')} succeeds`, joinError],
-    hint: runningSeed
-      ? `check the certificates and the network from node ${id} to ${runningSeed}`
-      : `restart node ${id} with --join ${running.slice(0, 3).join(',')}`,
-  });
 }
 
 /** A node with the cluster's id would still never answer if it missed a recovery, or had a bootstrap of its own. */

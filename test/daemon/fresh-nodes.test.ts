@@ -173,6 +173,7 @@ describe('if the only seed is gone', () => {
 
     const client = clientOf(...others);
     const peers = [{ id: 4, name: 'n4', address: fresh.address, addedIndex: 0 }];
+    expect(await client.checkJoiners(peers)).toEqual([]);
     const request = ChangeMembersRequest.fromPartial({ requestId: 'add', peers, learners: { ids: [4] } });
     await Array.fromAsync(client.changeMembers(request));
     await daemons.until(fresh, ({ members: known }) => known.length === 4);

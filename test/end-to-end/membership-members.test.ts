@@ -18,6 +18,15 @@ describe('commands for single members', () => {
   const config = async () => (await cluster.succeed<ClusterStatus>(['status'], via)).config;
   const members = async () => (await cluster.succeed<MemberList>(['member', 'list'], via)).members;
 
+  test('member add says that a learner has no data, also if there is nothing to change', async () => {
+    const add = ['member', 'add', `9=${cluster.address(9)}`, '--yes'];
+    expect((await cluster.runText(add, via)).stdout).toContain(
+      'n9 has no data yet; to wait: raftctl wait node=9:caught-up',
+    );
+    expect(await cluster.succeed(add, via)).toMatchObject({ unchanged: true, emptyLearners: [9] });
+    expect(await cluster.succeed(['member', 'remove', '9', '--yes'], via)).toMatchObject({ emptyLearners: [] });
+  });
+
   test('member add --voter adds a learner, and promotes it when it has caught up', async () => {
     await cluster.succeed(['kv', 'put', 'before', '1'], via);
     const text = await cluster.runText(['member', 'add', '--yes', cluster.address(4), '--voter', '--zone', 'b'], via);

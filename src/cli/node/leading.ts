@@ -1,4 +1,4 @@
-import type { Client, TransferLeaderResponse } from '../../client/index.js';
+import type { Client, ClientOptions, TransferLeaderResponse } from '../../client/index.js';
 import type { Output } from '../command/base-command.js';
 
 /** Output of `leader transfer` and `leader step-down`. `to` is null if there is no new leader yet. */
@@ -11,6 +11,14 @@ export function transferOutput(
   const data = { from, to: to || null, term, ms, result };
   if (to === 0) return { data, text: `node ${from} stepped down in term ${term}` };
   return { data, text: `node ${name} leads in term ${term}`, names: [`member/${to}`] };
+}
+
+/** The warning of a repeated request. */
+export const alreadyMoved = { code: 'W_UNCHANGED', message: 'the leadership has already moved for this --request-id' };
+
+/** The options of a client whose session stands for one command with one `--request-id`. */
+export function sessionOf(command: string, requestId: string | undefined): Partial<ClientOptions> {
+  return requestId === undefined ? {} : { clientId: `${requestId}:${command}` };
 }
 
 /** Pauses or resumes elections on a node. */
