@@ -214,7 +214,7 @@ async function resolve(address: string, deadlineMs: number): Promise<string[]> {
 }
 
 /**
- * Why a cluster may run at the address, or behind it. Undefined for a fresh node, or an unused port of this machine.
+ * Why a cluster may run at the address, or at one that its node knows. Undefined for a fresh node, or an unused port of this machine.
  * @param asked the addresses that the bootstrap checks itself
  */
 async function signOfCluster(context: ClientContext, address: string, asked: readonly string[], deadlineMs: number) {

@@ -43,7 +43,7 @@ function laterNumber(last: number, createdAt: string): number {
   return byTime > last ? byTime : last + SKIPPED_NUMBERS;
 }
 
-/** The risk of planning with a clock that is behind that of the nodes. */
+/** The risk of planning with a clock that is earlier than that of the nodes. */
 export const WRONG_CLOCK = 'wrong-clock';
 /** The clocks of two machines may differ by this much. */
 const SKEW_MS_MAX = 60_000;

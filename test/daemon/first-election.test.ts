@@ -104,7 +104,7 @@ describe.each([
     await write('newer', 1, 2);
   });
 
-  test('a node that is set up again elects no leader with a voter that never got the writes', async () => {
+  test('a node that is set up again is refused and cannot vote, and no write is lost', async () => {
     // Node 3 meets the others one at a time, and stops before there is a leader.
     for (const id of [1, 2]) {
       await start(id, 3);

@@ -94,6 +94,13 @@ export function memberService(node: NodeApi, trail: AuditTrail): Handlers<Member
       checkReason(request);
       return node.updateMember(signed(request, call), call);
     }),
+    ...joiningHandlers(node),
+  };
+}
+
+/** The calls by which a new node and its cluster learn of each other. */
+function joiningHandlers(node: NodeApi): Pick<Handlers<MemberServiceService>, 'announce' | 'introduce'> {
+  return {
     announce: unary('changes', (request, { caller }) => {
       const member = requirePresent('member', request.member);
       checkMember('member', member);

@@ -19,7 +19,7 @@ import { readRevision, skipRevisions } from './revision.js';
 import { decodeSessionRecord } from './session-records.js';
 
 type NamedNode = Pick<Member, 'id' | 'name' | 'address' | 'zone'>;
-/** What recoveries and restores have in common: their event, and the revision that follows the last one. */
+/** The event of a recovery or a restore, and the revision that follows the last one. */
 type Step = Pick<HistoryEvent, 'atMs' | 'text' | 'by' | 'reason'> & {
   readonly laterRevision: (last: number) => number;
 };
