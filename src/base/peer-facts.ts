@@ -74,6 +74,11 @@ export function isNamesake(node: NodeIdentity, members: readonly NodeIdentity[])
   return !!known && !!node.instance && known !== node.instance;
 }
 
+/** Why the node at an address is not member `id`. */
+export function namesakeText(id: number, address: string, cause = 'has another data directory'): string {
+  return `the node at ${address} has the id of member ${id}, but ${cause}`;
+}
+
 interface NodeIdentity {
   readonly id: number;
   readonly instance?: string | undefined;

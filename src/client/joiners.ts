@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { normalizeMemberAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
-import { formatMismatch, ID_REUSE, isNamesake, sameReleaseHint } from '../base/peer-facts.js';
+import { formatMismatch, ID_REUSE, isNamesake, namesakeText, sameReleaseHint } from '../base/peer-facts.js';
 import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import { type ListMembersResponse, type Member, MemberServiceService } from '../gen/raftctl/v1/member.js';
 import { viewCluster } from './cluster-view.js';
@@ -96,8 +96,8 @@ async function checkMove(context: ClientContext, status: NodeStatus, advertised:
     const isSameData = old?.id === id && old.instance === status.instance;
     if (!isSameData || (old.saysAddress ?? old.address) === advertised) return;
   }
-  const cause = isWiped ? 'has another data directory' : 'runs on a copy of its data directory';
-  throw new RaftctlError('E_WRONG_NODE', `the node at ${address} has the id of member ${id}, but ${cause}`, {
+  const cause = isWiped ? undefined : 'runs on a copy of its data directory';
+  throw new RaftctlError('E_WRONG_NODE', namesakeText(id, address, cause), {
     facts: [`member ${id} has the address ${listed}`],
     hint: `to use it as a new node, restart it with --id ${freshId(cluster)} and a new --data-dir`,
   });

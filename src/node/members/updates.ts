@@ -1,6 +1,6 @@
 import { isLoopback, parseAddress } from '../../base/address.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
-import type { Feature } from '../../base/peer-facts.js';
+import { type Feature, namesakeText } from '../../base/peer-facts.js';
 import { Member, type UpdateMemberRequest, type UpdateMemberResponse } from '../../gen/raftctl/v1/member.js';
 import type { CallOptions } from '../api.js';
 import type { Proposing } from '../calls/proposing.js';
@@ -53,7 +53,7 @@ export class MemberUpdates {
     const { context } = this;
     const present = id === context.options.id ? context.options.address : context.linkTo(id)?.saysAddress;
     if (this.announcements.namesakeOf(id) !== address || present === address) return;
-    const message = `the node at ${address} has the id of member ${id}, but has another data directory`;
+    const message = namesakeText(id, address);
     throw new RaftctlError('E_WRONG_NODE', message, { hint: 'restart it with an unused --id and a new --data-dir' });
   }
 
