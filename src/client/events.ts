@@ -4,6 +4,7 @@ import type { EventType, HistoryEvent, ListEventsRequest, ListEventsResponse } f
 import { HistoryServiceService as History } from '../gen/raftctl/v1/history.js';
 import { backOff, callAny, unary } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
+import { followRecovery } from './routing/lookout.js';
 import { explainAbsence } from './routing/no-leader.js';
 import { mayDistrust } from './routing/status-error.js';
 import {
@@ -65,6 +66,7 @@ export async function* watchEvents(
     const address = await (lost ? nextNode(context, lost, options, signal) : firstNode(context));
     if (address === undefined) return;
     try {
+      using _ = followRecovery(context, address);
       const events = context.connect(address).serverStream(History.watchEvents, { since, types }, Infinity, signal);
       for await (const { event, position = 0 } of events) {
         lost = undefined;

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { type Client, createClient } from '../../src/client/index.js';
 import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
+import { HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { type FakeNode, startTrio } from './fake-node.js';
 
 const written = { index: 7, term: 1, version: 1 };
@@ -89,6 +90,20 @@ describe('a client after a recovery', () => {
       await running.kv.put('key', '1');
       split();
       await expect.poll(() => running.kv.put('key', '2').then(() => nodes[2].requests('put').length)).toBe(1);
+    });
+
+    test('a quiet watch of events moves to node 3', async () => {
+      for (const node of nodes) {
+        node.status.incarnation = 1;
+        node.onStream('watchEvents', async function* () {
+          if (node.status.incarnation === 2) yield { event: HistoryEvent.fromPartial({ seq: 9 }) };
+          split();
+          await new Promise(() => {});
+        });
+      }
+      nodes[2].status.leader = 0;
+      const first = await connectToAll().watchEvents({ since: 1 }, new AbortController().signal).next();
+      expect(first.value).toMatchObject({ seq: 9 });
     });
   });
 

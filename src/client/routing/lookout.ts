@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import type { ClientContext } from './context.js';
 import type { KnownLeader } from './directory.js';
-import { electionPollMs, isAnswer, namedLeader, type Probe, probe } from './survey.js';
+import { electionPollMs, isAnswer, namedLeader, type Probe, probe, refreshMembers } from './survey.js';
 
 /** A node is silent if calls wait for it and it answers none for this long. No default election ends sooner. */
 export const silenceMs = 1000;
@@ -39,6 +39,19 @@ export async function* streamOfLeader<T>(context: ClientContext, leader: KnownLe
   } finally {
     await items.return(undefined);
   }
+}
+
+/**
+ * Guards an open watch. If the cluster was recovered without its node, this interrupts the connection, so that the
+ * watch continues on the recovered cluster. The old nodes may keep a leader, and would never end the watch.
+ */
+export function followRecovery({ root }: ClientContext, address: string): Disposable {
+  let { incarnation } = root.directory;
+  return setInterval(() => {
+    refreshMembers(root, address);
+    if (incarnation > 0 && root.directory.incarnation > incarnation) root.interrupt(address);
+    incarnation ||= root.directory.incarnation;
+  }, silenceMs).unref();
 }
 
 /** The calls that wait for one leader in one term. */

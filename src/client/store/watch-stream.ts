@@ -9,6 +9,7 @@ import {
 import { callAny } from '../routing/calls.js';
 import type { Connection } from '../routing/connection.js';
 import type { ClientContext } from '../routing/context.js';
+import { followRecovery } from '../routing/lookout.js';
 import { disconnectError } from '../routing/status-error.js';
 import { getStatus } from '../routing/survey.js';
 
@@ -27,7 +28,7 @@ export function sharedStream({ root }: ClientContext): Promise<WatchStream> {
     stream = callAny(root, async (node, deadlineMs) => {
       // The other nodes may name a leader that this client cannot reach.
       await getStatus(node, deadlineMs);
-      return new WatchStream(node, forget);
+      return new WatchStream(root, node, forget);
     });
     streams.set(root, stream);
     stream.catch(forget);
@@ -44,6 +45,7 @@ interface Inbox {
 /** One call of etcd's Watch service. It begins with its first watch, and ends with its last. */
 class WatchStream {
   #call: ClientDuplexStream<WatchRequest, WatchResponse> | undefined;
+  #guard: Disposable | undefined;
   #failure: Error | undefined;
   readonly #inboxes = new Map<string, Inbox>();
   /** Ids count from 1. The node answers creations in order, and a refusal has no id. */
@@ -51,6 +53,7 @@ class WatchStream {
   #created = 0;
 
   constructor(
+    private readonly context: ClientContext,
     readonly node: Connection,
     private readonly onEnd: () => void,
   ) {}
@@ -86,6 +89,7 @@ class WatchStream {
   /** With this metadata, a node that is cut off ends the stream. The pings of the connection detect a silent node. */
   #open() {
     const call = this.node.duplex(WatchService.watch, { hasleader: 'true', [needsQuorumKey]: 'true' });
+    this.#guard = followRecovery(this.context, this.node.address);
     call.on('data', (response: WatchResponse) => this.#deliver(response));
     call.on('error', (error: ServiceError) => this.#end(this.node.failure(error, WatchService.watch.path)));
     call.on('end', () => this.#end());
@@ -114,6 +118,7 @@ class WatchStream {
     if (this.#failure) return;
     this.#failure = failure;
     this.onEnd();
+    this.#guard?.[Symbol.dispose]();
     this.#call?.cancel();
     for (const { wake } of this.#inboxes.values()) wake?.();
   }
