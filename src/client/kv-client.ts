@@ -7,6 +7,7 @@ import { RegisterServiceService as Register } from '../gen/raftctl/v1/register.j
 import { type Attempt, callLeader, callNearest, sessionWrite, unary } from './routing/calls.js';
 import type { Method } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
+import type { KvTxn } from './store/types.js';
 
 /** `quorum` is linearizable, `leader` relies on the leader's lease, and `local` asks the nearest node and may be stale. */
 export type ReadConsistency = 'quorum' | 'leader' | 'local';
@@ -93,8 +94,11 @@ export class RegisterClient {
   }
 }
 
-/** Sends a write with a session, so that the cluster applies it at most once despite retries. */
-export async function proposeOnce<Fields, Response>(
+/**
+ * Sends a write with a session, so that the cluster applies it at most once despite retries. `duplicate` is set only if
+ * no attempt of this call can have applied it.
+ */
+export async function proposeOnce<Fields, Response extends { duplicate: boolean }>(
   context: ClientContext,
   method: Method<NoInfer<Fields> & { session: Session | undefined }, Response>,
   fields: Fields,
@@ -105,17 +109,22 @@ export async function proposeOnce<Fields, Response>(
       Buffer.concat([Buffer.from(method.path), method.requestSerialize({ session: undefined, ...fields })]),
     );
   let session = open();
-  let mayBeApplied = false;
+  /** Attempts that are in flight, or whose outcome is unknown. */
+  let openAttempts = 0;
   const attempt: Attempt<Response> = async (node, deadlineMs, signal) => {
+    openAttempts++;
     try {
-      return await node.unary(method, { session, ...fields }, deadlineMs, signal);
+      const response = await node.unary(method, { session, ...fields }, deadlineMs, signal);
+      response.duplicate &&= openAttempts === 1;
+      return response;
     } catch (thrown) {
       const isRenewed = codeOf(thrown) === 'E_SESSION_EXPIRED' && sessions.onExpired(session);
-      if (isRenewed && !mayBeApplied) {
+      if (isRenewed && openAttempts === 1) {
+        openAttempts--;
         session = open();
         return attempt(node, deadlineMs, signal);
       }
-      mayBeApplied ||= !(thrown instanceof RaftctlError) || thrown.changed !== 'no';
+      if (thrown instanceof RaftctlError && thrown.changed === 'no') openAttempts--;
       throw thrown;
     }
   };
@@ -139,4 +148,9 @@ export function read<Fields, Response>(
 ): Promise<Response> {
   const attempt = unary(method, { consistency: wireConsistency[consistency], ...fields });
   return consistency === 'local' ? callNearest(context, attempt) : callLeader(context, attempt);
+}
+
+/** Whether a transaction has a write in either branch. It does not throw for an invalid one. */
+export function hasWrites(txn: KvTxn | undefined): boolean {
+  return [txn?.success ?? [], txn?.failure ?? []].flat().some((operation) => operation?.op !== 'get');
 }

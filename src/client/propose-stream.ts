@@ -256,7 +256,8 @@ class Batch {
         for (const [at, result] of results.entries()) {
           const position = firstTag + at;
           const index = oneEntry ? firstIndex : firstIndex + at;
-          if (this.#complete(position, true)) outcomes.push({ position, ok: { index, term, result, duplicate } });
+          const ok = { index, term, result, duplicate: duplicate && !this.#doubtful.has(position) };
+          if (this.#complete(position, true)) outcomes.push({ position, ok });
         }
       }
       for (const { firstTag, count, error } of failed) {

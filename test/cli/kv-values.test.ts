@@ -79,6 +79,15 @@ test('a duplicate write is marked, in text and in JSON', async () => {
   expect(data).toMatchObject({ requestId: 'job-1', duplicate: true });
 });
 
+test.each([[[]], [['--request-id', 'job-1']]])(
+  'a write that this run has repeated is not marked: %j',
+  async (flags) => {
+    let attempts = 0;
+    nodes[0].on('put', () => (++attempts === 1 ? 'lost' : { index: 6, term: 1, version: 2, duplicate: true }));
+    expect((await runCommand(KvPut, 'kv:put', ['n', '1', ...at, ...flags])).stdout).toBe('n version 2 index 6\n');
+  },
+);
+
 test('a value is escaped in documents, and parses to the same JSON', async () => {
   const [key, text] = ['k\u009b1m', '\u009b31mred\u202e'];
   const pair = { key, value: JSON.stringify(text), version: 1, modifiedIndex: 5 };

@@ -122,6 +122,38 @@ test('a call that fails at once lets timers run first, so that a retry loop cann
   }
 });
 
+test('a read that ends by close or by its timeout has changed nothing', async () => {
+  const { client } = await start();
+  const timeoutMs = 1;
+  const streams = [
+    client.kv.watch({ key: 'a' }, { timeoutMs }),
+    client.watchStatus({ timeoutMs }),
+    client.watchEvents({ timeoutMs }),
+  ];
+  const errorsOf = (calls: Promise<unknown>[]) => Promise.all(calls.map((call) => call.catch((thrown) => thrown)));
+  for (const error of await errorsOf(streams.map((stream) => all<unknown>(stream))))
+    expect(error).toMatchObject({ code: 'E_PENDING', changed: 'no' });
+
+  const reads = errorsOf([
+    client.kv.get('a'),
+    client.kv.list(),
+    client.kv.txn({ success: [{ op: 'get', key: 'a' }] }),
+    client.register.read(),
+    client.query('a'),
+    client.status(),
+    client.nodeStatus(1),
+    client.leader(),
+    client.planChange({ voters: [1] }),
+    client.changes.list(),
+    client.whoAmI(),
+    all(client.saveSnapshot()),
+  ]);
+  const write = client.kv.txn({ failure: [{ op: 'delete', key: 'a' }] });
+  client.close();
+  await expect(write).rejects.toMatchObject({ code: 'E_STOPPED', changed: 'unknown' });
+  for (const error of await reads) expect(error).toMatchObject({ code: 'E_STOPPED', changed: 'no' });
+});
+
 test('a signal ends calls and streams, and close ends the rest', async () => {
   const { client } = await start();
   const stop = new AbortController();

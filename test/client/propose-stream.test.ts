@@ -61,6 +61,18 @@ const indexes = (outcomes: readonly BatchOutcome[]) =>
   outcomes.map((outcome) => [outcome.position, 'ok' in outcome ? outcome.ok.index : outcome.failed.code]);
 const inOrder = (count: number) => Array.from({ length: count }, (_, at) => [at, at + 1]);
 
+test('a proposal that the stream itself has resent is not a duplicate', async () => {
+  nodes[0].onProposals = (call) => {
+    nodes[0].onProposals = answerAll;
+    call.on('data', ({ commands }: ProposeStreamRequest) => {
+      for (const command of commands) apply(command);
+      call.end();
+    });
+  };
+  const fresh = [1, 2, 3].map((index) => ({ ok: { index, duplicate: false } }));
+  expect(await all(client.proposeStream(items(3)))).toMatchObject(fresh);
+});
+
 test('many proposals go in few messages, and each has its outcome', async () => {
   let messages = 0;
   nodes[0].onProposals = (call) => {

@@ -31,13 +31,13 @@ export class Changes {
 
   /** The recorded changes, newest first. Needs no leader. */
   async list(options: CallOptions = {}): Promise<ChangeRecord[]> {
-    return (await this.#runner.call(options, {}, (wire) => wire.changes.list())).map(toRecord);
+    return (await this.#runner.read(options, {}, (wire) => wire.changes.list())).map(toRecord);
   }
 
   /** One change, by default the newest. Needs no leader. @throws RaftctlError E_NOT_FOUND */
   async get(id = '', options: CallOptions = {}): Promise<ChangeRecord> {
     check.text(id, 'id');
-    return toRecord((await this.#runner.call(options, {}, (wire) => wire.changes.get(id))).change);
+    return toRecord((await this.#runner.read(options, {}, (wire) => wire.changes.get(id))).change);
   }
 
   /** Waits until a change is done. @throws RaftctlError E_NOT_FOUND, E_CHANGE_FAILED, E_ABORTED, E_PENDING */
@@ -102,7 +102,9 @@ async function follow(
   open: Open<ChangeMembersResponse>,
 ): Promise<ChangeProgress> {
   let last: ChangeProgress | undefined;
-  for await (const event of runner.stream(options, { onProgress: check.callback }, open, waitTimeoutMs)) {
+  for await (const event of runner.stream(options, { onProgress: check.callback }, open, {
+    defaultTimeoutMs: waitTimeoutMs,
+  })) {
     last = toProgress(event);
     options.onProgress?.(last);
     if (restsIn.includes(last.phase)) return last;

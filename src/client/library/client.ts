@@ -4,6 +4,7 @@ import { checkCertifiedKey } from '../../credentials/index.js';
 import { EventType } from '../../gen/raftctl/v1/history.js';
 import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
 import type { BootstrapNode, BootstrapPlan, BootstrapResult } from '../bootstrap.js';
+import type { Client as WireClient } from '../client.js';
 import { ClientContext } from '../routing/context.js';
 import type { KnownLeader } from '../routing/directory.js';
 import { type ClientOptions, type TlsOptions, toSettings } from '../routing/options.js';
@@ -111,14 +112,14 @@ export class Client {
 
   /** Sends a query in the state machine's own encoding. Strings are UTF-8. */
   query(query: string | Uint8Array, options: ReadOptions = {}): Promise<QueryResult> {
-    return this.#runner.call(options, check.readFields, (wire) =>
+    return this.#runner.read(options, check.readFields, (wire) =>
       wire.query(check.toBytes(query, 'query'), options.consistency),
     );
   }
 
   /** Asks all nodes for their status. Needs no leader and no quorum. */
   async status(options: CallOptions = {}): Promise<ClusterStatus> {
-    return toClusterStatus(await this.#runner.call(options, {}, (wire) => wire.view()));
+    return toClusterStatus(await this.#runner.read(options, {}, (wire) => wire.view()));
   }
 
   /** Yields the status now and after every change. @throws RaftctlError if no node answers */
@@ -134,12 +135,12 @@ export class Client {
   /** One node's own status. @throws RaftctlError E_NOT_FOUND */
   async nodeStatus(id: number, options: CallOptions = {}): Promise<NodeStatus> {
     check.id(id, 'id');
-    return toNodeStatus(await this.#runner.call(options, {}, (wire) => wire.nodeStatus(id)));
+    return toNodeStatus(await this.#runner.read(options, {}, (wire) => wire.nodeStatus(id)));
   }
 
   /** Finds the leader. Waits if an election is in progress. */
   async leader(options: CallOptions = {}): Promise<KnownLeader> {
-    return (await this.#runner.call(options, {}, (wire) => wire.leader())).leader;
+    return (await this.#runner.read(options, {}, (wire) => wire.leader())).leader;
   }
 
   /**
@@ -154,13 +155,13 @@ export class Client {
 
   /** The members as the leader knows them, or as any node does if there is no leader. */
   async listMembers(options: CallOptions = {}): Promise<Membership> {
-    const { configIndex, confState, members } = await this.#runner.call(options, {}, (wire) => wire.listMembers());
+    const { configIndex, confState, members } = await this.#runner.read(options, {}, (wire) => wire.listMembers());
     return { configIndex, ...toConfiguration(confState), members: members.map(toMember) };
   }
 
   /** Plans and checks a membership change, but does not start it. */
   planChange(change: MemberChange, options: CallOptions = {}): Promise<ChangePlan> {
-    return this.#runner.call(options, {}, async (wire, signal) => {
+    return this.#runner.read(options, {}, async (wire, signal) => {
       const { value } = await openChange(wire, toRequest(change, true), signal).next();
       return toPlan(value?.plan);
     });
@@ -225,7 +226,7 @@ export class Client {
 
   /** The history of the cluster, oldest event first. */
   listEvents(options: EventOptions = {}): Promise<ClusterEvent[]> {
-    return this.#runner.call(options, eventFields, async (wire) => {
+    return this.#runner.read(options, eventFields, async (wire) => {
       const { events } = await wire.listEvents({ since: 0, limit: 0, ...toSelection(options) });
       return events.map(toEvent);
     });
@@ -243,7 +244,7 @@ export class Client {
    * @throws RaftctlError E_CORRUPT if the size is not the one that the node announced
    */
   saveSnapshot(options: SnapshotOptions = {}): AsyncGenerator<Uint8Array> {
-    return this.#runner.stream(options, { node: check.id, stale: check.boolean }, async function* (wire) {
+    async function* download(wire: WireClient) {
       let announced: number | undefined;
       let bytes = 0;
       for await (const { part } of await wire.saveSnapshot(options.stale ?? false, '', options.node)) {
@@ -255,12 +256,13 @@ export class Client {
       }
       if (bytes === announced) return;
       throw new RaftctlError('E_CORRUPT', `the node sent ${bytes} bytes of a snapshot of ${announced ?? 0} bytes`);
-    });
+    }
+    return this.#runner.stream(options, { node: check.id, stale: check.boolean }, download, { isRead: true });
   }
 
   /** The name and role of this client. */
   async whoAmI(options: CallOptions = {}): Promise<Identity> {
-    const { name, role, via } = await this.#runner.call(options, {}, (wire) => wire.whoAmI());
+    const { name, role, via } = await this.#runner.read(options, {}, (wire) => wire.whoAmI());
     return { name, role, via };
   }
 

@@ -109,7 +109,7 @@ export interface ProposeResult {
   /** The index of the log entry. Several commands may share one entry. */
   readonly index: number;
   readonly term: number;
-  /** Whether this was a retry. The other fields are then those of the first attempt. */
+  /** Whether an earlier client with the same `clientId` had applied it. The other fields are then those of that time. */
   readonly duplicate: boolean;
 }
 

@@ -1,6 +1,7 @@
 import { usageError } from '../../base/errors.js';
 import type * as kv from '../../gen/raftctl/v1/kv.js';
 import type { RegisterExpectation } from '../../gen/raftctl/v1/register.js';
+import { hasWrites } from '../kv-client.js';
 import type { KvEvent, KvKeys, KvPair, KvTxn, KvTxnResult } from '../store/types.js';
 import * as check from './arguments.js';
 import type {
@@ -35,7 +36,7 @@ export class Kv {
    * @throws RaftctlError E_NO_REVISION for a compacted or future `revision`
    */
   get(key: string, options: KvGetOptions = {}): Promise<KvPair | undefined> {
-    return this.#runner.call(options, getFields, async (wire) => {
+    return this.#runner.read(options, getFields, async (wire) => {
       check.text(key, 'key');
       const { revision, consistency } = options;
       if (revision !== undefined) return (await wire.store()).getAt(key, revision, consistency);
@@ -106,7 +107,7 @@ export class Kv {
 
   /** Compares keys, then runs one of two lists in one revision. A failed comparison is not an error. */
   txn(txn: KvTxn, options: CallOptions = {}): Promise<KvTxnResult> {
-    return this.#runner.call(options, {}, async (wire) => {
+    return this.#runner[hasWrites(txn) ? 'call' : 'read'](options, {}, async (wire) => {
       check.txn(txn, 'txn');
       return (await wire.store()).txn(txn);
     });
@@ -115,7 +116,7 @@ export class Kv {
   /** Reads one page of keys, in order. */
   list(options: KvListOptions = {}): Promise<KvPage> {
     const fields = { ...check.readFields, prefix: check.text, after: check.textOrBytes, limit: check.count };
-    return this.#runner.call(options, fields, async (wire) => {
+    return this.#runner.read(options, fields, async (wire) => {
       const { prefix = '', after = '', limit = 0, consistency = 'quorum' } = options;
       const { pairs, more, revision = 0 } = await wire.kv.list({ prefix, after, limit, consistency });
       return { pairs: pairs.map(toPair), more, revision };
@@ -145,7 +146,7 @@ export class Register {
 
   /** Reads the value and its version. */
   read(options: ReadOptions = {}): Promise<RegisterValue> {
-    return this.#runner.call(options, check.readFields, async (wire) => {
+    return this.#runner.read(options, check.readFields, async (wire) => {
       const { value = new Uint8Array(), version = 0 } = (await wire.register.read(options.consistency)).value ?? {};
       return { value, version };
     });

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { RaftctlError } from '../../base/errors.js';
+import { type Changed, RaftctlError } from '../../base/errors.js';
 import { untilAborted } from '../../base/until-aborted.js';
 import { Client as WireClient } from '../client.js';
 import { type ClientContext, closedError } from '../routing/context.js';
@@ -9,17 +9,28 @@ import type { CallOptions } from './data-types.js';
 type Run<T> = (wire: WireClient, signal: AbortSignal) => Promise<T>;
 export type Open<Item> = (wire: WireClient, signal: AbortSignal) => AsyncGenerator<Item>;
 
+interface StreamTraits {
+  readonly defaultTimeoutMs?: number;
+  /** Set if the stream changes nothing. */
+  readonly isRead?: boolean;
+}
+
 /** Runs the calls of one client. Ends each at once if its signal is aborted, or if the client is closed. */
 export class Runner {
   /** The running calls, by the caller's signal. A signal gets one listener, because Node warns about more than ten. */
-  readonly #running = new Map<AbortSignal | undefined, Set<AbortController>>();
+  readonly #running = new Map<AbortSignal | undefined, Map<AbortController, Changed>>();
   #isClosed = false;
 
   constructor(private readonly context: ClientContext) {}
 
-  /** @param fields the options that this call has besides those of `CallOptions` */
+  /** Runs a call that may change the cluster. @param fields its options besides those of `CallOptions` */
   call<T>(options: CallOptions, fields: check.Fields, run: Run<T>): Promise<T> {
-    return this.#call(options, fields, run).catch(throwLater);
+    return this.#call(options, fields, run, 'unknown').catch(throwLater);
+  }
+
+  /** Like `call`, for one that changes nothing. */
+  read<T>(options: CallOptions, fields: check.Fields, run: Run<T>): Promise<T> {
+    return this.#call(options, fields, run, 'no').catch(throwLater);
   }
 
   /** `timeoutMs` limits the whole stream. The client's own timeout still limits each search for a node. */
@@ -27,17 +38,17 @@ export class Runner {
     options: CallOptions,
     fields: check.Fields,
     open: Open<Item>,
-    defaultTimeoutMs?: number,
+    traits: StreamTraits = {},
   ): AsyncGenerator<Item> {
     try {
-      yield* this.#stream(options, fields, open, defaultTimeoutMs);
+      yield* this.#stream(options, fields, open, traits);
     } catch (thrown) {
       await throwLater(thrown);
     }
   }
 
-  async #call<T>(options: CallOptions, fields: check.Fields, run: Run<T>): Promise<T> {
-    const { stop, release } = this.#begin(options, fields);
+  async #call<T>(options: CallOptions, fields: check.Fields, run: Run<T>, changed: Changed): Promise<T> {
+    const { stop, release } = this.#begin(options, fields, changed);
     try {
       const wire = new WireClient(this.context.limitedBy(stop.signal, options.timeoutMs));
       return await untilAborted(stop.signal, () => run(wire, stop.signal));
@@ -50,12 +61,13 @@ export class Runner {
     options: CallOptions,
     fields: check.Fields,
     open: Open<Item>,
-    defaultTimeoutMs?: number,
+    { defaultTimeoutMs, isRead }: StreamTraits,
   ): AsyncGenerator<Item> {
-    const { stop, release } = this.#begin(options, fields);
+    const changed = isRead ? 'no' : 'unknown';
+    const { stop, release } = this.#begin(options, fields, changed);
     const { timeoutMs = defaultTimeoutMs } = options;
     const expire = () =>
-      stop.abort(new RaftctlError('E_PENDING', `stopped waiting after ${timeoutMs} ms`, { changed: 'unknown' }));
+      stop.abort(new RaftctlError('E_PENDING', `stopped waiting after ${timeoutMs} ms`, { changed }));
     const timer = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs);
     let items: AsyncGenerator<Item> | undefined;
     // Not in `finally`: that does not run if the caller aborts between two items and reads no more.
@@ -82,7 +94,7 @@ export class Runner {
   async *watch<Item>(options: CallOptions, fields: check.Fields, open: Open<Item>): AsyncGenerator<Item> {
     if (this.#isClosed) await throwLater(closedError());
     try {
-      yield* this.stream(options, fields, open);
+      yield* this.stream(options, fields, open, { isRead: true });
     } catch (thrown) {
       if (!this.#isClosed) throw thrown;
     }
@@ -90,20 +102,22 @@ export class Runner {
 
   close(): void {
     this.#isClosed = true;
-    const reason = closedError().with({ changed: 'unknown' });
-    for (const calls of this.#running.values()) for (const call of calls) call.abort(reason);
+    for (const calls of this.#running.values()) {
+      for (const [call, changed] of calls) call.abort(closedError().with({ changed }));
+    }
     this.context.close();
   }
 
-  #begin(options: CallOptions, fields: check.Fields) {
+  /** @param changed what is known of the call's effect if it ends early */
+  #begin(options: CallOptions, fields: check.Fields, changed: Changed) {
     check.options(fields)(options, 'options');
     if (this.#isClosed) throw closedError();
     const { signal } = options;
     signal?.throwIfAborted();
     const stop = new AbortController();
-    const calls = this.#running.getOrInsert(signal, new Set());
+    const calls = this.#running.getOrInsert(signal, new Map());
     if (calls.size === 0) signal?.addEventListener('abort', this.#onAbort);
-    calls.add(stop);
+    calls.set(stop, changed);
     const release = () => {
       calls.delete(stop);
       if (calls.size > 0) return;
@@ -115,7 +129,7 @@ export class Runner {
 
   readonly #onAbort = (event: Event) => {
     const signal = event.target as AbortSignal;
-    for (const call of this.#running.get(signal) ?? []) call.abort(signal.reason);
+    for (const call of this.#running.get(signal)?.keys() ?? []) call.abort(signal.reason);
   };
 }
 

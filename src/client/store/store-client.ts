@@ -2,7 +2,7 @@ import { RaftctlError } from '../../base/errors.js';
 import { KV_TXN_OPS_MAX } from '../../base/kv-limits.js';
 import { KVService, RangeRequest, TxnRequest, TxnResponse } from '../../gen/etcdserverpb/etcd.js';
 import { KvServiceService } from '../../gen/raftctl/v1/kv.js';
-import { proposeOnce, type ReadConsistency } from '../kv-client.js';
+import { hasWrites, proposeOnce, type ReadConsistency } from '../kv-client.js';
 import { callLeader, callNearest, unary } from '../routing/calls.js';
 import type { ClientContext } from '../routing/context.js';
 import { LeaseClient } from './lease-client.js';
@@ -39,7 +39,7 @@ export class StoreClient {
   /** A transaction without writes does not enter the log, so it must not use the session. */
   async #txn(txn: KvTxn): Promise<KvTxnResult> {
     const request = toTxnRequest(txn);
-    if ([txn.success ?? [], txn.failure ?? []].flat().every(({ op }) => op === 'get')) {
+    if (!hasWrites(txn)) {
       return toTxnResult(await callLeader(this.context, unary(KVService.txn, request)), false);
     }
     const fields = { request: TxnRequest.encode(request).finish() };

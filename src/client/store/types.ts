@@ -67,7 +67,7 @@ export interface KvTxnResult {
   readonly revision: number;
   /** One for each step that ran. */
   readonly results: KvOperationResult[];
-  /** Whether this was a retry. The other fields are then those of the first attempt. */
+  /** Whether an earlier client with the same `clientId` had applied it. The other fields are then those of that time. */
   readonly duplicate: boolean;
 }
 
