@@ -1,13 +1,13 @@
 import { Args, Flags } from '@oclif/core';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { numberFlag, proposalIdFlag } from '../src/cli/command/flags.js';
-import { proposeAll } from '../src/cli/kv/kv.js';
-import { readProposals } from '../src/cli/kv/payload.js';
+import { checkBatch, readProposals } from '../src/cli/kv/payload.js';
+import { noKeyChanged, proposeAll } from '../src/cli/kv/propose.js';
 
 export default class Propose extends ClusterCommand<typeof Propose> {
   static override summary = 'append an entry to the log, and wait until it is applied';
   static override description =
-    'If you repeat a batch with the same --request-id, it is recognised by its first line. The other lines are matched by position, so do not add or remove any. Correct refused lines in another batch. Only the latest results are kept, at most 1024. Lines are applied in their order.';
+    'On a cluster with the state machine kv, the entry changes no key: use raftctl kv. --batch checks a whole file before its first write, and a pipe line by line. Lines are applied in their order. If you repeat a batch with the same --request-id, it is recognised by its first line. The other lines are matched by position, so do not add or remove any. Correct refused lines in another batch.';
   static override examples = [
     'raftctl propose "hello"',
     'raftctl propose @payload.bin --request-id job-42',
@@ -25,9 +25,14 @@ export default class Propose extends ClusterCommand<typeof Propose> {
 
   async execute() {
     const items = await readProposals(this.args.data, this.flags);
+    const { batch, noop } = this.flags;
+    const checkSize = batch === undefined ? undefined : await checkBatch(batch);
     const client = await this.session();
+    const leader = noop ? undefined : (await client.leader()).status;
+    checkSize?.(leader?.proposalBytesMax);
     if (this.verbose) this.progress(`request ${client.clientId}`);
     const { output, error } = await proposeAll(client, items);
+    if (leader?.stateMachine === 'kv') this.caution(noKeyChanged(items));
     this.fail(error);
     return output;
   }

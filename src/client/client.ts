@@ -22,6 +22,7 @@ import { checkJoiners, type Joiner, statusIfUp } from './joiners.js';
 import { KvClient, proposeOnce, type ReadConsistency, RegisterClient, read } from './kv-client.js';
 import { moveLeadership, preferZone } from './leadership.js';
 import { type BatchItem, type BatchOutcome, proposeStream } from './propose-stream.js';
+import { RefusalMark } from './refusal-mark.js';
 import { backOff, callAny, callLeader, callNode, checkBeforeRead, readLeader, unary } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import { ClientContext, type UnansweredChange } from './routing/context.js';
@@ -143,6 +144,11 @@ export class Client {
   /** Proposes many commands without waiting for each. */
   proposeStream(items: Iterable<BatchItem> | AsyncIterable<BatchItem>): AsyncGenerator<BatchOutcome> {
     return proposeStream(this.#context, items);
+  }
+
+  /** The mark of the batch that begins with this payload. */
+  refusalMark(first: Uint8Array): RefusalMark {
+    return new RefusalMark(this.#context, first);
   }
 
   /** Sends a query in the state machine's own encoding. */

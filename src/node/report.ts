@@ -52,6 +52,7 @@ export function nodeStatus(context: NodeContext) {
     electionTimeoutMs: context.electionTimeoutMs,
     heartbeatIntervalMs: config.heartbeatTicks * config.tickMs,
     tickMs: config.tickMs,
+    proposalBytesMax: config.proposalBytesMax,
     preferredZone: context.preference.zone || undefined,
     pinned: context.isPinned || undefined,
     drained: store.settings.drained,

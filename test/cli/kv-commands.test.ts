@@ -170,15 +170,3 @@ test('a list of names shows one revision, although a key moves between its pages
 test('a key whose invalid bytes Node has replaced is refused', async () => {
   expect((await kv('delete', 'caf\ufffd')).exitCode).toBe(2);
 });
-
-test('a batch that stops half way says so, and its hint applies nothing twice', async () => {
-  const propose = async (lines: string, ...flags: string[]) => {
-    const args = ['--batch', fileWith(lines), '-e', node.address, '--json', ...flags];
-    return JSON.parse((await runCommand(commands.get('propose')!, 'propose', args)).stdout);
-  };
-  const stopped = await propose('1\n2\noops\n4\n');
-  expect(stopped).toMatchObject({ data: { count: 2 }, errors: [{ code: 'E_PARTIAL', changed: 'yes' }] });
-  const again = await propose('1\n2\n3\n4\n', ...stopped.errors[0].hint.split(' ').slice(-2));
-  expect(again.data).toMatchObject({ count: 4, duplicates: 2 });
-  expect(await propose('5\n', '--count', '2')).toMatchObject({ errors: [{ code: 'E_USAGE' }] });
-});

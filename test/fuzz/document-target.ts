@@ -76,7 +76,7 @@ async function kindsOf(): Promise<Readonly<Record<string, Kind>>> {
     contexts: of(contexts, (_, path) => findContext('lab', { own: [path] })),
     settings: of(settings, (_, path) => settingsArguments(path, [])),
     batch: of('{"a":1}\r\n\n[1,2]\n"x"', async (_, path) => {
-      for await (const line of readJsonLines(path)) JSON.parse(line);
+      for await (const { text } of readJsonLines(path)) JSON.parse(text);
     }),
     tokens: of(tokenLine('admin', 'ops', newToken()), (bytes) => TokenTable.parse(text(bytes), 'tokens')),
     certificate: of(cert, (bytes) => checkCertifiedKey(pem(bytes, 'cert'), pem(key, 'key'), Date.now())),

@@ -1,25 +1,22 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { counted } from '../../base/words.js';
 import type {
-  Client,
   KvEvent,
   KvExpectation,
   KvOperationResult,
   KvPair,
   KvTxnResult,
   PlainPair,
-  ProposeResponse,
   RegisterExpectation,
 } from '../../client/index.js';
 import type { Output } from '../command/base-command.js';
 import { stringifyWithRaw } from '../command/documents.js';
 import type { OutputFormat } from '../command/flags.js';
-import { shellWord } from '../terminal/shell.js';
-import { encodeBytes, type Proposals, readPayload } from './payload.js';
+import { readPayload } from './payload.js';
 import { keyData, keyText, storedText, valueData, valueText } from './values.js';
 
-/** Marks a write that was recognised by its request id. */
-const APPLIED_BEFORE = ' (applied before)';
+/** Marks a write that an earlier run with the same request id has applied. */
+export const APPLIED_BEFORE = ' (applied before)';
 
 interface WriteResponse {
   readonly index: number;
@@ -140,90 +137,4 @@ export async function toRegisterExpectation(version?: number, value?: string): P
   }
   if (version !== undefined) return { condition: { $case: 'version', value: version } };
   return { condition: { $case: 'value', value: await readPayload(value ?? '') } };
-}
-
-/**
- * Proposes one item, or many over one stream. The error is E_PARTIAL if only some were applied.
- * @throws RaftctlError if none was applied
- */
-export async function proposeAll(client: Client, items: Proposals): Promise<{ output: Output; error?: RaftctlError }> {
-  const outcomes =
-    'payload' in items ? [{ ok: await client.propose(items.kind, items.payload) }] : client.proposeStream(items);
-  let [count, duplicates, failed, expired] = [0, 0, 0, 0];
-  let [first, last]: (ProposeResponse | undefined)[] = [];
-  let [firstError, inDoubt, stop]: (RaftctlError | undefined)[] = [];
-  let refusal: string | undefined;
-  try {
-    for await (const outcome of outcomes) {
-      if ('failed' in outcome) {
-        failed += 1;
-        firstError ??= outcome.failed;
-        if (outcome.failed.changed === 'unknown') inDoubt ??= outcome.failed;
-        if (outcome.failed.code === 'E_SESSION_EXPIRED') expired += 1;
-        else refusal ??= `proposal ${outcome.position + 1}: ${outcome.failed.message}`;
-        continue;
-      }
-      count += 1;
-      if (outcome.ok.duplicate) duplicates += 1;
-      if (first === undefined || outcome.ok.index < first.index) first = outcome.ok;
-      if (last === undefined || outcome.ok.index > last.index) last = outcome.ok;
-    }
-  } catch (thrown) {
-    if (!(thrown instanceof RaftctlError)) throw thrown;
-    stop = thrown;
-  }
-  if (first === undefined || last === undefined) {
-    const error = stop ?? firstError ?? usageError('the batch is empty');
-    throw error.changed === 'no' ? (inDoubt ?? error) : error;
-  }
-  const output = proposalOutput(last, client.clientId, { count, duplicates, firstIndex: first.index, failed });
-  const error = batchError({ count, failed, expired, refusal, stop }, client.clientId);
-  return error === undefined ? { output } : { output, error };
-}
-
-interface BatchEnd {
-  readonly count: number;
-  readonly failed: number;
-  /** Failed proposals whose result is no longer kept. */
-  readonly expired: number;
-  /** The first failure of another kind. */
-  readonly refusal: string | undefined;
-  /** The error that ended the batch early. */
-  readonly stop: RaftctlError | undefined;
-}
-
-/** The error for a batch of which a part was applied. A plain retry would apply that part again. */
-function batchError({ count, failed, expired, refusal, stop }: BatchEnd, requestId: string): RaftctlError | undefined {
-  const lost = `the results of ${expired} of ${failed + count} proposals are no longer kept`;
-  const facts = [...(stop?.facts ?? []), ...(refusal === undefined ? [] : [refusal]), ...(expired === 0 ? [] : [lost])];
-  if (stop !== undefined) {
-    const message = `the batch stopped after ${counted(count, 'applied proposal')}: ${stop.message}`;
-    const again = `add or remove no line, and send the batch again with --request-id ${shellWord(requestId)}`;
-    // A corrected first line would begin a new session. Another corrected line may be skipped as already sent.
-    const refused = refusal === undefined ? '' : '; leave refused lines unchanged, and correct them in another batch';
-    const hint = `fix the cause, ${again}${refused}`;
-    const changed = stop.changed === 'unknown' ? 'unknown' : 'yes';
-    return new RaftctlError(changed === 'unknown' ? stop.code : 'E_PARTIAL', message, { facts, changed, hint });
-  }
-  if (refusal !== undefined) {
-    const message = `${failed - expired} of ${failed + count} proposals were refused`;
-    return new RaftctlError('E_PARTIAL', message, { facts, changed: 'yes' });
-  }
-  const hint = 'in a repeated batch, they were sent before: a new request id would apply them twice';
-  return expired === 0 ? undefined : new RaftctlError('E_SESSION_EXPIRED', lost, { hint, changed: 'unknown' });
-}
-
-/** `count` proposals were applied, from `firstIndex` on. `duplicates` of them had been applied by an earlier run. */
-type ProposalCounts = Record<'count' | 'duplicates' | 'firstIndex' | 'failed', number>;
-
-function proposalOutput(last: ProposeResponse, requestId: string, counts: ProposalCounts): Output {
-  const { index, term } = last;
-  const { count, duplicates, firstIndex } = counts;
-  const encoded = last.result.length === 0 ? undefined : encodeBytes(last.result);
-  const result = { result: encoded?.data ?? null, resultEncoding: encoded?.dataEncoding ?? null };
-  const duplicate = duplicates === count;
-  const position = count > 1 ? `${count} proposals, index ${firstIndex}..${index}` : `index ${index}`;
-  const some = duplicates > 0 ? ` (${duplicates} of them applied before)` : '';
-  const text = `${position} term ${term}${duplicate ? APPLIED_BEFORE : some}`;
-  return { data: { index, term, requestId, ...result, duplicate, ...counts }, text, names: [`entry/${index}`] };
 }

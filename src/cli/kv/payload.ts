@@ -1,10 +1,11 @@
 import { isUtf8 } from 'node:buffer';
+import { stat } from 'node:fs/promises';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { strayFacts } from '../../base/pasted-text.js';
 import { formatBytes } from '../../base/words.js';
 import type { BatchItem, CommandKind } from '../../client/index.js';
 import { binaryFormatOf, wrongFormat } from '../../input/formats.js';
-import { inputChunks, inputName, readInputFile } from '../../input/read-input.js';
+import { inputChunks, inputName, readInputFile, STANDARD_INPUT } from '../../input/read-input.js';
 import { decodeText, isJson } from '../files/read-file.js';
 
 /** No node accepts a larger message. */
@@ -21,7 +22,7 @@ export async function readPayload(argument: string): Promise<Uint8Array> {
  * Reads JSON Lines from a file or stdin, and skips empty lines.
  * @throws RaftctlError E_USAGE with the line number, or E_TOO_LARGE
  */
-export async function* readJsonLines(file: string): AsyncGenerator<string> {
+export async function* readJsonLines(file: string): AsyncGenerator<{ text: string; number: number }> {
   const name = inputName(file);
   let number = 0;
   for await (const line of linesOf(inputChunks(file), name)) {
@@ -34,7 +35,7 @@ export async function* readJsonLines(file: string): AsyncGenerator<string> {
       const hint = 'each line must be one whole JSON value; jq -c writes that form';
       throw new RaftctlError('E_USAGE', `line ${number} of ${name} is not JSON`, { facts: strayFacts(text), hint });
     }
-    yield text;
+    yield { text, number };
   }
 }
 
@@ -89,5 +90,25 @@ const noOpKind: CommandKind.UNSPECIFIED = 0;
 const rawKind: CommandKind.RAW = 1;
 
 async function* batchItems(file: string): AsyncGenerator<BatchItem> {
-  for await (const line of readJsonLines(file)) yield { kind: rawKind, payload: Buffer.from(line) };
+  for await (const { text } of readJsonLines(file)) yield { kind: rawKind, payload: Buffer.from(text) };
+}
+
+/**
+ * Checks all lines of a batch before its first write, and returns the check of their size against the leader's limit.
+ * A pipe may have no end, so its lines are checked as they come.
+ * @throws RaftctlError as `readJsonLines`; the returned function throws E_TOO_LARGE
+ */
+export async function checkBatch(file: string): Promise<(bytesMax?: number) => void> {
+  const isFile = file !== STANDARD_INPUT && (await stat(file).catch(() => undefined))?.isFile();
+  let longest = { bytes: 0, number: 0 };
+  for await (const { text, number } of isFile ? readJsonLines(file) : []) {
+    const bytes = Buffer.byteLength(text);
+    if (bytes > longest.bytes) longest = { bytes, number };
+  }
+  return (bytesMax = Infinity) => {
+    if (longest.bytes <= bytesMax) return;
+    const message = `line ${longest.number} of ${file} has ${longest.bytes} bytes, the limit is ${bytesMax}`;
+    const hint = 'shorten the line, or start the nodes with a larger --proposal-size-max';
+    throw new RaftctlError('E_TOO_LARGE', message, { hint });
+  };
 }

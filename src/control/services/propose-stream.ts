@@ -124,7 +124,7 @@ class ProposeStream {
 
   #report(tag: number, outcome: ProposalResult | RaftctlError): void {
     if (outcome instanceof RaftctlError) {
-      if (outcome.retryable || outcome.changed === 'unknown') this.#retried ??= outcome;
+      if (outcome.retryable || outcome.code === 'E_OUTCOME_UNKNOWN') this.#retried ??= outcome;
       this.#outcomes.failed(tag, outcome);
     } else if (this.#unreadBytes + outcome.result.length > unreadBytesMax) {
       this.#outcomes.failed(tag, outcomeUnknown(`the result was dropped: ${unreadBytesMax} bytes are still unread`));
