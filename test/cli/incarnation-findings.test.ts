@@ -117,3 +117,12 @@ test('an empty node at the address of a member that its peers reach is not taken
     { id: 'unserved-here' },
   ]);
 });
+
+test('a node with the last copy of some entries is copied before it is replaced', () => {
+  const lost = { first: 187, last: 187, byOthers: true };
+  const { findings } = examined(saying(steady(), 3, { lost, leader: 0 }));
+  expect(findings.find(({ id }) => id === 'lost-entries')).toMatchObject({
+    what: 'only n3 has entry 187, which the cluster has lost: copy its data directory, then replace it',
+    next: [expect.stringContaining('raftctl offline copy --data-dir'), 'raftctl member replace 3 --with HOST:PORT'],
+  });
+});
