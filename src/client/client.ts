@@ -1,4 +1,5 @@
 import { RaftctlError } from '../base/errors.js';
+import { namesakeText } from '../base/peer-facts.js';
 import * as auth from '../gen/raftctl/v1/auth.js';
 import * as cluster from '../gen/raftctl/v1/cluster.js';
 import type * as history from '../gen/raftctl/v1/history.js';
@@ -23,7 +24,16 @@ import { KvClient, proposeOnce, type ReadConsistency, RegisterClient, read } fro
 import { moveLeadership, preferZone } from './leadership.js';
 import { type BatchItem, type BatchOutcome, proposeStream } from './propose-stream.js';
 import { RefusalMark } from './refusal-mark.js';
-import { backOff, callAny, callLeader, callNode, checkBeforeRead, readLeader, unary } from './routing/calls.js';
+import {
+  type Attempt,
+  backOff,
+  callAny,
+  callLeader,
+  callNode,
+  checkBeforeRead,
+  readLeader,
+  unary,
+} from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import { ClientContext, type UnansweredChange } from './routing/context.js';
 import type { KnownLeader, NearestNode } from './routing/directory.js';
@@ -204,7 +214,7 @@ export class Client {
 
   /** Makes a node give up the leadership and stop campaigning. Resolves when it has no calls in flight. */
   async drain(id: number): Promise<nodes.DrainResponse> {
-    const attempt = unary(nodes.NodeServiceService.drain, { nodeId: id });
+    const attempt = this.#onMember(unary(nodes.NodeServiceService.drain, { nodeId: id }));
     // A retry may override a later undrain. That is the safe side, because the caller is about to stop the node.
     const response = await callNode(this.#context, id, attempt, { idempotent: true, hint: `raftctl node drain ${id}` });
     this.#context.directory.learnHandOver(id, response.leader);
@@ -213,13 +223,13 @@ export class Client {
 
   /** Returns a drained node to service. */
   undrain(id: number): Promise<nodes.UndrainResponse> {
-    const attempt = unary(nodes.NodeServiceService.undrain, { nodeId: id });
+    const attempt = this.#onMember(unary(nodes.NodeServiceService.undrain, { nodeId: id }));
     return callNode(this.#context, id, attempt, { idempotent: false, hint: 'raftctl status' });
   }
 
   /** Pauses or resumes campaigning on a node. A leader transfers the leadership before it pauses. */
   async setElections(id: number, paused: boolean): Promise<nodes.SetElectionsResponse> {
-    const attempt = unary(nodes.NodeServiceService.setElections, { nodeId: id, paused });
+    const attempt = this.#onMember(unary(nodes.NodeServiceService.setElections, { nodeId: id, paused }));
     const response = await callNode(this.#context, id, attempt, { idempotent: false, hint: 'raftctl status' });
     this.#context.directory.learnHandOver(id, response.leader);
     return response;
@@ -320,6 +330,15 @@ export class Client {
   /** Closes all connections. Calls in flight fail. */
   close(): void {
     this.#context.close();
+  }
+
+  /** Refuses a node that only has the id of a member. The caller would believe that the member had changed. */
+  #onMember<Result>(attempt: Attempt<Result>): Attempt<Result> {
+    return async (node, deadlineMs, signal) => {
+      const status = await getStatus(node, deadlineMs, signal);
+      if (!this.#context.directory.isNamesake(status)) return attempt(node, deadlineMs, signal);
+      throw new RaftctlError('E_WRONG_NODE', namesakeText(status.id, node.address), { hint: 'raftctl doctor' });
+    };
   }
 }
 

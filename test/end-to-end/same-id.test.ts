@@ -74,6 +74,7 @@ test.each([
     const { exitCode, stdout, stderr } = await run(line);
     expect([exitCode, stdout + stderr], line).toEqual([0, expect.stringMatching(warning)]);
   }
+  if (place === 3) expect((await run('node drain 3')).stderr).toContain('E_WRONG_NODE');
   const file = join(cluster.folder, 'members.yaml');
   await run(`member export ${file}`);
   expect((await run(`member diff -f ${file}`, [...voters, place])).stderr).toContain('its data is gone');

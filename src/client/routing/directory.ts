@@ -95,6 +95,11 @@ export class Directory {
     return [...new Set([...this.endpoints, ...members])];
   }
 
+  /** Whether a node has the id of a listed member, but another data directory. */
+  isNamesake(status: NodeStatus): boolean {
+    return isNamesake(status, [...this.#listed.members.values()]);
+  }
+
   hasEndpoint(address: string): boolean {
     return this.endpoints.includes(address);
   }
@@ -243,7 +248,7 @@ export class Directory {
     this.#learnMembers(status);
     if (this.settings.discover) this.#learnAdvertised(status);
     // A removed learner may still run, while a new member has its id.
-    if (isNamesake(status, [...this.#listed.members.values()])) return true;
+    if (this.isNamesake(status)) return true;
     this.#addressOf.set(status.id, address);
     this.#instanceOf.set(status.id, status.instance);
     return true;
