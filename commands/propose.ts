@@ -28,11 +28,12 @@ export default class Propose extends ClusterCommand<typeof Propose> {
     const { batch, noop } = this.flags;
     const checkSize = batch === undefined ? undefined : await checkBatch(batch);
     const client = await this.session();
-    const leader = noop ? undefined : (await client.leader()).status;
-    checkSize?.(leader?.proposalBytesMax);
+    checkSize?.((await client.leader()).status.proposalBytesMax);
     if (this.verbose) this.progress(`request ${client.clientId}`);
     const { output, error } = await proposeAll(client, items);
-    if (leader?.stateMachine === 'kv') this.caution(noKeyChanged(items));
+    // The entry is applied, so a failure here must not fail the command.
+    const leader = noop ? undefined : await client.leader().catch(() => undefined);
+    if (leader?.status.stateMachine === 'kv') this.caution(noKeyChanged(items));
     this.fail(error);
     return output;
   }

@@ -95,13 +95,13 @@ async function* batchItems(file: string): AsyncGenerator<BatchItem> {
 
 /**
  * Checks all lines of a batch before its first write, and returns the check of their size against the leader's limit.
- * A pipe may have no end, so its lines are checked as they come.
+ * A pipe may have no end, so its lines are checked as they come, and the result is undefined.
  * @throws RaftctlError as `readJsonLines`; the returned function throws E_TOO_LARGE
  */
-export async function checkBatch(file: string): Promise<(bytesMax?: number) => void> {
-  const isFile = file !== STANDARD_INPUT && (await stat(file).catch(() => undefined))?.isFile();
+export async function checkBatch(file: string): Promise<((bytesMax?: number) => void) | undefined> {
+  if (file === STANDARD_INPUT || !(await stat(file).catch(() => undefined))?.isFile()) return undefined;
   let longest = { bytes: 0, number: 0 };
-  for await (const { text, number } of isFile ? readJsonLines(file) : []) {
+  for await (const { text, number } of readJsonLines(file)) {
     const bytes = Buffer.byteLength(text);
     if (bytes > longest.bytes) longest = { bytes, number };
   }

@@ -51,8 +51,9 @@ async function proposeBatch(client: Client, items: Exclude<Proposals, BatchItem>
 class Tally {
   /** Applied proposals. */
   count = 0;
-  /** Those of them that an earlier run has applied, and those of these whose results are no longer kept. */
+  /** Proposals that an earlier run has applied. */
   duplicates = 0;
+  /** Duplicates whose results are no longer kept. */
   forgotten = 0;
   failed = 0;
   /** Failed proposals whose result is no longer kept. */
@@ -118,8 +119,7 @@ function batchError({ count, failed, expired, refusal, stop }: Tally, requestId:
     const message = `${failed - expired} of ${failed + count} proposals were refused`;
     return new RaftctlError('E_PARTIAL', message, { facts, changed: 'yes' });
   }
-  const hint =
-    'send the lines that an earlier run has refused in another batch; a new request id would apply all again';
+  const hint = 'in a repeated batch, a new request id would apply them twice; correct refused lines in another batch';
   return expired === 0 ? undefined : new RaftctlError('E_SESSION_EXPIRED', lost, { hint, changed: 'unknown' });
 }
 
