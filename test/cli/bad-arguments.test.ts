@@ -29,7 +29,7 @@ beforeEach(() => {
 });
 afterEach(() => vi.unstubAllEnvs());
 
-describe('bad input 46: flags', () => {
+describe('bad input: flags', () => {
   test.each([
     ['a slip of the pen', KvGet, ['key', '--consistancy', 'local'], 'did you mean --consistency?'],
     ['a short flag that only resembles --key', Status, ['--yes'], 'hint: raftctl some command --help'],
@@ -63,7 +63,7 @@ describe('bad input 46: flags', () => {
   });
 });
 
-describe('bad input 47: numbers', () => {
+describe('bad input: numbers', () => {
   const badNumbers = [
     '1e9',
     ' 5',
@@ -134,7 +134,7 @@ describe('bad input 47: numbers', () => {
   );
 });
 
-describe('bad input 49: terminals of any width', () => {
+describe('bad input: terminals of any width', () => {
   const heads = ['ID', 'NAME', 'ADDRESS'];
   const rows = [['1', 'n1', '10.0.0.1:7400']];
 
@@ -145,7 +145,7 @@ describe('bad input 49: terminals of any width', () => {
   });
 });
 
-describe('bad input 52: endpoints', () => {
+describe('bad input: endpoints', () => {
   test.each([
     ['none', [], 'no endpoints'],
     ['an empty one', ['-e', ''], '"" is not an address'],
@@ -234,7 +234,7 @@ describe('bad input 52: endpoints', () => {
   });
 });
 
-describe('bad input 54: destructive commands need confirmation', () => {
+describe('bad input: destructive commands need confirmation', () => {
   test('an id must match exactly: 1 is not a prefix of 12', async () => {
     const nodes = await startTrio();
     const run = await runCommand(MemberRemove, 'member:remove', ['12', '-e', nodes[0].address, '--timeout', '2s']);
@@ -255,7 +255,7 @@ describe('bad input 54: destructive commands need confirmation', () => {
   });
 });
 
-describe('bad input 55: text from nodes cannot move the cursor', () => {
+describe('bad input: text from nodes cannot move the cursor', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
   const hostile = '\u001b[2J\u001b]0;owned\u0007n1\r\n\u202eevil\u009b31m';
   beforeEach(async () => {

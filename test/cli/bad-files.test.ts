@@ -60,7 +60,7 @@ const notFiles = [
   ['a file of 100 MB', () => path('100 MB'), /has more than/],
 ] as const;
 
-describe('bad input 48: values to store', () => {
+describe('bad input: values to store', () => {
   const put = (value: string) => runCommand(KvPut, 'kv:put', ['key', value, ...nobody]);
 
   test.each(notFiles)('%s', async (_, name, sentence) => {
@@ -79,7 +79,7 @@ describe('bad input 48: values to store', () => {
   });
 });
 
-describe('bad input 51: configuration', () => {
+describe('bad input: configuration', () => {
   const status = (config: string, ...argv: string[]) => {
     vi.stubEnv('RAFTCTL_CONFIG', config);
     return runCommand(Status, 'status', ['--context', 'lab', '--timeout', '500ms', ...argv]);
@@ -140,7 +140,7 @@ describe('bad input 51: configuration', () => {
   });
 });
 
-describe('bad input 53: certificates, keys and tokens', () => {
+describe('bad input: certificates, keys and tokens', () => {
   const [day, now] = [86_400_000, Date.now()];
   const times = { notBefore: new Date(now - day), notAfter: new Date(now + day) };
   const authority = CertificateAuthority.create({ name: 'a', ...times });
@@ -207,7 +207,7 @@ describe('bad input 53: certificates, keys and tokens', () => {
   });
 });
 
-describe('bad input 58: files of plans and backups', () => {
+describe('bad input: files of plans and backups', () => {
   const readers = [
     ['member apply', MemberApply, (name: string) => [name, ...nobody]],
     ['member diff', MemberDiff, (name: string) => ['-f', name, ...nobody]],

@@ -44,7 +44,7 @@ class Stranger {
   }
 }
 
-describe('bad input 60: responses of a server', () => {
+describe('bad input: responses of a server', () => {
   let stranger: Stranger;
   let client: Client;
   beforeEach(async () => {
@@ -111,7 +111,7 @@ describe('bad input 60: responses of a server', () => {
   });
 });
 
-describe('bad input 60: addresses that a node reports', () => {
+describe('bad input: addresses that a node reports', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
   let client: Client;
   beforeEach(async () => {
@@ -159,7 +159,7 @@ describe('bad input 60: addresses that a node reports', () => {
   });
 });
 
-test('bad input 60: an endless log is read only up to a limit', async () => {
+test('bad input: an endless log is read only up to a limit', async () => {
   const server = new Server();
   const entry = ListEntriesResponse.fromPartial({ entry: { index: 1, term: 1, data: Buffer.alloc(1024 * 1024) } });
   let sent = 0;

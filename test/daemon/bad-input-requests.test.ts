@@ -19,7 +19,7 @@ import { allMethods } from '../fuzz/protos.js';
 import { RunningNode } from '../fuzz/running-node.js';
 import { WireClient } from '../fuzz/wire-client.js';
 
-/** Bad requests, numbered as in docs/internals/bad-input.md. All share one node, which must survive them. */
+/** Bad requests. All share one node, which must survive them. */
 let node: RunningNode;
 let client: Client;
 let wire: WireClient;
@@ -64,171 +64,151 @@ const cas = (expect: object | undefined) =>
 
 describe('bad input, what is in the messages', () => {
   test.each<[string, object, object, RegExp]>([
-    ['17: an empty key', put, PutRequest.fromPartial({ value: '1' }), /^E_USAGE key: the key is empty/],
+    ['an empty key', put, PutRequest.fromPartial({ value: '1' }), /^E_USAGE key: the key is empty/],
+    ['a key of a byte too many', put, PutRequest.fromPartial({ key: 'x'.repeat(1025), value: '1' }), /^E_USAGE key:/],
     [
-      '17: a key of a byte too many',
-      put,
-      PutRequest.fromPartial({ key: 'x'.repeat(1025), value: '1' }),
-      /^E_USAGE key:/,
-    ],
-    [
-      '17: a key of three megabytes',
+      'a key of three megabytes',
       put,
       PutRequest.fromPartial({ key: 'x'.repeat(3 << 20), value: '1' }),
       /^E_USAGE key:/,
     ],
-    ['18: an empty value', put, PutRequest.fromPartial({ key: 'a' }), /^taken/],
+    ['an empty value', put, PutRequest.fromPartial({ key: 'a' }), /^taken/],
     [
-      '18: a value over the limit',
+      'a value over the limit',
       put,
       PutRequest.fromPartial({ key: 'a', value: `"${'x'.repeat(3 << 20)}"` }),
       /^E_TOO_LARGE/,
     ],
+    ['a value of brackets in brackets', put, PutRequest.fromPartial({ key: 'a', value: '['.repeat(5000) }), /^taken/],
     [
-      '18: a value of brackets in brackets',
-      put,
-      PutRequest.fromPartial({ key: 'a', value: '['.repeat(5000) }),
-      /^taken/,
-    ],
-    [
-      '19: node 0',
+      'node 0',
       LeaderServiceService.transferLeader,
       { target: 0, maxLag: undefined },
       /^E_REFUSED there is no other voter/,
     ],
     [
-      '19: an unknown node',
+      'an unknown node',
       LeaderServiceService.transferLeader,
       { target: 2 ** 53 - 1, maxLag: undefined },
       /^E_NOT_FOUND/,
     ],
-    ['20: the hash of index 0', ClusterServiceService.getStateHash, { index: 0 }, /^E_USAGE index/],
+    ['the hash of index 0', ClusterServiceService.getStateHash, { index: 0 }, /^E_USAGE index/],
     [
-      '20: a range that ends before it begins',
+      'a range that ends before it begins',
       LogServiceService.listEntries,
       ListEntriesRequest.fromPartial({ from: 9, to: 3 }),
       /^E_USAGE to/,
     ],
     [
-      '20: a range behind the last entry',
+      'a range behind the last entry',
       LogServiceService.listEntries,
       ListEntriesRequest.fromPartial({ from: 2 ** 53 - 1 }),
       /^taken/,
     ],
     [
-      '21: an invalid cluster id',
+      'an invalid cluster id',
       ClusterServiceService.bootstrap,
       { spec: { clusterId: 'c1', name: '', members: [], voters: [], learners: [] }, nodeId: 1 },
       /^E_USAGE spec.cluster_id/,
     ],
-    ['30: a change of nothing', MemberServiceService.changeMembers, members({}), /^E_USAGE voters/],
-    ['30: no voters', MemberServiceService.changeMembers, members({ voters: { ids: [] } }), /^E_USAGE voters/],
-    ['30: a voter twice', MemberServiceService.changeMembers, members({ voters: { ids: [1, 1] } }), /^E_USAGE voters/],
+    ['a change of nothing', MemberServiceService.changeMembers, members({}), /^E_USAGE voters/],
+    ['no voters', MemberServiceService.changeMembers, members({ voters: { ids: [] } }), /^E_USAGE voters/],
+    ['a voter twice', MemberServiceService.changeMembers, members({ voters: { ids: [1, 1] } }), /^E_USAGE voters/],
     [
-      '30: a voter that is a learner',
+      'a voter that is a learner',
       MemberServiceService.changeMembers,
       members({ voters: { ids: [1] }, learners: { ids: [1] } }),
       /^E_USAGE voters/,
     ],
     [
-      '30: a stranger',
+      'a stranger',
       MemberServiceService.changeMembers,
       members({ voters: { ids: [1, 9] } }),
       /^E_(USAGE|NOT_FOUND|REFUSED).*9/,
     ],
-    ['30: node 0', MemberServiceService.changeMembers, members({ voters: { ids: [0] } }), /^E_USAGE/],
+    ['node 0', MemberServiceService.changeMembers, members({ voters: { ids: [0] } }), /^E_USAGE/],
     [
-      '30: a thousand nodes',
+      'a thousand nodes',
       MemberServiceService.changeMembers,
       members({ voters: { ids: Array.from({ length: 1000 }, (_, at) => at + 1) } }),
       /^E_/,
     ],
+    ['the removal of the last voter', MemberServiceService.changeMembers, members({ learners: { ids: [1] } }), /^E_/],
+    ['no address', MemberServiceService.changeMembers, peer(2, ''), /^E_USAGE peers.address/],
+    ['an address without a port', MemberServiceService.changeMembers, peer(2, 'localhost'), /^E_USAGE peers.address/],
+    ['every address', MemberServiceService.changeMembers, peer(2, '0.0.0.0:7400'), /^E_USAGE peers.address/],
+    ['port 0', MemberServiceService.changeMembers, peer(2, 'a:0'), /^E_USAGE peers.address/],
+    ['a port that there is not', MemberServiceService.changeMembers, peer(2, 'a:70000'), /^E_USAGE peers.address/],
     [
-      '30: the removal of the last voter',
-      MemberServiceService.changeMembers,
-      members({ learners: { ids: [1] } }),
-      /^E_/,
-    ],
-    ['31: no address', MemberServiceService.changeMembers, peer(2, ''), /^E_USAGE peers.address/],
-    [
-      '31: an address without a port',
-      MemberServiceService.changeMembers,
-      peer(2, 'localhost'),
-      /^E_USAGE peers.address/,
-    ],
-    ['31: every address', MemberServiceService.changeMembers, peer(2, '0.0.0.0:7400'), /^E_USAGE peers.address/],
-    ['31: port 0', MemberServiceService.changeMembers, peer(2, 'a:0'), /^E_USAGE peers.address/],
-    ['31: a port that there is not', MemberServiceService.changeMembers, peer(2, 'a:70000'), /^E_USAGE peers.address/],
-    [
-      '31: an address with a password',
+      'an address with a password',
       MemberServiceService.changeMembers,
       peer(2, 'http://user:pass@a:1'),
       /^E_USAGE peers.address/,
     ],
     [
-      '31: an address of two kilobytes',
+      'an address of two kilobytes',
       MemberServiceService.changeMembers,
       peer(2, `${'a'.repeat(2000)}:1`),
       /^E_USAGE peers.address/,
     ],
-    ['31: the path of a socket', MemberServiceService.changeMembers, peer(2, 'unix:/tmp/x'), /^E_USAGE peers.address/],
+    ['the path of a socket', MemberServiceService.changeMembers, peer(2, 'unix:/tmp/x'), /^E_USAGE peers.address/],
     [
-      '31: a name that orders a terminal about',
+      'a name that orders a terminal about',
       MemberServiceService.updateMember,
       UpdateMemberRequest.fromPartial({ id: 1, name: '\u001b[2J' }),
       /^E_USAGE name/,
     ],
     [
-      '33: a snapshot that is to keep more entries than there are',
+      'a snapshot that is to keep more entries than there are',
       SnapshotServiceService.triggerSnapshot,
       { keepEntries: 2 ** 53 - 1 },
       /^taken/,
     ],
-    ['34: an invalid condition', compareAndSet, cas(undefined), /^E_USAGE expect/],
+    ['an invalid condition', compareAndSet, cas(undefined), /^E_USAGE expect/],
     [
-      '34: a condition on a version that no write had',
+      'a condition on a version that no write had',
       compareAndSet,
       cas({ condition: { $case: 'version', value: 2 ** 53 - 1 } }),
       /^taken/,
     ],
     [
-      '34: a condition that nothing is there, and is false',
+      'a condition that nothing is there, and is false',
       compareAndSet,
       cas({ condition: { $case: 'absent', value: false } }),
       /^E_USAGE expect.absent/,
     ],
-    ['36: a page of more than there may be', list, ListRequest.fromPartial({ limit: 2 ** 32 - 1 }), /^taken/],
-    ['36: an invalid cursor', list, ListRequest.fromPartial({ after: 'x'.repeat(2000) }), /^E_USAGE after/],
+    ['a page of more than there may be', list, ListRequest.fromPartial({ limit: 2 ** 32 - 1 }), /^taken/],
+    ['an invalid cursor', list, ListRequest.fromPartial({ after: 'x'.repeat(2000) }), /^E_USAGE after/],
     [
-      '37: the history from a change that is still to come',
+      'the history from a change that is still to come',
       HistoryServiceService.listEvents,
       { since: 2 ** 53 - 1, types: [], limit: 0 },
       /^(taken|E_USAGE)/,
     ],
     [
-      '38: a session of nobody',
+      'a session of nobody',
       put,
       PutRequest.fromPartial({ key: 'a', value: '1', session: { clientId: '', sequence: 1, lowestPending: 1 } }),
       /^E_USAGE session.client_id/,
     ],
     [
-      '38: a sequence of 0',
+      'a sequence of 0',
       put,
       PutRequest.fromPartial({ key: 'a', value: '1', session: { clientId: 'c', sequence: 0, lowestPending: 0 } }),
       /^E_USAGE session.sequence/,
     ],
     [
-      '38: a session that waits for what it has not asked',
+      'a session that waits for what it has not asked',
       put,
       PutRequest.fromPartial({ key: 'a', value: '1', session: { clientId: 'c', sequence: 1, lowestPending: 2 } }),
       /^E_USAGE session.lowest_pending/,
     ],
-  ])('bad input %s', async (_, method, request, wanted) => {
+  ])('%s', async (_, method, request, wanted) => {
     expect(await outcome(method, request)).toMatch(wanted);
   });
 
   test.each(['\0', '\u202e', '__proto__', 'constructor', '/a', '..', 'x'.repeat(1024)])(
-    'bad input 17: the key %j is one like any other',
+    'the key %j is one like any other',
     async (key) => {
       expect(await outcome(put, PutRequest.fromPartial({ key, value: '"here"' }))).toBe('taken');
       expect(await node.get(key)).toBe('"here"');
@@ -236,25 +216,25 @@ describe('bad input, what is in the messages', () => {
     },
   );
 
-  test('bad input 18: a value is kept to the byte', async () => {
+  test('a value is kept to the byte', async () => {
     const value = ` { "a" : [1.0, "\\u00e9é\u{1f600}"] } `;
     expect(await outcome(put, PutRequest.fromPartial({ key: 'exact', value }))).toBe('taken');
     expect(await node.get('exact')).toBe(value);
   });
 
   test.each<[string, Buffer]>([
-    ['15: bytes of no kind', Buffer.from('ff'.repeat(30), 'hex')],
-    ['15: a number that does not end', Buffer.from(`08${'ff'.repeat(20)}`, 'hex')],
-    ['15: ten thousand nested unknown groups', Buffer.alloc(10_000, (15 << 3) | 3)],
-    ['15: a length beyond the end', Buffer.from('0a7f61', 'hex')],
-    ['17: a key that is no UTF-8', Buffer.from('0a01ff12023131', 'hex')],
-    ['19: an id of 2^64 - 1', Buffer.from('1a0b10ffffffffffffffffff01', 'hex')],
-  ])('bad input %s: no request is made of it', async (_, message) => {
+    ['bytes of no kind', Buffer.from('ff'.repeat(30), 'hex')],
+    ['a number that does not end', Buffer.from(`08${'ff'.repeat(20)}`, 'hex')],
+    ['ten thousand nested unknown groups', Buffer.alloc(10_000, (15 << 3) | 3)],
+    ['a length beyond the end', Buffer.from('0a7f61', 'hex')],
+    ['a key that is no UTF-8', Buffer.from('0a01ff12023131', 'hex')],
+    ['an id of 2^64 - 1', Buffer.from('1a0b10ffffffffffffffffff01', 'hex')],
+  ])('%s: no request is made of it', async (_, message) => {
     const end = await wire.call({ path: put.path, messages: [message], timeoutMs: 20_000 });
     expect([end.detail?.code, end.hung]).toEqual(['E_USAGE', false]);
   });
 
-  test('bad input 15: mistyped, unknown and endlessly repeated fields do no harm', async () => {
+  test('mistyped, unknown and endlessly repeated fields do no harm', async () => {
     const value = new BinaryWriter().uint32((2 << 3) | 2).string('bad-input-15');
     const wrong = value
       .uint32(1 << 3)
@@ -281,7 +261,7 @@ describe('bad input, what is in the messages', () => {
     expect([many.detail?.code, many.hung]).toEqual(['E_USAGE', false]);
   });
 
-  test('bad input 16: each method accepts an empty request or names the missing field', async () => {
+  test('each method accepts an empty request or names the missing field', async () => {
     const lines: string[] = [];
     for (const { path, descriptor } of allMethods()) {
       const isStream = descriptor.methodKind === 'server_streaming';
@@ -296,7 +276,7 @@ describe('bad input, what is in the messages', () => {
     await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot('bad-input-nothing.txt');
   });
 
-  test('bad input 36: no page is larger than the largest, whatever is asked for', async () => {
+  test('no page is larger than the largest, whatever is asked for', async () => {
     for (let at = 0; at < 3; at++) {
       await outcome(put, PutRequest.fromPartial({ key: `page${at}`, value: JSON.stringify('x'.repeat(600_000)) }));
     }

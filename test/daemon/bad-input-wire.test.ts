@@ -9,7 +9,7 @@ import { KvServiceService, PutRequest } from '../../src/gen/raftctl/v1/kv.js';
 import { RunningNode } from '../fuzz/running-node.js';
 import { framed, WireClient, type WireEnd } from '../fuzz/wire-client.js';
 
-/** Bad HTTP/2 and framing, numbered as in docs/internals/bad-input.md. All share one node, which must survive them. */
+/** Bad HTTP/2 and framing. All share one node, which must survive them. */
 let node: RunningNode;
 beforeAll(async () => {
   node = await RunningNode.start();
@@ -58,10 +58,10 @@ async function greeted(): Promise<Socket> {
 
 describe('bad input, what is around the messages', () => {
   test.each([
-    ['4: PINGs', () => frame(6, 0, 0, Buffer.alloc(8))],
-    ['4: SETTINGS', () => frame(4, 0, 0)],
-    ['7: CONTINUATIONs', (at: number) => frame(at === 0 ? 1 : 9, 0, 1, Buffer.alloc(1000))],
-  ])('bad input %s without end and without reading: the connection is dropped', async (_, next) => {
+    ['PINGs', () => frame(6, 0, 0, Buffer.alloc(8))],
+    ['SETTINGS', () => frame(4, 0, 0)],
+    ['CONTINUATIONs', (at: number) => frame(at === 0 ? 1 : 9, 0, 1, Buffer.alloc(1000))],
+  ])('%s without end and without reading: the connection is dropped', async (_, next) => {
     const socket = await greeted();
     const closed = new Promise((resolve) => socket.once('close', resolve));
     for (let at = 0; at < 20_000 && !socket.destroyed; at++) socket.write(next(at));
@@ -70,7 +70,7 @@ describe('bad input, what is around the messages', () => {
     await node.expectServing();
   });
 
-  test('bad input 4: a silent connection is pinged, and closed if it stays idle', () => {
+  test('a silent connection is pinged, and closed if it stays idle', () => {
     expect(serverOptions).toMatchObject({
       'grpc.keepalive_time_ms': 30_000,
       'grpc.keepalive_timeout_ms': 120_000,
@@ -79,28 +79,28 @@ describe('bad input, what is around the messages', () => {
   });
 
   test.each([
-    ['7: metadata of 20 KB', { 'x-large': 'x'.repeat(20_000) }, status.RESOURCE_EXHAUSTED],
-    ['43: a hundred pairs of metadata', pairs(100), status.RESOURCE_EXHAUSTED],
-    ['7: metadata of 70 KB', { 'x-large': 'x'.repeat(70_000) }, undefined],
-    ['7: metadata of 200 KB', { 'x-large': 'x'.repeat(200_000) }, undefined],
-    ['43: a thousand pairs of metadata', pairs(1000), undefined],
-  ])('bad input %s: the call is refused or reset', async (_, headers, code) => {
+    ['metadata of 20 KB', { 'x-large': 'x'.repeat(20_000) }, status.RESOURCE_EXHAUSTED],
+    ['a hundred pairs of metadata', pairs(100), status.RESOURCE_EXHAUSTED],
+    ['metadata of 70 KB', { 'x-large': 'x'.repeat(70_000) }, undefined],
+    ['metadata of 200 KB', { 'x-large': 'x'.repeat(200_000) }, undefined],
+    ['a thousand pairs of metadata', pairs(1000), undefined],
+  ])('%s: the call is refused or reset', async (_, headers, code) => {
     const end = await call({ path: getStatus, messages: [Buffer.alloc(0)], headers, timeoutMs: 20_000 });
     expect([end.grpcStatus, end.answerBytes, end.hung]).toEqual([code, 0, false]);
   });
 
   test.each([
-    ['10: GET', { ':method': 'GET' }],
-    ['10: a body of another kind', { 'content-type': 'text/html' }],
-  ])('bad input %s has no answer', async (_, headers) => {
+    ['GET', { ':method': 'GET' }],
+    ['a body of another kind', { 'content-type': 'text/html' }],
+  ])('%s has no answer', async (_, headers) => {
     const end = await call({ path: getStatus, headers, timeoutMs: 20_000 });
     expect([end.grpcStatus === status.OK, end.answerBytes, end.hung]).toEqual([false, 0, false]);
   });
 
   test.each([
-    ['11: a time that is none', { 'grpc-timeout': 'zzz' }, status.INTERNAL],
-    ['11: a time of no length', { 'grpc-timeout': '0m' }, status.DEADLINE_EXCEEDED],
-  ])('bad input %s ends the call', async (_, headers, code) => {
+    ['a time that is none', { 'grpc-timeout': 'zzz' }, status.INTERNAL],
+    ['a time of no length', { 'grpc-timeout': '0m' }, status.DEADLINE_EXCEEDED],
+  ])('%s ends the call', async (_, headers, code) => {
     const end = await call({ path: getStatus, neverEnds: true, headers, timeoutMs: 20_000 });
     expect([end.grpcStatus, end.hung]).toEqual([code, false]);
   });
@@ -112,27 +112,27 @@ describe('bad input, what is around the messages', () => {
     return prefixed;
   };
   test.each([
-    ['13: a message of two gigabytes', lie(2 ** 31), {}, status.RESOURCE_EXHAUSTED],
-    ['13: a message that is longer than its call', lie(full.length + 1), {}, undefined],
-    ['13: two messages where there is one', Buffer.concat([framed(full), framed(full)]), {}, undefined],
+    ['a message of two gigabytes', lie(2 ** 31), {}, status.RESOURCE_EXHAUSTED],
+    ['a message that is longer than its call', lie(full.length + 1), {}, undefined],
+    ['two messages where there is one', Buffer.concat([framed(full), framed(full)]), {}, undefined],
     [
-      '13: two million fields',
+      'two million fields',
       framed(Buffer.concat([full, Buffer.alloc(4e6, '7800', 'hex')])),
       {},
       status.INVALID_ARGUMENT,
     ],
-    ['10: GET with a message', framed(full), { ':method': 'GET' }, undefined],
-    ['10: PUT with a message', framed(full), { ':method': 'PUT' }, undefined],
-    ['14: a compressed flag without an encoding', framed(full, true), {}, undefined],
-    ['14: a compression that is not known', framed(full, true), { 'grpc-encoding': 'br' }, status.UNIMPLEMENTED],
-    ['14: bytes that do not unpack', framed(full, true), { 'grpc-encoding': 'gzip' }, status.UNIMPLEMENTED],
+    ['GET with a message', framed(full), { ':method': 'GET' }, undefined],
+    ['PUT with a message', framed(full), { ':method': 'PUT' }, undefined],
+    ['a compressed flag without an encoding', framed(full, true), {}, undefined],
+    ['a compression that is not known', framed(full, true), { 'grpc-encoding': 'br' }, status.UNIMPLEMENTED],
+    ['bytes that do not unpack', framed(full, true), { 'grpc-encoding': 'gzip' }, status.UNIMPLEMENTED],
     [
-      '14: a gigabyte in a megabyte',
+      'a gigabyte in a megabyte',
       framed(gzipSync(Buffer.alloc(64 * 1024 * 1024)), true),
       { 'grpc-encoding': 'gzip' },
       status.UNIMPLEMENTED,
     ],
-  ])('bad input %s changes nothing and ends', async (_, raw, headers, code) => {
+  ])('%s changes nothing and ends', async (_, raw, headers, code) => {
     const end = await call({ path: put, raw, headers, timeoutMs: 20_000 });
     expect(end.hung).toBe(false);
     if (code !== undefined) expect(end.grpcStatus).toBe(code);
@@ -140,7 +140,7 @@ describe('bad input, what is around the messages', () => {
     expect(kept).toBeUndefined();
   });
 
-  test('bad input 43: a name of metadata with upper case, and a line break in a value, end the connection or the call', async () => {
+  test('a name of metadata with upper case, and a line break in a value, end the connection or the call', async () => {
     for (const [name, value] of [
       ['X-Upper', 'x'],
       ['x-break', 'a\r\nb: c'],

@@ -14,7 +14,7 @@ const shell = (script: string) => runShell(script, folder.path);
 const deadEndpoint = '-e 127.0.0.1:1 --timeout 1s';
 const noStack = /\n {4}at |E_INTERNAL|Error:/;
 
-describe('bad input 48: standard input', () => {
+describe('bad input: standard input', () => {
   test.each([
     ['that is closed', `raftctl kv put key - ${deadEndpoint} <&-`, 2],
     ['that is a directory', `raftctl kv put key - ${deadEndpoint} </`, 2],
@@ -43,7 +43,7 @@ describe('bad input 48: standard input', () => {
   });
 });
 
-describe('bad input 49: standard output and signals', () => {
+describe('bad input: standard output and signals', () => {
   test('a broken pipe, and stdout or stderr that is closed or full', async () => {
     const runs = await Promise.all([
       shell('set -o pipefail; raftctl help options | head -1'),
@@ -117,7 +117,7 @@ describe('Ctrl-C before the response', () => {
   });
 });
 
-describe('bad input 50: a machine in a bad state', () => {
+describe('bad input: a machine in a bad state', () => {
   test.each([
     ['no home', `env -u HOME -u XDG_CONFIG_HOME '${process.execPath}' '${binary}' status ${deadEndpoint}`, 3],
     ['a home that is not there', `HOME=/nowhere XDG_CONFIG_HOME=/nowhere raftctl status ${deadEndpoint}`, 3],
@@ -159,7 +159,7 @@ describe('bad input 50: a machine in a bad state', () => {
   });
 });
 
-describe('bad input 57: an invalid data directory', () => {
+describe('bad input: an invalid data directory', () => {
   test('is refused, but a path with spaces, newlines and emoji is accepted', async () => {
     writeFileSync(join(folder.path, 'a-file'), '');
     const started = (dataDir: string) => {

@@ -93,6 +93,7 @@ describe('a leader with check-quorum', () => {
     expect(network.node(1).raft.term).toBe(1);
   });
 
+  // raft-rs: test_switching_check_quorum
   test('can switch it on and off while it leads', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -104,6 +105,7 @@ describe('a leader with check-quorum', () => {
     expect(network.node(1).raft.role).toBe('follower');
   });
 
+  // raft-rs: test_leader_stepdown_when_quorum_lost
   test('stops applying unpersisted entries when it steps down', () => {
     const network = Network.ofVoters(3, checkQuorum);
     network.campaign(1);
@@ -118,6 +120,7 @@ describe('a leader with check-quorum', () => {
 });
 
 describe('the lease that followers keep', () => {
+  // raft-rs: test_leader_superseding_with_check_quorum
   test('a leader is superseded only when its lease has run out', () => {
     const network = led();
     // 3 does not hear from 1 any more, but 2 has just done so: 3 is not answered.
@@ -148,6 +151,7 @@ describe('the lease that followers keep', () => {
     }
   });
 
+  // raft-rs: test_leader_election_with_check_quorum
   test('an election proceeds if there is no leader or its lease has expired', () => {
     const network = Network.ofVoters(3, checkQuorum);
     network.campaign(1);
@@ -162,6 +166,7 @@ describe('the lease that followers keep', () => {
     expect(network.node(1).raft.leaderId).toBe(3);
   });
 
+  // raft-rs: test_free_stuck_candidate_with_check_quorum
   test('a candidate stuck at a higher term is freed by the leader’s next message', () => {
     const network = led();
     network.isolate(3);
@@ -176,6 +181,7 @@ describe('the lease that followers keep', () => {
     expect(network.leader.raft.id).toBe(3);
   });
 
+  // raft-rs: test_non_promotable_voter_with_check_quorum
   test('a node that does not know of its promotion follows, and does not campaign', () => {
     const network = Network.ofVoters(2, checkQuorum);
     network.node(2).applyConfChange({ id: 0, changeType: 1, nodeId: 2, context: EMPTY });
@@ -186,6 +192,7 @@ describe('the lease that followers keep', () => {
     expect([network.leader.raft.id, network.node(2).raft.leaderId]).toEqual([1, 1]);
   });
 
+  // raft-rs: test_disruptive_follower
   test('without pre-vote, a disruptive follower deposes the leader', () => {
     const network = led();
     network.node(3).knobs.setRandomizedElectionTimeout(12);
@@ -200,6 +207,7 @@ describe('the lease that followers keep', () => {
     ]);
   });
 
+  // raft-rs: test_disruptive_follower_pre_vote
   test('with pre-vote it stays at its term, and the leader keeps leading', () => {
     const network = led({ preVote: true });
     network.node(3).knobs.setRandomizedElectionTimeout(12);
@@ -213,6 +221,7 @@ describe('the lease that followers keep', () => {
     ]);
   });
 
+  // raft-rs: test_prevote_with_check_quorum
   test('pre-votes are refused within the lease too, but a leaderless node grants them', () => {
     const network = led({ preVote: true });
     network.isolate(1);

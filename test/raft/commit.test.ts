@@ -20,6 +20,7 @@ function committedAfter(log: readonly number[], matches: readonly number[]): num
   return peer.node.raft.raftLog.committed;
 }
 
+// raft-rs: test_single_node_commit, test_commit
 describe('committing', () => {
   test.each([
     // Columns: the log before the leader's no-op; the last acknowledged index of each voter, the leader first.
@@ -37,6 +38,7 @@ describe('committing', () => {
     expect(committedAfter(log, matches)).toBe(committed);
   });
 
+  // raft-rs: test_cannot_commit_without_new_term_entry
   test('entries of an old term wait for one of the leader’s term', () => {
     const network = Network.ofVoters(5);
     network.campaign(1);
@@ -55,6 +57,7 @@ describe('committing', () => {
     expect(network.peer(5).commands).toEqual(['a', 'b', 'c']);
   });
 
+  // raft-rs: test_commit_without_new_term_entry
   test('and are committed along with it, without a proposal', () => {
     const network = Network.ofVoters(5);
     network.campaign(1);
@@ -65,6 +68,7 @@ describe('committing', () => {
     for (const id of [1, 2, 3, 4, 5]) expect(network.peer(id).commands).toEqual(['a']);
   });
 
+  // raft-rs: test_commit_after_remove_node
   test('a removed member stops counting once its removal is applied', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2] }));
     peer.node.campaign();
@@ -146,6 +150,7 @@ describe('commit indexes that travel on votes (raft-rs)', () => {
     return network;
   }
 
+  // raft-rs: test_advance_commit_index_by_direct_vote_request, test_advance_commit_index_by_prevote_request
   test.each([
     ['a request', false],
     ['a request of pre-vote', true],
@@ -167,6 +172,7 @@ describe('commit indexes that travel on votes (raft-rs)', () => {
     expect(network.peer(3).commands).toEqual(['x']);
   });
 
+  // raft-rs: test_advance_commit_index_by_direct_vote_response, test_advance_commit_index_by_prevote_response
   test.each([
     ['a rejection', false],
     ['a rejection of pre-vote', true],
@@ -221,6 +227,7 @@ describe('commit indexes that travel on votes (raft-rs)', () => {
     ]);
   });
 
+  // raft-rs: test_advance_commit_index_by_read_index_response
   test('the answer to a forwarded read tells the index as well', () => {
     const network = Network.ofVoters(3, { ...piggyback, skipBcastCommit: true });
     network.campaign(1);
@@ -239,6 +246,7 @@ describe('commit indexes that travel on votes (raft-rs)', () => {
 });
 
 describe('group commit (raft-rs)', () => {
+  // raft-rs: test_group_commit
   test.each([
     // acknowledged by 1, 2, …; their groups; index by majority, index by groups
     [[1], [1], 1, 1],
@@ -267,6 +275,7 @@ describe('group commit (raft-rs)', () => {
     expect(raft.tracker.maximalCommittedIndex()).toBe(byMajority);
   });
 
+  // raft-rs: test_group_commit_consistent
   test.each([
     ['two groups have it', [2, 2, 1], [1, 2, 1], true],
     ['only one group has it', [2, 2, 1], [1, 1, 2], false],

@@ -11,6 +11,7 @@ describe.each([
   ['with pre-vote', true],
 ])('%s', (_, preVote) => {
   // A node that is not in the network is one that never answers.
+  // raft-rs: test_leader_election, test_leader_election_pre_vote
   test.each([
     ['all three live', 3, 3, 'leader', 1],
     ['two of three live', 3, 2, 'leader', 1],
@@ -35,6 +36,7 @@ describe.each([
     expect(network.leader.raft.id).toBe(2);
   });
 
+  // raft-rs: test_leader_cycle, test_leader_cycle_pre_vote
   test('each node in turn is elected and replaces the previous leader', () => {
     const network = Network.ofVoters(3, { preVote });
     for (const id of [1, 2, 3, 1, 2, 3]) {
@@ -45,6 +47,7 @@ describe.each([
     }
   });
 
+  // raft-rs: test_leader_election_overwrite_newer_logs, test_leader_election_overwrite_newer_logs_pre_vote
   test('a new leader overwrites newer entries that were never committed', () => {
     // Node 1 won term 1 and replicated its entry only to 2. Node 3 won term 2 with the votes of 4 and 5, and did not
     // replicate its entry.
@@ -62,6 +65,7 @@ describe.each([
     for (const peer of network.peers.values()) expect(logTerms(peer)).toEqual([1, 3]);
   });
 
+  // raft-rs: test_vote_from_any_state, test_prevote_from_any_state
   test.each<StateRole>(['follower', 'pre-candidate', 'candidate', 'leader'])(
     'a vote or a pre-vote may be given in any role: %s',
     (role) => {
@@ -86,6 +90,7 @@ describe.each([
 });
 
 describe('competing candidates', () => {
+  // raft-rs: test_dueling_candidates
   test('two candidates: the one that reached a majority leads, the other follows once it hears of a higher term', () => {
     const network = Network.ofVoters(3);
     network.cut(1, 3);
@@ -99,6 +104,7 @@ describe('competing candidates', () => {
     expect([1, 2, 3].map((id) => network.node(id).raft.raftLog.lastIndex())).toEqual([1, 1, 0]);
   });
 
+  // raft-rs: test_dueling_pre_candidates
   test('two pre-candidates: the loser disturbs no node', () => {
     const network = Network.ofVoters(3, { preVote: true });
     network.cut(1, 3);
@@ -112,6 +118,7 @@ describe('competing candidates', () => {
     expect(standing(network)).toEqual(['leader of 1', 'follower of 1', 'follower of 1']);
   });
 
+  // raft-rs: test_candidate_concede
   test('a candidate that hears from the leader of its term concedes, and accepts its entries', () => {
     const network = Network.ofVoters(3);
     network.isolate(1);
@@ -124,6 +131,7 @@ describe('competing candidates', () => {
     expect(network.peer(1).commands).toEqual(['force follower']);
   });
 
+  // raft-rs: test_candidate_reset_term_msg_heartbeat, test_candidate_reset_term_msg_append
   test.each([
     ['a heartbeat', MessageType.HEARTBEAT],
     ['an append', MessageType.APPEND],
@@ -143,6 +151,7 @@ describe('competing candidates', () => {
     ]);
   });
 
+  // raft-rs: test_prevote_with_split_vote
   test('a split vote with pre-vote has no winner, and the next attempt decides', () => {
     const network = Network.ofVoters(3, { preVote: true });
     network.campaign(1);
@@ -155,6 +164,7 @@ describe('competing candidates', () => {
     expect(standing(network).slice(1)).toEqual(['leader of 3', 'follower of 3']);
   });
 
+  // raft-rs: test_node_with_smaller_term_can_complete_election
   test('a node of a smaller term can still be elected if pre-vote is on', () => {
     const network = Network.ofVoters(3, { preVote: true });
     network.campaign(1);
@@ -190,6 +200,7 @@ describe('changing over to pre-vote', () => {
     return network;
   }
 
+  // raft-rs: test_prevote_migration_can_complete_election
   test('a pre-candidate that is ahead in term and behind in log still lets an election end', () => {
     const network = migrating();
     expect(network.node(3).raft.term).toBeGreaterThan(network.node(1).raft.term);
@@ -202,6 +213,7 @@ describe('changing over to pre-vote', () => {
     expect(network.leader.raft.term).toBeGreaterThan(5);
   });
 
+  // raft-rs: test_prevote_migration_with_free_stuck_pre_candidate
   test('a node stuck at a higher term rejoins after the leader steps down', () => {
     const network = migrating();
     network.campaign(3);
@@ -216,6 +228,7 @@ describe('changing over to pre-vote', () => {
 });
 
 describe('asking for a vote', () => {
+  // raft-rs: test_recv_msg_request_vote
   test.each([
     // role, index and term of the candidate's last entry, whom the voter has voted for, rejected
     ['follower', 0, 0, 0, true],
@@ -250,6 +263,7 @@ describe('asking for a vote', () => {
     ]);
   });
 
+  // raft-rs: test_all_server_stepdown
   test.each<StateRole>(['follower', 'pre-candidate', 'candidate', 'leader'])(
     'a %s that sees a higher term becomes a follower, and knows the leader only if it sent the message',
     (role) => {
@@ -268,6 +282,7 @@ describe('asking for a vote', () => {
   );
 });
 
+// raft-rs: test_election_with_priority_log
 describe('priority', () => {
   test.each([
     ['lower priority, longer log', 1, 2, [1, 1], [1], true],
@@ -300,6 +315,8 @@ describe('priority', () => {
     expect([network.leader.raft.id, network.leader.raft.term]).toEqual([2, 1]);
   });
 
+  // raft-rs: test_election_after_change_priority
+  // raft-rs, test_raw_node.rs: test_set_priority
   test('can be changed at any time, and is also read from the deprecated field', () => {
     const network = Network.ofVoters(3);
     for (const id of [1, 2, 3]) network.node(id).knobs.setPriority(id);

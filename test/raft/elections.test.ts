@@ -6,6 +6,7 @@ import { bytes, message, Network, Peer, storageWith, testConfig } from './networ
 const roles = (network: Network) => [...network.peers.values()].map(({ node }) => node.raft.role);
 
 describe('campaigning', () => {
+  // raft-rs: test_single_node_candidate
   test('a single voter leads once its own vote is durable', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1] }));
     peer.node.campaign();
@@ -31,6 +32,7 @@ describe('campaigning', () => {
     expect([raft.role, raft.electedBy]).toEqual(['follower', []]);
   });
 
+  // etcd/raft: TestLearnerCampaign
   test('learners, non-members and nodes with a snapshot to install do not campaign', () => {
     const learner = new Peer(testConfig(2), storageWith({ voters: [1], learners: [2] }));
     const stranger = new Peer(testConfig(3), storageWith({ voters: [1] }));
@@ -46,6 +48,8 @@ describe('campaigning', () => {
     }
   });
 
+  // raft-rs: test_conf_change_check_before_campaign
+  // etcd/raft: TestConfChangeV2CheckBeforeCampaign
   test('no node campaigns while a committed configuration change waits to be applied', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -63,6 +67,7 @@ describe('campaigning', () => {
     expect(network.leader.raft.id).toBe(2);
   });
 
+  // raft-rs: test_campaign_while_leader
   test('a leader does not campaign, and a removed candidate that wins does not lead', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -77,6 +82,7 @@ describe('campaigning', () => {
     expect(peer.node.raft.role).toBe('follower');
   });
 
+  // raft-rs: test_learner_respond_vote
   test('learners vote when asked: their knowledge of the configuration may be old', () => {
     const peer = new Peer(testConfig(2), storageWith({ voters: [1], learners: [2] }));
     peer.node.step(message(MessageType.REQUEST_VOTE, { from: 1, to: 2, term: 2, index: 11, logTerm: 1 }));
@@ -170,6 +176,7 @@ describe('pre-vote (thesis §9.6)', () => {
 describe('check-quorum (thesis §6.2)', () => {
   const checkQuorum = { checkQuorum: true };
 
+  // raft-rs: test_leader_stepdown_when_quorum_lost
   test('a leader that hears from no node steps down within two periods', () => {
     const network = Network.ofVoters(3, checkQuorum);
     network.campaign(1);
@@ -179,6 +186,7 @@ describe('check-quorum (thesis §6.2)', () => {
     expect(network.node(1).raft.term).toBe(1);
   });
 
+  // raft-rs: test_leader_stepdown_when_quorum_active
   test('a leader that hears from a majority stays', () => {
     const network = Network.ofVoters(3, checkQuorum);
     network.campaign(1);
@@ -212,6 +220,7 @@ describe('check-quorum (thesis §6.2)', () => {
     expect(network.leader.raft.term).toBeGreaterThanOrEqual(3);
   });
 
+  // raft-rs: test_add_node_check_quorum
   test('a new member counts as active, so adding it does not depose the leader', () => {
     const network = Network.ofVoters(1, checkQuorum);
     network.campaign(1);
@@ -281,6 +290,7 @@ describe('options of raft-rs', () => {
     expect(lagging.node.raft.raftLog.committed).toBe(2);
   });
 
+  // raft-rs: test_progress_committed_index
   test('commit indexes travel on answers, and never otherwise', () => {
     const quiet = Network.ofVoters(3);
     const telling = Network.ofVoters(3, { piggybackCommit: true });

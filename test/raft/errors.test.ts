@@ -12,6 +12,7 @@ import {
 
 describe('an error of the core', () => {
   // The wording is that of etcd/raft, which its transcripts print.
+  // raft-rs, errors.rs: test_error_equal, test_storage_error_equal
   test.each([
     [new ProposalDroppedError('why'), 'proposal-dropped', 'raft proposal dropped'],
     [new CompactedError(), 'compacted', 'requested index is unavailable due to compaction'],

@@ -18,9 +18,10 @@ const change = (changes: string, transition = AUTO) => ({
   context: EMPTY,
 });
 
-/** One test for each known defect of raft-rs. `docs/internals/scenarios.md` lists them. */
+/** One test for each known defect of raft-rs. */
 describe('defects of raft-rs', () => {
-  test('D1: a removed leader keeps committing and writing without a progress of its own', () => {
+  // In raft-rs, a removed leader fails at its next commit or write.
+  test('a removed leader keeps committing and writing without a progress of its own', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     const { node } = network.peer(1);
@@ -32,7 +33,8 @@ describe('defects of raft-rs', () => {
     for (const id of [2, 3]) expect(network.peer(id).commands).toEqual(['a', 'b']);
   });
 
-  test('D2: a node that is in no configuration does not campaign when told to', () => {
+  // In raft-rs, `campaign` goes ahead on a node that may not lead.
+  test('a node that is in no configuration does not campaign when told to', () => {
     for (const confState of [{}, { voters: [2, 3] }, { voters: [2], learners: [1] }]) {
       const peer = new Peer(testConfig(1), storageWith(confState));
       peer.node.campaign();
@@ -40,7 +42,8 @@ describe('defects of raft-rs', () => {
     }
   });
 
-  test('D3: the entry that leaves a joint configuration goes out at once', () => {
+  // In raft-rs, that entry waits for a heartbeat, or is never made.
+  test('the entry that leaves a joint configuration goes out at once', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.node(1).proposeConfChange(EMPTY, change('l3', IMPLICIT));
@@ -49,7 +52,7 @@ describe('defects of raft-rs', () => {
     for (const id of [1, 2]) expect(network.node(id).raft.tracker.conf.toString()).toBe('voters=(1 2) learners=(3)');
   });
 
-  test('D3: and the next leader does it if the first one lost its lead before it had applied the change', () => {
+  test('and the next leader does it if the first one lost its lead before it had applied the change', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.node(1).proposeConfChange(EMPTY, change('l4', IMPLICIT));
@@ -65,7 +68,8 @@ describe('defects of raft-rs', () => {
     expect(network.node(2).raft.tracker.conf.toString()).toBe('voters=(1 2 3) learners=(4)');
   });
 
-  test('D4: an up-to-date peer that was unreachable returns to replicate after one heartbeat', () => {
+  // In raft-rs, such a peer is probed until the next entry.
+  test('an up-to-date peer that was unreachable returns to replicate after one heartbeat', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);
     network.node(1).reportUnreachable(2);
@@ -75,7 +79,8 @@ describe('defects of raft-rs', () => {
     expect(network.node(1).raft.raftLog.lastIndex()).toBe(last);
   });
 
-  test('D5: a heartbeat response frees nothing of a full window', () => {
+  // In raft-rs, each heartbeat response frees a slot.
+  test('a heartbeat response frees nothing of a full window', () => {
     const network = Network.ofVoters(2, { maxInflightMsgs: 2 });
     network.campaign(1);
     network.ignore(MessageType.APPEND);
@@ -87,14 +92,16 @@ describe('defects of raft-rs', () => {
     expect(network.peer(2).commands).toEqual(['a', 'b', 'c']);
   });
 
-  test('D6: a member added to an empty log starts at the first entry', () => {
+  // In raft-rs, it starts at entry 0.
+  test('a member added to an empty log starts at the first entry', () => {
     const { node } = new Peer(testConfig(1), storageWith({ voters: [1] }));
     node.applyConfChange(change('v2'));
     expect(node.raft.raftLog.lastIndex()).toBe(0);
     expect(node.raft.tracker.get(2)?.nextIdx).toBe(1);
   });
 
-  test('D7: the context of a read does not decide which round a response belongs to', () => {
+  // In raft-rs, reads are told apart by the context of the caller.
+  test('the context of a read does not decide which round a response belongs to', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     for (const context of ['same', 'same']) network.node(1).readIndex(bytes(context));
@@ -114,7 +121,8 @@ describe('defects of raft-rs', () => {
     expect(network.node(1).raft.readOnly.pendingCount).toBe(1);
   });
 
-  test('D8: the table of a committed index draws one bar for each distinct index', () => {
+  // In raft-rs, the table misses a bar if indexes are equal; it is drawn as the transcripts of both projects show it.
+  test('the table of a committed index draws one bar for each distinct index', () => {
     const acked = new Map([
       [1, 5],
       [2, 5],
@@ -129,7 +137,8 @@ describe('defects of raft-rs', () => {
     ]);
   });
 
-  test('D9: a change is left automatically exactly if its transition says so', () => {
+  // In raft-rs, the documentation of `propose_conf_change` contradicts `auto_leave`.
+  test('a change is left automatically exactly if its transition says so', () => {
     for (const [transition, left] of [
       [AUTO, true],
       [IMPLICIT, true],
@@ -143,7 +152,8 @@ describe('defects of raft-rs', () => {
     }
   });
 
-  test('D10: a peer continues if it caught up by a different snapshot than the one sent', () => {
+  // In raft-rs, a follower leaves the snapshot state only at the index of the snapshot that was sent.
+  test('a peer continues if it caught up by a different snapshot than the one sent', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.isolate(3);
@@ -165,7 +175,8 @@ describe('defects of raft-rs', () => {
     expect([progress?.state, progress?.matched]).toEqual(['replicate', 4]);
   });
 
-  test('D11: the configured limit for applying unpersisted entries holds for every leader', () => {
+  // In raft-rs, `max_apply_unpersisted_log_limit` of the configuration has no effect.
+  test('the configured limit for applying unpersisted entries holds for every leader', () => {
     const network = Network.ofVoters(3, { maxApplyUnpersistedLogLimit: 7 });
     for (const id of [1, 2]) {
       network.campaign(id);
@@ -174,7 +185,8 @@ describe('defects of raft-rs', () => {
     expect(network.node(1).raft.raftLog.maxApplyUnpersistedLogLimit).toBe(0);
   });
 
-  test('D12: a change dropped by the quota does not block the next', () => {
+  // In raft-rs, the dropped change counts as pending.
+  test('a change dropped by the quota does not block the next', () => {
     const network = Network.ofVoters(3, { maxUncommittedSize: 4, maxSizePerMsg: 4 });
     network.campaign(1);
     network.isolate(1);
@@ -183,7 +195,8 @@ describe('defects of raft-rs', () => {
     expect(network.node(1).raft.hasPendingConf).toBe(false);
   });
 
-  test('D13: a leader has a lease only with an active quorum and no transfer', () => {
+  // In raft-rs, `in_lease` looks only at the role and the option.
+  test('a leader has a lease only with an active quorum and no transfer', () => {
     const network = Network.ofVoters(3, { checkQuorum: true });
     network.campaign(1);
     network.tick(1);
@@ -208,14 +221,16 @@ describe('defects of raft-rs', () => {
     expect(without.node(1).raft.inLease).toBe(false);
   });
 
-  test('D14: an unlimited maxApplyUnpersistedLogLimit does not overflow', () => {
+  // In raft-rs, `persisted + limit` overflows.
+  test('an unlimited maxApplyUnpersistedLogLimit does not overflow', () => {
     const network = Network.ofVoters(3, { maxApplyUnpersistedLogLimit: Number.MAX_SAFE_INTEGER });
     network.campaign(1);
     network.propose(1, 'x');
     for (const id of [1, 2, 3]) expect(network.peer(id).commands).toEqual(['x']);
   });
 
-  test('D15: a follower whose log ends at the compacted index needs no snapshot', () => {
+  // In raft-rs, `MemStorage` forgets the term before its first entry.
+  test('a follower whose log ends at the compacted index needs no snapshot', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.propose(1, 'a');
@@ -228,7 +243,8 @@ describe('defects of raft-rs', () => {
     expect(network.sent.some(({ msgType }) => msgType === MessageType.SNAPSHOT)).toBe(false);
   });
 
-  test('D16: a storage error before a campaign only prevents the campaign', () => {
+  // In raft-rs, the error ends the process.
+  test('a storage error before a campaign only prevents the campaign', () => {
     const storage = storageWith({ voters: [1, 2] }, [1, 1]);
     storage.setHardState({ term: 1, vote: 0, commit: 2 });
     const whole = storage.entries;
@@ -243,7 +259,8 @@ describe('defects of raft-rs', () => {
     expect(node.raft.role).toBe('candidate');
   });
 
-  test('D17: misuse throws a typed error and leaves the node unchanged', () => {
+  // In raft-rs, misuse of `ready` and `advance` ends the process.
+  test('misuse throws a typed error and leaves the node unchanged', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2] }));
     peer.node.step(message(MessageType.APPEND, { from: 2, to: 1, term: 1, entries: [entry(1, 1)] }));
     const ready = peer.node.ready();
@@ -256,7 +273,8 @@ describe('defects of raft-rs', () => {
     expect(peer.node.raft.raftLog.persisted).toBe(1);
   });
 
-  test('D18: the same inputs and the same seed make the same outputs, in ascending order of the peers', () => {
+  // In raft-rs, peers are walked in the order of a hash map, and randomness is global.
+  test('the same inputs and the same seed make the same outputs, in ascending order of the peers', () => {
     const play = () => {
       const config = defaultConfig(1, seededRandom(7), silentLogger);
       const node = new RawNode(config, MemStorage.withConfState({ voters: [9, 1, 5, 3], learners: [7, 2] }));

@@ -26,6 +26,8 @@ const propose = (peer: Peer, count = 1) => {
 const lengths = (appends: readonly Message[]) => appends.map(({ entries }) => entries.length);
 
 describe('a stream of appends', () => {
+  // raft-rs: test_send_append_for_progress_replicate
+  // raft-rs, test_raft_flow_control.rs: test_msg_app_flow_control_full
   test('sends without waiting, as many as the window holds', () => {
     const { peer, appends } = leading({ maxInflightMsgs: 3 });
     propose(peer, 5);
@@ -33,6 +35,7 @@ describe('a stream of appends', () => {
     expect(peer.node.raft.tracker.get(2)?.ins.full()).toBe(true);
   });
 
+  // raft-rs, test_raft_flow_control.rs: test_msg_app_flow_control_move_forward
   test('an acknowledgement frees all earlier appends, and the rest is sent', () => {
     const { peer, appends } = leading({ maxInflightMsgs: 3 });
     propose(peer, 5);
@@ -44,6 +47,7 @@ describe('a stream of appends', () => {
     expect(appends()).toEqual([]);
   });
 
+  // raft-rs, test_raft_flow_control.rs: test_msg_app_flow_control_recv_heartbeat
   test('with a full window, each heartbeat response triggers one empty append to detect losses', () => {
     const { peer, appends } = leading({ maxInflightMsgs: 2 });
     propose(peer, 4);
@@ -99,6 +103,7 @@ describe('a stream of appends', () => {
 });
 
 describe('a peer that is probed', () => {
+  // raft-rs: test_handle_heartbeat_resp
   test('gets one append with entries until it answers anything', () => {
     const { peer, appends } = leading();
     peer.node.reportUnreachable(2);
@@ -108,6 +113,7 @@ describe('a peer that is probed', () => {
     expect(lengths(appends())).toEqual([3]);
   });
 
+  // raft-rs: test_handle_heartbeat_resp
   test('returns to replicate after one empty append if it is up to date', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);
@@ -144,6 +150,7 @@ describe('sending the commit index', () => {
     ]);
   });
 
+  // raft-rs, test_raw_node.rs: test_skip_bcast_commit
   test('skipBcastCommit: it waits for the next append or heartbeat, unless a configuration change is pending', () => {
     const network = Network.ofVoters(3, { skipBcastCommit: true });
     network.campaign(1);
@@ -158,6 +165,7 @@ describe('sending the commit index', () => {
     expect([...network.node(2).raft.tracker.conf.learners]).toEqual([4]);
   });
 
+  // raft-rs: test_bcast_beat
   test('a heartbeat caps it at the peer’s matched index', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -184,6 +192,7 @@ describe('options of raft-rs', () => {
     expect(more).toEqual([]);
   });
 
+  // raft-rs, test_raft_flow_control.rs: test_msg_app_flow_control_with_freeing_resources, test_disable_progress
   test('adjustMaxInflightMsgs: a smaller window drops nothing, and size 0 disables the peer', () => {
     const { peer, appends } = leading({ maxInflightMsgs: 4 });
     propose(peer, 3);

@@ -7,6 +7,8 @@ import { bytes, message, Network, Peer, storageWith, testConfig } from './networ
 const change = (changes: string) => ({ transition: 0, changes: parseConfChange(changes), context: EMPTY });
 
 describe('a learner', () => {
+  // raft-rs: test_learner_election_timeout
+  // etcd/raft: TestLearnerCampaign
   test('never campaigns, however long it hears nothing', () => {
     const network = Network.of({ voters: [1], learners: [2] });
     network.tick(2, 100);
@@ -14,6 +16,7 @@ describe('a learner', () => {
     expect(network.sent).toEqual([]);
   });
 
+  // raft-rs: test_learner_log_replication
   test('gets the log as the others do, and is not needed for a commit', () => {
     const network = Network.of({ voters: [1], learners: [2] });
     network.campaign(1);
@@ -26,6 +29,7 @@ describe('a learner', () => {
     expect(network.node(1).raft.tracker.get(2)?.matched).toBe(2);
   });
 
+  // raft-rs: test_learner_promotion
   test('can campaign and lead after its promotion', () => {
     const network = Network.of({ voters: [1], learners: [2] });
     network.campaign(1);
@@ -37,6 +41,7 @@ describe('a learner', () => {
     expect(network.node(1).raft.role).toBe('follower');
   });
 
+  // raft-rs: test_learner_receive_snapshot
   test('gets a snapshot if the entries that it needs are compacted', () => {
     const network = Network.of({ voters: [1], learners: [2] });
     network.isolate(2);
@@ -50,6 +55,7 @@ describe('a learner', () => {
     expect(network.peer(2).commands).toEqual(['d']);
   });
 
+  // raft-rs: test_restore_with_learner, test_restore_learner
   test('can become a learner by a snapshot, and stays one', () => {
     const peer = new Peer(testConfig(3), storageWith({ voters: [1, 2], learners: [3] }));
     const confState = { ...emptyConfState(), voters: [1, 2], learners: [3] };
@@ -65,6 +71,7 @@ describe('a learner', () => {
     expect(peer.node.raft.promotable).toBe(false);
   });
 
+  // raft-rs: test_restore_learner_promotion
   test('may be made a voter by a snapshot', () => {
     const peer = new Peer(testConfig(3), storageWith({ voters: [1, 2], learners: [3] }));
     const confState = { ...emptyConfState(), voters: [1, 2, 3] };
@@ -75,7 +82,9 @@ describe('a learner', () => {
   });
 });
 
+// raft-rs: test_add_node, test_add_learner
 describe('the members of a node', () => {
+  // raft-rs: test_promotable
   test.each([
     ['itself alone', { voters: [1] }, true],
     ['itself and others', { voters: [1, 2, 3] }, true],
@@ -87,6 +96,7 @@ describe('the members of a node', () => {
     expect(new Peer(testConfig(1), storageWith(confState)).node.raft.promotable).toBe(promotable);
   });
 
+  // raft-rs: test_raft_nodes
   test.each([
     ['in whatever order storage gives them', [3, 1, 2], [1, 2, 3]],
     ['one', [1], [1]],
@@ -108,6 +118,7 @@ describe('the members of a node', () => {
     expect(node.raft.tracker.conf.toString()).toBe(configuration);
   });
 
+  // raft-rs: test_remove_node, test_remove_learner
   test('remove a voter, a learner, and not the last voter', () => {
     const { node } = new Peer(testConfig(1), storageWith({ voters: [1, 2], learners: [3] }));
     expect(node.applyConfChange(change('r2')).voters).toEqual([1]);
@@ -116,6 +127,7 @@ describe('the members of a node', () => {
     expect(node.raft.tracker.conf.toString()).toBe('voters=(1)');
   });
 
+  // raft-rs: test_remove_node_itself
   test('a node that applies its own removal still knows the others, and does not lead again', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);

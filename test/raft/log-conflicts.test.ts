@@ -31,6 +31,7 @@ function elect(network: Network): void {
   expect(node.raft.role).toBe('leader');
 }
 
+// raft-rs: test_fast_log_rejection
 describe('finding the point at which two logs diverge', () => {
   // Each side skips a whole term at a time, so a few rounds suffice for logs of any length.
   test.each([
@@ -115,6 +116,7 @@ describe('finding the point at which two logs diverge', () => {
     expect(logTerms(network.peer(2))).toEqual(logTerms(network.peer(1)));
   });
 
+  // raft-rs: test_fast_log_rejection
   test('the follower names its last entry without a later term, and the leader searches from there', () => {
     const peer = new Peer(
       testConfig(2),
@@ -164,6 +166,7 @@ describe('messages out of order', () => {
     expect([progress?.matched, progress?.nextIdx, progress?.state]).toEqual([matched, nextIdx, 'replicate']);
   });
 
+  // raft-rs: test_log_replication_with_reordered_message
   test('late acknowledgements neither lower the matched index nor cause a resend', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);
@@ -188,6 +191,7 @@ describe('messages out of order', () => {
     }
   });
 
+  // raft-rs: test_old_messages
   test('an append from an old leader changes nothing', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -218,6 +222,7 @@ describe('messages out of order', () => {
   });
 });
 
+// raft-rs: test_handle_msg_append
 describe('a follower that receives an append', () => {
   test.each([
     // index, term before; entries; commit; last index then, committed then, rejected
@@ -259,6 +264,7 @@ describe('a follower that receives an append', () => {
     }
   });
 
+  // raft-rs: test_handle_heartbeat
   test.each([
     ['raises', 3, 3],
     ['does not lower', 1, 2],

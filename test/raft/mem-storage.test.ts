@@ -39,6 +39,7 @@ describe('MemStorage', () => {
     expect(() => MemStorage.withConfState({ nodes: [1] } as object)).toThrow('not as { nodes }');
   });
 
+  // raft-rs, storage.rs: test_storage_term, test_storage_first_index
   test('the term before the first entry stays known when the rest is compacted', () => {
     const store = storage();
     expect([store.firstIndex(), store.lastIndex()]).toEqual([3, 5]);
@@ -49,6 +50,7 @@ describe('MemStorage', () => {
     expect([store.firstIndex(), store.lastIndex(), store.term(5)]).toEqual([6, 5, 5]);
   });
 
+  // raft-rs, storage.rs: test_storage_entries
   test('entries are given within a range and a size', () => {
     const store = storage();
     expect(store.entries(3, 6, NO_LIMIT, sync).map(({ index }) => index)).toEqual([3, 4, 5]);
@@ -57,6 +59,7 @@ describe('MemStorage', () => {
     expect(() => store.entries(3, 7, NO_LIMIT, sync)).toThrow(UnavailableError);
   });
 
+  // raft-rs, storage.rs: test_storage_last_index, test_storage_append
   test('append truncates, skips compacted entries, and refuses a gap', () => {
     const store = storage();
     store.append([entry(4, 9)]);
@@ -68,6 +71,8 @@ describe('MemStorage', () => {
     expect(store.lastIndex()).toBe(3);
   });
 
+  // raft-rs, raft_log.rs: test_compaction
+  // raft-rs, storage.rs: test_storage_compact
   test('compaction goes forward only, and not after the end', () => {
     const store = storage();
     store.compact(1);
@@ -75,6 +80,7 @@ describe('MemStorage', () => {
     expect(() => store.compact(6)).toThrow(FatalRaftError);
   });
 
+  // raft-rs, storage.rs: test_storage_create_snapshot, test_storage_apply_snapshot
   test('a snapshot is made of what was applied, and replaces the log elsewhere', () => {
     const store = storage();
     const snapshot = store.createSnapshot(4, confState, bytes('state'));

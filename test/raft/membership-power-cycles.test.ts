@@ -55,6 +55,8 @@ function elect(network: Network, ...ids: number[]): void {
 }
 
 describe('changing the members', () => {
+  // raft-rs 0.5: api::checks_for_voter_demotion, three_peers_add_voter, three_peers_add_learner,
+  // three_peers_remove_voter, three_peers_replace_voter::stable, three_peers_to_five_with_learner::stable
   test.each([
     ['a voter comes', { voters: [1, 2, 3, 4] }, 'voters=(1 2 3 4)', [1, 2, 3, 4]],
     ['a learner comes', { voters: [1, 2, 3], learners: [4] }, 'voters=(1 2 3) learners=(4)', [1, 2, 3, 4]],
@@ -76,6 +78,7 @@ describe('changing the members', () => {
     for (const id of members) expect(network.peer(id).commands).toEqual(['still at work']);
   });
 
+  // raft-rs 0.5: three_peers_remove_learner
   test('a learner is removed', () => {
     const network = group();
     changeMembers(network, { voters: [1, 2, 3], learners: [4] });
@@ -83,6 +86,7 @@ describe('changing the members', () => {
     for (const id of [1, 2, 3]) expect(configuration(network, id)).toBe('voters=(1 2 3)');
   });
 
+  // raft-rs 0.5: three_peers_remove_leader::stable
   test('the leader is removed, and the others elect a new one', () => {
     const network = group([], { stepDownOnRemoval: true });
     changeMembers(network, { voters: [2, 3] });
@@ -92,6 +96,7 @@ describe('changing the members', () => {
     expect(configuration(network, 3)).toBe('voters=(2 3)');
   });
 
+  // raft-rs 0.5: three_peers_remove_leader::leader_fails_and_recovers
   test('the leader is removed, and crashes before it can announce the commit', () => {
     const network = group([], { stepDownOnRemoval: true });
     network.peer(1).onConfChange = () => network.isolate(1);
@@ -110,6 +115,7 @@ describe('changing the members', () => {
     for (const id of [2, 3]) expect(configuration(network, id)).toBe('voters=(2 3)');
   });
 
+  // raft-rs 0.5: three_peers_to_five_with_learner::minority_old_followers_halt_at_start
   test('a minority of the old voters is down from the start, and catches up later', () => {
     const network = group([4, 5, 6]);
     network.isolate(3);
@@ -123,6 +129,7 @@ describe('changing the members', () => {
 });
 
 describe('refused changes', () => {
+  // raft-rs 0.5: api::finalize_before_begin_fails_gracefully
   test('leaving a configuration that is not joint: proposing is refused, applying throws, and nothing changes', () => {
     const network = group();
     const { node } = network.peer(1);
@@ -134,6 +141,7 @@ describe('refused changes', () => {
     expect(configuration(network, 1)).toBe('voters=(1 2 3)');
   });
 
+  // raft-rs 0.5: api::checks_for_overlapping_membership
   test('to be voter and learner at once', () => {
     const { node } = group().peer(1);
     expect(() => node.proposeMembershipChange({ voters: [1, 2], learners: [2] })).toThrow(
@@ -141,6 +149,7 @@ describe('refused changes', () => {
     );
   });
 
+  // raft-rs 0.5: intermingled_config_changes::begin_then_add_node
   test('adding a member while joint, which succeeds afterwards', () => {
     const network = halfWay();
     network.addStranger(5);
@@ -156,6 +165,7 @@ describe('refused changes', () => {
 });
 
 describe('power fails while joint', () => {
+  // raft-rs 0.5: three_peers_replace_voter::leader_power_cycles_no_compaction
   test.each([
     ['the leader', [1]],
     ['a follower that stays', [3]],
@@ -177,6 +187,8 @@ describe('power fails while joint', () => {
     }
   });
 
+  // raft-rs 0.5: three_peers_replace_voter::leader_power_cycles_no_compaction,
+  // three_peers_replace_voter::leader_power_cycles_compacted_log
   test.each([
     ['its log is whole', false],
     ['its log is compacted up to there', true],
@@ -214,6 +226,9 @@ describe('power fails while joint', () => {
 });
 
 describe('nodes are lost while joint', () => {
+  // raft-rs 0.5: three_peers_replace_voter::pending_delete_fails_after_begin,
+  // three_peers_replace_voter::pending_create_with_quorum_fails_after_begin,
+  // three_peers_replace_voter::pending_create_and_destroy_both_fail
   test.each([
     ['the one that goes', [2]],
     ['the one that comes', [4]],
@@ -231,6 +246,7 @@ describe('nodes are lost while joint', () => {
     for (const id of [1, 3, 4]) expect(configuration(network, id)).toBe('voters=(1 3 4)');
   });
 
+  // raft-rs 0.5: three_peers_replace_voter::old_quorum_fails, three_peers_replace_voter::new_quorum_fails
   test.each([
     ['the old half', [2, 3]],
     ['the new half', [3, 4]],
@@ -272,6 +288,7 @@ describe('nodes are lost while joint', () => {
 });
 
 describe('the log is compacted while joint', () => {
+  // raft-rs 0.5: compaction::begin_compact_then_finalize
   test('a lagging node gets the joint configuration by snapshot, and the leave by log', () => {
     const network = group();
     network.isolate(3);
@@ -291,6 +308,7 @@ describe('the log is compacted while joint', () => {
     expect(configuration(network, 3)).toBe('voters=(1 3 4)');
   });
 
+  // raft-rs 0.5: compaction::begin_compact_then_finalize
   test('auto-leave also works after a snapshot', () => {
     const network = group();
     network.peer(1).onConfChange = () => network.isolate(1);

@@ -136,6 +136,7 @@ describe('one change after the other', () => {
 });
 
 describe('joint configurations (thesis §4.3)', () => {
+  // raft-rs, test_raw_node.rs: test_raw_node_joint_auto_leave
   test('are left automatically with auto-leave', () => {
     for (const transition of [AUTO, IMPLICIT]) {
       const network = group();
@@ -235,6 +236,7 @@ describe('a leader that leaves', () => {
 });
 
 describe('proposeMembershipChange', () => {
+  // raft-rs 0.5: api::can_transition
   test('makes all changes needed to reach the target members', () => {
     const network = group();
     const proposed = network.node(1).proposeMembershipChange({ voters: [1, 3], learners: [4, 5, 6] });

@@ -61,6 +61,7 @@ test('without a limit nothing is copied', async () => {
   await fc.assert(fc.property(fc.array(anEntry), (entries) => limitSize(entries, NO_LIMIT) === entries));
 });
 
+// raft-rs, raw_node.rs: test_is_local_msg
 test('message types are classified as local or as responses', () => {
   const types = Object.values(MessageType).filter((type) => typeof type === 'number') as MessageType[];
   expect(types.filter(isLocalMessage).map((type) => MessageType[type])).toEqual([

@@ -29,6 +29,7 @@ function progressOf(peer: Peer, id = 2) {
 const spans = (appends: readonly Message[]) => appends.map(({ index, entries }) => [index, entries.length]);
 
 describe('the leader’s own progress', () => {
+  // raft-rs: test_progress_leader
   test('follows its persisted index, entry by entry', () => {
     const { peer } = leading();
     expect([progressOf(peer, 1).state, progressOf(peer, 1).matched]).toEqual(['replicate', 0]);
@@ -47,6 +48,7 @@ describe('the leader’s own progress', () => {
 });
 
 describe('the commit indexes of the peers (raft-rs)', () => {
+  // raft-rs: test_progress_committed_index
   test('come from their responses, and never decrease', () => {
     const network = Network.ofVoters(3, { piggybackCommit: true });
     network.campaign(1);
@@ -64,6 +66,7 @@ describe('the commit indexes of the peers (raft-rs)', () => {
 });
 
 describe('a peer that is probed', () => {
+  // raft-rs: test_progress_resume_by_heartbeat_resp, test_progress_paused, test_send_append_for_progress_probe
   test('gets one append with entries, and the next only after a heartbeat response', () => {
     const { peer, appends } = leading();
     expect(spans(appends())).toEqual([[0, 1]]);
@@ -77,6 +80,7 @@ describe('a peer that is probed', () => {
     expect(progressOf(peer).isPaused()).toBe(true);
   });
 
+  // raft-rs: test_send_append_for_progress_probe
   test('heartbeats continue meanwhile', () => {
     const { peer, appends } = leading();
     appends();
@@ -95,6 +99,7 @@ describe('a peer that is probed', () => {
     expect(appends().flatMap(({ entries }) => entries.map(({ index }) => index))).toEqual([2, 3]);
   });
 
+  // raft-rs: test_msg_append_response_wait_reset
   test('each peer resumes on its own response', () => {
     const network = Network.ofVoters(3);
     network.ignore(MessageType.APPEND_RESPONSE);
@@ -134,6 +139,7 @@ describe('a peer that is probed', () => {
 });
 
 describe('a peer in state replicate', () => {
+  // raft-rs: test_leader_increase_next
   test.each([
     ['replicate', 3],
     ['probe', 2],
@@ -147,6 +153,7 @@ describe('a peer in state replicate', () => {
     expect([progressOf(peer).state, progressOf(peer).nextIdx]).toEqual([state, next]);
   });
 
+  // raft-rs: test_recv_msg_unreachable
   test('goes back to probing when it is reported unreachable', () => {
     const { peer, appends } = leading();
     appends();
@@ -161,6 +168,7 @@ describe('a peer in state replicate', () => {
     expect([progressOf(peer).state, progressOf(peer).nextIdx]).toEqual(['probe', 2]);
   });
 
+  // raft-rs: test_progress_flow_control
   test('messages are filled up to their limit, and as many go as the window holds', () => {
     const { peer, appends } = leading([], { maxInflightMsgs: 3, maxSizePerMsg: 2048 });
     appends();
@@ -178,6 +186,7 @@ describe('a peer in state replicate', () => {
     expect(spans(appends().filter(({ entries }) => entries.length > 0))).toEqual([[9, 2]]);
   });
 
+  // raft-rs: test_leader_append_response
   test.each([
     // The log is 1, 2 and a no-op of term 3, which is being probed for at index 2.
     ['an answer to a message of an earlier term', { index: 0 }, 0, 3, 0],
@@ -211,6 +220,7 @@ describe('appends that are joined before they leave (raft-rs)', () => {
     expect(spans(appends())).toEqual([[1, 2]]);
   });
 
+  // raft-rs: test_batch_msg_append
   test('an append that does not continue the previous one is sent separately', () => {
     const { peer, appends } = leading([], { batchAppend: true });
     appends();
@@ -233,6 +243,7 @@ describe('appends that are joined before they leave (raft-rs)', () => {
 });
 
 describe('windows', () => {
+  // raft-rs, test_raft_flow_control.rs: test_msg_app_flow_control_with_freeing_resources
   test('idle windows free their memory on request', () => {
     const { peer, appends } = leading();
     appends();

@@ -29,6 +29,7 @@ function leaderAlone(settings: Partial<Config> = {}): Peer {
 }
 
 describe('a proposal', () => {
+  // raft-rs: test_proposal
   test.each([
     ['three of three live', 3, 3, true],
     ['two of three live', 3, 2, true],
@@ -45,6 +46,7 @@ describe('a proposal', () => {
     for (const { commands } of network.peers.values()) expect(commands).toEqual(works ? ['somedata'] : []);
   });
 
+  // raft-rs: test_log_replication, test_proposal_by_proxy
   test('is forwarded by any member, and keeps its sender', () => {
     for (const alive of [2, 3]) {
       const network = Network.ofVoters(3);
@@ -58,6 +60,7 @@ describe('a proposal', () => {
     }
   });
 
+  // raft-rs, test_raw_node.rs: test_disable_proposal_forwarding
   test('reaches the leader only if forwarding is on', () => {
     const on = Network.ofVoters(3);
     on.campaign(1);
@@ -118,6 +121,7 @@ describe('a proposal', () => {
 });
 
 describe('a proposed configuration change', () => {
+  // raft-rs: test_step_config
   test('is appended, and from then on one is pending', () => {
     const { node } = leaderAlone();
     node.proposeConfChange(EMPTY, change('v2'));
@@ -125,6 +129,7 @@ describe('a proposed configuration change', () => {
     expect(taken(node)).toEqual([EntryType.CONF_CHANGE_V2]);
   });
 
+  // raft-rs: test_step_ignore_config
   test('while one is pending the next becomes an empty entry, and the bound stays', () => {
     const { node } = leaderAlone();
     for (let times = 0; times < 2; times++) node.proposeConfChange(EMPTY, change('v2'));
@@ -148,6 +153,7 @@ describe('a proposed configuration change', () => {
     expect([node.raft.raftLog.lastIndex(), node.raft.pendingConfIndex]).toEqual([1, 0]);
   });
 
+  // raft-rs: test_new_leader_pending_config
   test('is not accepted until a new leader has applied its existing log', () => {
     for (const log of [[], [1, 1, 1]]) {
       const peer = new Peer(testConfig(1), storageWith({ voters: [1] }, log));
@@ -163,6 +169,7 @@ describe('a proposed configuration change', () => {
     }
   });
 
+  // raft-rs, test_raw_node.rs: test_raw_node_propose_add_duplicate_node, test_raw_node_propose_add_learner_node
   test('that adds an existing member again does no harm', () => {
     const peer = leaderAlone();
     const version1 = { id: 7, changeType: 0, nodeId: 1, context: bytes('where it is') };
@@ -183,6 +190,7 @@ describe('a proposed configuration change', () => {
     });
   });
 
+  // raft-rs, test_raw_node.rs: test_raw_node_propose_and_conf_change
   test.each([
     [
       'version 1',
@@ -237,6 +245,7 @@ describe('the quota of uncommitted bytes', () => {
     return peer;
   }
 
+  // raft-rs: test_uncommitted_entries_size_limit
   test('admits a first proposal of any size, then only empty ones until entries are applied', () => {
     const { node } = leaderOfTwo();
     node.propose(EMPTY, new Uint8Array(100));
@@ -246,6 +255,7 @@ describe('the quota of uncommitted bytes', () => {
     node.step(message(MessageType.APPEND_RESPONSE, { from: 2, to: 1, term: 1, index: 2 }));
   });
 
+  // raft-rs, test_raw_node.rs: test_bounded_uncommitted_entries_growth_with_partition
   test('a partition does not let the log grow without bound', () => {
     const peer = leaderOfTwo();
     let dropped = 0;
@@ -279,6 +289,7 @@ describe('the quota of uncommitted bytes', () => {
     expect(peer.node.raft.uncommittedSize).toBe(0);
   });
 
+  // raft-rs: test_uncommitted_entry_after_leader_election
   test('is neither charged nor released for entries of earlier leaders', () => {
     const storage = storageWith({ voters: [1, 2] });
     storage.append([1, 2, 3].map((index) => ({ ...newEntry(EntryType.NORMAL, eight, EMPTY), index, term: 1 })));
@@ -297,6 +308,7 @@ describe('the quota of uncommitted bytes', () => {
     expect(peer.node.raft.uncommittedSize).toBe(8);
   });
 
+  // raft-rs: test_uncommitted_state_advance_ready_from_last_term
   test('is not released by a late Ready from an earlier leadership', () => {
     const peer = leaderOfTwo();
     for (let count = 0; count < 2; count++) peer.node.propose(EMPTY, eight);

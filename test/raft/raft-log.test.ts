@@ -37,6 +37,7 @@ function persistAll(log: RaftLog): void {
 }
 
 describe('reading', () => {
+  // raft-rs, raft_log.rs: test_compaction_side_effects, test_term
   test('terms are known from the index before the first entry to the last, stable or not', () => {
     const log = logOf(entries(1, 1, 1, 2, 2, 3), 3);
     (log.store as MemStorage).compact(2);
@@ -52,6 +53,8 @@ describe('reading', () => {
     expect([log.firstIndex(), log.lastIndex(), log.lastTerm()]).toEqual([3, 5, 3]);
   });
 
+  // raft-rs, raft_log.rs: test_term_with_unstable_snapshot
+  // raft-rs, log_unstable.rs: test_maybe_first_index, test_restore
   test('a pending snapshot is where the log begins', () => {
     const log = logOf(entries(1, 1, 1), 2);
     log.restore(snapshotAt(10, 4));
@@ -60,6 +63,7 @@ describe('reading', () => {
     expect([1, 9, 10, 11].map((index) => log.term(index))).toEqual([undefined, undefined, 4, 4]);
   });
 
+  // raft-rs, raft_log.rs: test_slice
   test.each([
     [1, 4],
     [1, 8],
@@ -73,6 +77,7 @@ describe('reading', () => {
     expect(log.slice(low, high, NO_LIMIT, sync)).toEqual(all.slice(low - 1, high - 1));
   });
 
+  // raft-rs, raft_log.rs: test_slice
   test.each([0, 1, 2, 3, 5, 9])(
     'a slice holds as many entries as fit the bytes of %i of them, and one at least',
     (count) => {
@@ -83,6 +88,7 @@ describe('reading', () => {
     },
   );
 
+  // raft-rs, raft_log.rs: test_is_outofbounds
   test('a slice before the log is compacted, and one past its end is fatal', () => {
     const log = logOf(entries(1, 1, 1, 1), 3);
     (log.store as MemStorage).compact(2);
@@ -90,6 +96,7 @@ describe('reading', () => {
     expect(() => log.slice(3, 5, NO_LIMIT, sync)).toThrow(FatalRaftError);
   });
 
+  // raft-rs, raft_log.rs: test_scan
   test('a scan visits all pages, or stops early on request', () => {
     const all = entries(1, 1, 1, 1, 1, 1);
     const log = logOf(all, 2);
@@ -103,6 +110,7 @@ describe('reading', () => {
 });
 
 describe('comparing', () => {
+  // raft-rs, raft_log.rs: test_find_conflict
   test.each([
     [0, entries(1, 1, 2, 3), 3],
     [0, entries(1, 1, 2), 2],
@@ -128,6 +136,7 @@ describe('comparing', () => {
     expect(logOf(entries(1, 1, 2, 3, 4, 4, 5, 5, 5)).findConflictByTerm(index, term)).toEqual(point);
   });
 
+  // raft-rs, raft_log.rs: test_is_up_to_date
   test.each([
     [4, 3, true],
     [3, 3, true],
@@ -140,6 +149,7 @@ describe('comparing', () => {
 });
 
 describe('appending', () => {
+  // raft-rs, raft_log.rs: test_append
   test.each([
     [[], [1, 2]],
     [entries(3, 2), [1, 2, 2]],
@@ -151,6 +161,7 @@ describe('appending', () => {
     expect(Array.from({ length: log.lastIndex() }, (_, i) => log.term(i + 1))).toEqual(terms);
   });
 
+  // raft-rs, raft_log.rs: test_log_maybe_append
   test.each([
     ['another term before', 3, 2, 3, [], false, 1],
     ['nothing before', 4, 3, 3, [], false, 1],
@@ -166,6 +177,7 @@ describe('appending', () => {
     expect(log.committed).toBe(committed);
   });
 
+  // raft-rs, raft_log.rs: test_commit_to
   test('committed entries are never replaced, and missing entries are never committed', () => {
     const log = logOf(entries(1, 1, 2, 3));
     log.commitTo(2);
@@ -176,6 +188,8 @@ describe('appending', () => {
 });
 
 describe('handing out for apply', () => {
+  // raft-rs, raft_log.rs: test_has_next_ents_and_next_ents
+  // etcd/raft: TestAcceptApplying
   test('only committed entries, and unpersisted ones only up to the limit', () => {
     const log = logOf(entries(1, 1, 1, 1, 1, 1), 2);
     log.commitTo(4);
@@ -187,6 +201,7 @@ describe('handing out for apply', () => {
     expect(log.hasNextEntriesSince(4)).toBe(false);
   });
 
+  // etcd/raft: TestAcceptApplying
   test('nothing while a snapshot is pending or being written', () => {
     const log = logOf(entries(1, 1), 1);
     log.restore(snapshotAt(5, 2));
@@ -212,6 +227,7 @@ describe('persistence', () => {
     expect(log.persisted).toBe(1);
   });
 
+  // raft-rs, raft_log.rs: test_maybe_persist_with_snap
   test('ABA: a write is ignored if a later write will undo it, even if index and term match', () => {
     const log = logOf(entries(1, 1, 1), 1);
     persistAll(log);
@@ -236,6 +252,7 @@ describe('persistence', () => {
     expect(log.snapshot(11, 3)).toBeUndefined();
   });
 
+  // raft-rs, raft_log.rs: test_log_restore, test_maybe_persist_with_snap, test_restore_snap
   test('a snapshot replaces the log, and counts as persisted once reported', () => {
     const log = logOf(entries(1, 1, 1, 1), 3);
     log.commitTo(2);

@@ -16,6 +16,7 @@ function leader(): Peer {
 const append = (fields: object) => message(MessageType.APPEND, { from: 2, to: 1, term: 1, ...fields });
 
 describe('inputs', () => {
+  // raft-rs, test_raw_node.rs: test_raw_node_step
   test.each([
     MessageType.HUP,
     MessageType.BEAT,
@@ -26,6 +27,7 @@ describe('inputs', () => {
     expect(() => leader().node.step(message(msgType, { from: 2, term: 1 }))).toThrow('cannot step raft local message');
   });
 
+  // raft-rs, test_raw_node.rs: test_raw_node_step
   test('answers come from members only', () => {
     const stranger = message(MessageType.APPEND_RESPONSE, { from: 9, to: 1, term: 1 });
     expect(() => leader().node.step(stranger)).toThrow('cannot step as peer not found');
@@ -42,6 +44,7 @@ describe('inputs', () => {
     expect(() => network.node(1).proposeBatch([])).not.toThrow();
   });
 
+  // raft-rs: test_recv_msg_beat
   test('a ping makes a leader send heartbeats', () => {
     const network = Network.ofVoters(2);
     network.node(1).ping();
@@ -58,6 +61,7 @@ describe('inputs', () => {
 });
 
 describe('Ready', () => {
+  // etcd/raft: TestRawNodeConsumeReady
   test('is asked for once, advanced once', () => {
     const peer = leader();
     peer.node.propose(EMPTY, bytes('x'));
@@ -191,6 +195,7 @@ describe('writing later', () => {
     expect(peer.node.raft.raftLog.committed).toBe(2);
   });
 
+  // etcd/raft: TestLeaderMsgAppSelfAckAfterTermChange
   test('an acknowledgement to itself of an old term is ignored', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -221,6 +226,7 @@ describe('writing later', () => {
 });
 
 describe('the configuration', () => {
+  // raft-rs: test_election_tick_range, test_new_raft_with_bad_config_errors
   test.each([
     [{ id: 0 }, 'invalid node id'],
     [{ heartbeatTick: 0 }, 'heartbeat tick must greater than 0'],
@@ -264,6 +270,7 @@ describe('the configuration', () => {
     expect(network.node(2).knobs.checkGroupCommitConsistent()).toBeUndefined();
   });
 
+  // etcd/raft: TestRawNodeStatus
   test('status reports the progress of a member', () => {
     const network = Network.of({ voters: [1, 2], learners: [3] });
     network.campaign(1);

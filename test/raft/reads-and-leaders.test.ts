@@ -11,6 +11,7 @@ function read(network: Network, id: number, context: string): void {
 }
 
 describe('reads while leaders change', () => {
+  // raft-rs, test_raw_node.rs: test_raw_node_read_index_to_old_leader
   test('a read that reaches an old leader is forwarded to the new one', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -27,6 +28,7 @@ describe('reads while leaders change', () => {
     expect(answers.map(({ from, to, index }) => [from, to, index])).toEqual([[3, 2, 2]]);
   });
 
+  // raft-rs: test_read_only_for_new_leader
   test('a read from any node waits for the leader’s first commit of its term', () => {
     const network = Network.ofVoters(3);
     network.campaign(2);
@@ -42,6 +44,7 @@ describe('reads while leaders change', () => {
     expect([...reads(network, 1), ...reads(network, 3)]).toEqual(['own@3', 'passed on@3']);
   });
 
+  // raft-rs: test_raft_frees_read_only_mem
   test('a node drops its reads when its term or role changes', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -53,6 +56,7 @@ describe('reads while leaders change', () => {
     expect(network.node(1).raft.readOnly.lastContext().length).toBe(0);
   });
 
+  // raft-rs: test_read_only_option_lease_without_check_quorum
   test('a lease-based read needs heartbeats after check-quorum is switched off', () => {
     const network = Network.ofVoters(3, { checkQuorum: true, readOnlyOption: 'lease-based' });
     network.campaign(1);
@@ -65,6 +69,7 @@ describe('reads while leaders change', () => {
     expect(reads(network, 1)).toEqual(['x@1']);
   });
 
+  // raft-rs: test_read_only_option_lease
   test('lease-based: a follower’s read is answered by the leader without a round', () => {
     const network = Network.of(
       { voters: [1, 2, 3], learners: [4] },

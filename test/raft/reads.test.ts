@@ -13,6 +13,8 @@ function read(network: Network, id: number, context: string): void {
 }
 
 describe('safe reads', () => {
+  // raft-rs: test_raft_frees_read_only_mem, test_read_only_option_safe, test_read_only_with_learner
+  // raft-rs, test_raw_node.rs: test_raw_node_read_index
   test.each([1, 2, 4])('are answered with the commit index, wherever they are asked: node %i', (id) => {
     const network = Network.of({ voters: [1, 2, 3], learners: [4] });
     network.campaign(1);
@@ -35,6 +37,7 @@ describe('safe reads', () => {
     expect(reads(network, 1)).toEqual(['alone@1']);
   });
 
+  // raft-rs: test_read_only_with_learner
   test('learners do not confirm', () => {
     const network = Network.of({ voters: [1, 2], learners: [3] });
     network.campaign(1);
@@ -92,6 +95,7 @@ describe('safe reads', () => {
     expect(peer.node.raft.readStates.map(({ index }) => index)).toEqual([4]);
   });
 
+  // raft-rs: test_read_when_quorum_becomes_less
   test('when the quorum shrinks, reads that the new one has confirmed are released', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -134,6 +138,7 @@ describe('contexts', () => {
     expect(network.node(1).raft.readOnly.pendingCount).toBe(1);
   });
 
+  // etcd/raft: TestReadOnlyDuplicateRequest
   test('callers may use one context twice: both are answered', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -167,6 +172,7 @@ describe('contexts', () => {
 describe('lease-based reads', () => {
   const lease = { checkQuorum: true, readOnlyOption: 'lease-based' } as const;
 
+  // raft-rs: test_read_only_option_lease
   test('are answered at once while the leader hears from its quorum', () => {
     const network = Network.ofVoters(3, lease);
     network.campaign(1);

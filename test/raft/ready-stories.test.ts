@@ -36,6 +36,7 @@ const acknowledge = (peer: Peer, from: number, index: number) =>
   peer.node.step(message(MessageType.APPEND_RESPONSE, { from, to: 1, term: peer.node.raft.term, index }));
 
 describe('starting', () => {
+  // raft-rs, test_raw_node.rs: test_raw_node_start
   test('a new group of one: the first Readys, one by one', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1] }));
     expect(peer.node.hasReady()).toBe(false);
@@ -56,6 +57,7 @@ describe('starting', () => {
     expect(indexes(take(peer).committedEntries)).toEqual([2]);
   });
 
+  // raft-rs, test_raw_node.rs: test_raw_node_restart
   test('a restart restores term, vote and commit, and hands out committed entries again', () => {
     const storage = storageWith({ voters: [1, 2] }, [1, 1, 1]);
     storage.setHardState({ term: 2, vote: 2, commit: 2 });
@@ -66,6 +68,7 @@ describe('starting', () => {
     expect([indexes(ready.entries), indexes(ready.committedEntries)]).toEqual([[], [1, 2]]);
   });
 
+  // raft-rs, test_raw_node.rs: test_raw_node_restart_from_snapshot
   test('a restart continues after the snapshot', () => {
     const storage = storageWith({ voters: [1, 2, 3] });
     storage.applySnapshot(snapshotOf(2, 1));
@@ -92,6 +95,7 @@ describe('starting', () => {
 });
 
 describe('a leader whose disk is slow', () => {
+  // raft-rs, test_raw_node.rs: test_async_ready_leader
   test('sends ahead, and counts itself when it has caught up', () => {
     const peer = leader();
     const readys = ['a', 'b', 'c'].map((data) => {
@@ -128,6 +132,7 @@ describe('a leader whose disk is slow', () => {
     expect(peer.node.hasReady()).toBe(false);
   });
 
+  // raft-rs, test_raw_node.rs: test_raw_node_with_async_apply
   test('applies later than it writes: advance, advanceAppend and advanceApplyTo', () => {
     const peer = leader();
     const { raftLog } = peer.node.raft;
@@ -173,6 +178,7 @@ describe('a leader whose disk is slow', () => {
 });
 
 describe('a follower whose disk is slow', () => {
+  // raft-rs, test_raw_node.rs: test_async_ready_follower
   test('acknowledges the entries of each Ready once they are durable', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     const readys = [1, 2, 3].map((index) => {
@@ -189,6 +195,7 @@ describe('a follower whose disk is slow', () => {
     expect(indexes(take(peer).committedEntries)).toEqual([1, 2]);
   });
 
+  // raft-rs, test_raw_node.rs: test_async_ready_become_leader
   test('that is elected meanwhile leads when its vote is durable, and what it wrote before counts', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     peer.node.step(append({ entries: [entry(1, 1), entry(2, 1)] }));
@@ -212,6 +219,8 @@ describe('a follower whose disk is slow', () => {
     ]);
   });
 
+  // etcd/raft: TestCandidateSelfVoteAfterLostElection, TestCandidateSelfVoteAfterLostElectionPreVote,
+  // TestCandidateDeliversPreCandidateSelfVoteAfterBecomingCandidate
   test('ignores its own vote or pre-vote from an earlier campaign', () => {
     for (const preVote of [false, true]) {
       const peer = new Peer(testConfig(1, { preVote }), storageWith({ voters: [1, 2, 3] }));
@@ -233,6 +242,7 @@ describe('a follower whose disk is slow', () => {
     }
   });
 
+  // raft-rs, test_raw_node.rs: test_async_ready_multiple_snapshot
   test('with several snapshots and later entries, only the last snapshot counts', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     peer.node.step(append({ entries: [entry(1, 1), entry(2, 1)] }));
@@ -255,6 +265,7 @@ describe('a follower whose disk is slow', () => {
     expect(indexes(take(peer).committedEntries)).toEqual([21]);
   });
 
+  // raft-rs, test_raw_node.rs: test_raw_node_overwrite_entries
   test('entries that replace others which are being written', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     peer.node.step(append({ entries: [entry(1, 1), entry(2, 1), entry(3, 1)] }));
@@ -271,6 +282,8 @@ describe('a follower whose disk is slow', () => {
 });
 
 describe('pages', () => {
+  // raft-rs, test_raw_node.rs: test_committed_entries_pagination
+  // etcd/raft: TestCommitPaginationWithAsyncStorageWrites
   test('committed entries come within the bytes that the application asks for, each once', () => {
     const size = 1000;
     const peer = new Peer(testConfig(1, { maxCommittedSizePerReady: 2 * size }), storageWith({ voters: [1, 2] }));
@@ -285,6 +298,7 @@ describe('pages', () => {
     expect(pages).toEqual([[1, 2], [3, 4], [5]]);
   });
 
+  // raft-rs, test_raw_node.rs: test_committed_entries_pagination_after_restart
   test('after a restart they continue at the applied index, even if storage returns short pages', () => {
     const storage = storageWith({ voters: [1, 2] }, [1, 1, 1, 1, 1, 1]);
     storage.setHardState({ term: 1, vote: 0, commit: 6 });
@@ -312,6 +326,7 @@ describe('entries that storage fetches in the background', () => {
     return { network, context };
   }
 
+  // raft-rs, test_raw_node.rs: test_raw_node_with_async_entries
   test('are sent once available', () => {
     const { network, context } = fetching();
     expect(network.peer(2).commands).toEqual([]);
@@ -320,6 +335,8 @@ describe('entries that storage fetches in the background', () => {
     expect(network.peer(2).commands).toEqual(['a', 'b', 'c']);
   });
 
+  // raft-rs, test_raw_node.rs: test_raw_node_with_async_entries_to_removed_node,
+  // test_raw_node_with_async_entries_on_follower, test_raw_node_async_entries_with_leader_change
   test.each([
     [
       'to a member that was removed',
@@ -360,6 +377,7 @@ describe('entries that storage fetches in the background', () => {
   });
 });
 
+// raft-rs, failpoints_cases/mod.rs: test_step_ignore_old_term_msg
 test('a message of an old term is refused while others are in flight, and changes nothing', () => {
   const peer = leader();
   peer.node.step(message(MessageType.HEARTBEAT, { from: 2, to: 1, term: 7 }));

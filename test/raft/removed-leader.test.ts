@@ -3,6 +3,7 @@ import { ConfChangeTransition, ConfChangeType, MessageType } from '../../src/gen
 import { EMPTY } from '../../src/raft/messages.js';
 import { Network } from './network.js';
 
+// raft-rs 0.5: three_peers_remove_leader::leader_fails_and_recovers
 test.each([true, false])(
   'the others elect a leader if only the old leader knows of its removal (steps down: %s)',
   (stepDownOnRemoval) => {

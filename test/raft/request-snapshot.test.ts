@@ -37,6 +37,7 @@ describe('a follower that waits for a snapshot', () => {
     expect(leader.raft.tracker.get(2)?.ins.count).toBe(0);
   });
 
+  // raft-rs: test_request_snapshot_after_term_change
   test('continues under a new leader until its log has an entry of that term, and then waits again', () => {
     const network = withDeafLeader();
     network.node(2).requestSnapshot();

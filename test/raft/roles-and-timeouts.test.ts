@@ -17,6 +17,7 @@ describe('roles', () => {
     leader: ['candidate', 'leader'],
   };
 
+  // raft-rs: test_state_transition
   test.each<[StateRole, readonly StateRole[]]>([
     ['follower', ['follower', 'pre-candidate', 'candidate']],
     ['pre-candidate', ['follower', 'pre-candidate', 'candidate', 'leader']],
@@ -45,6 +46,7 @@ describe('roles', () => {
     expect([raft.role, raft.leaderId]).toEqual(['pre-candidate', 0]);
   });
 
+  // raft-rs: test_sinle_node_pre_candidate
   test.each([false, true])('a group of one elects itself, with pre-vote: %s', (preVote) => {
     const peer = new Peer(testConfig(1, { preVote }), storageWith({ voters: [1] }));
     peer.node.campaign();
@@ -52,6 +54,7 @@ describe('roles', () => {
     expect([peer.node.raft.role, peer.node.raft.term]).toEqual(['leader', 1]);
   });
 
+  // raft-rs: test_pre_campaign_while_leader
   test.each([false, true])('a leader keeps leading when it is told to campaign, with pre-vote: %s', (preVote) => {
     const network = Network.ofVoters(3, { preVote });
     network.campaign(1);
@@ -65,6 +68,7 @@ describe('roles', () => {
 });
 
 describe('the timeout', () => {
+  // raft-rs: test_pass_election_timeout
   test('expires after exactly the randomised number of ticks', () => {
     const { node } = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     node.knobs.setRandomizedElectionTimeout(13);
@@ -83,6 +87,7 @@ describe('the timeout', () => {
     expect(node.raft.role).toBe('candidate');
   });
 
+  // raft-rs: test_election_tick_range
   test('is drawn from the range that the configuration gives, and can be drawn again', () => {
     const peer = new Peer(testConfig(1, { minElectionTick: 15, maxElectionTick: 18 }), storageWith({ voters: [1, 2] }));
     const drawn = new Set<number>();
@@ -93,6 +98,7 @@ describe('the timeout', () => {
     expect([...drawn].sort()).toEqual([15, 16, 17]);
   });
 
+  // raft-rs, test_raft_paper.rs: test_follower_election_timeout_nonconflict, test_candidates_election_timeout_nonconf
   test('rarely expires on two nodes at once', () => {
     let clashes = 0;
     for (let round = 0; round < 200; round++) {

@@ -32,6 +32,8 @@ function progressOf(peer: Peer, id = 2) {
 }
 
 describe('a peer that needs a snapshot', () => {
+  // raft-rs: test_provide_snap
+  // raft-rs, test_raft_snap.rs: test_sending_snapshot_set_pending_snapshot
   test('gets the newest one, and the leader records its index', () => {
     const peer = leaderBehindSnapshot();
     needsSnapshot(peer);
@@ -39,6 +41,8 @@ describe('a peer that needs a snapshot', () => {
     expect(ofType(peer.work(), MessageType.SNAPSHOT).map(({ snapshot }) => snapshot?.metadata?.index)).toEqual([11]);
   });
 
+  // raft-rs: test_send_append_for_progress_snapshot
+  // raft-rs, test_raft_snap.rs: test_pending_snapshot_pause_replication
   test('is sent nothing else meanwhile, whatever is proposed', () => {
     const peer = leaderBehindSnapshot();
     needsSnapshot(peer);
@@ -47,6 +51,7 @@ describe('a peer that needs a snapshot', () => {
     expect(peer.work()).toEqual([]);
   });
 
+  // raft-rs: test_ignore_providing_snapshot
   test('is not sent one if it was not heard from', () => {
     const peer = leaderBehindSnapshot();
     progressOf(peer).recentActive = false;
@@ -58,6 +63,7 @@ describe('a peer that needs a snapshot', () => {
     expect(progressOf(peer).state).toBe('probe');
   });
 
+  // raft-rs, test_raft_snap.rs: test_snapshot_failure, test_snapshot_succeed
   test.each([
     ['failed: from what it has, after its next word', 'failure', 1],
     ['arrived: behind the snapshot, after its next word', 'finish', 12],
@@ -75,6 +81,7 @@ describe('a peer that needs a snapshot', () => {
     ]);
   });
 
+  // raft-rs, test_raft_snap.rs: test_snapshot_abort
   test('acknowledges it, and the stream begins without any report', () => {
     const peer = leaderBehindSnapshot();
     needsSnapshot(peer);
@@ -120,6 +127,7 @@ describe('a peer that needs a snapshot', () => {
     expect(peer.work().map(({ msgType }) => msgType)).not.toContain(MessageType.SNAPSHOT);
   });
 
+  // raft-rs: test_slow_node_restore
   test('a slow node comes back by a snapshot and continues with the log', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -133,6 +141,7 @@ describe('a peer that needs a snapshot', () => {
     expect(network.peer(3).commands).toEqual(['after']);
   });
 
+  // raft-rs, test_raft_snap.rs: test_snapshot_with_min_term
   test('a group that starts from a snapshot elects its leader in a later term', () => {
     for (const preVote of [true, false]) {
       const network = new Network();
@@ -154,6 +163,7 @@ describe('a snapshot that comes in', () => {
   const install = (peer: Peer, snapshot: Message['snapshot'], term = 12) =>
     peer.node.step(message(MessageType.SNAPSHOT, { from: 2, to: 1, term, snapshot }));
 
+  // raft-rs: test_restore, test_restore_from_snap_msg
   test('replaces log, term and configuration, once', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2] }));
     install(peer, snapshotOf(11, 11, { voters: [1, 2, 3] }));
@@ -218,6 +228,7 @@ describe('asking for a snapshot (raft-rs)', () => {
       requestSnapshot: wanted,
     });
 
+  // raft-rs: test_request_snapshot_unavailable
   test('waits until there is one that is new enough, and is not forgotten meanwhile', () => {
     const network = led();
     network.peer(1).storage.createSnapshot(2, network.peer(1).confState, bytes('too old'));
@@ -231,6 +242,7 @@ describe('asking for a snapshot (raft-rs)', () => {
     expect(progress?.pendingRequestSnapshot).toBe(0);
   });
 
+  // raft-rs: test_request_snapshot_matched_change
   test('a request from before the peer’s last acknowledgement is stale', () => {
     const network = led();
     const progress = network.node(1).raft.tracker.get(2);
@@ -240,6 +252,7 @@ describe('asking for a snapshot (raft-rs)', () => {
     expect([progress?.state, progress?.pendingRequestSnapshot]).toEqual(['probe', 4]);
   });
 
+  // raft-rs: test_request_snapshot_none_replicate
   test('a peer that is probed may ask as well', () => {
     const network = led();
     network.node(1).reportUnreachable(2);
@@ -247,6 +260,7 @@ describe('asking for a snapshot (raft-rs)', () => {
     expect(network.node(1).raft.tracker.get(2)?.pendingRequestSnapshot).toBe(4);
   });
 
+  // raft-rs: test_request_snapshot_step_down, test_request_snapshot_on_role_change
   test('outlives a change of the leader, and is then made to the new one', () => {
     const network = led();
     network.node(2).requestSnapshot();
@@ -261,6 +275,7 @@ describe('asking for a snapshot (raft-rs)', () => {
     expect(network.peer(2).storage.firstIndex()).toBe(6);
   });
 
+  // raft-rs: test_request_snapshot_on_role_change
   test('is dropped by a node that campaigns', () => {
     const network = led();
     network.node(2).requestSnapshot();
@@ -269,6 +284,7 @@ describe('asking for a snapshot (raft-rs)', () => {
     expect([network.leader.raft.id, network.node(2).raft.pendingRequestSnapshot]).toEqual([2, 0]);
   });
 
+  // raft-rs, test_raft_snap.rs: test_request_snapshot
   test('ends on the leader with a report, and the follower may ask again', () => {
     const network = led();
     network.ignore(MessageType.SNAPSHOT);
@@ -285,6 +301,7 @@ describe('asking for a snapshot (raft-rs)', () => {
     expect(network.peer(2).storage.firstIndex()).toBe(5);
   });
 
+  // raft-rs: test_request_snapshot_unavailable
   test('if no snapshot is available, nothing is sent and the leader retries', () => {
     const network = led();
     network.peer(1).compact();
@@ -310,6 +327,7 @@ describe('asking for a snapshot (raft-rs)', () => {
     expect(network.peer(1).readStates.map(({ index }) => index)).toEqual([4]);
   });
 
+  // raft-rs: test_request_snapshot_after_term_change
   test('is refused until the log has an entry of the current term', () => {
     const network = led();
     network.node(2).step(message(MessageType.HEARTBEAT, { from: 3, to: 2, term: 9 }));

@@ -37,6 +37,7 @@ describe('sending a snapshot', () => {
     );
   });
 
+  // raft-rs: test_ignore_providing_snapshot
   test('not to a peer that was not heard from', () => {
     const network = Network.ofVoters(3);
     network.isolate(3);
@@ -90,6 +91,7 @@ describe('sending a snapshot', () => {
 });
 
 describe('installing a snapshot', () => {
+  // raft-rs, test_raw_node.rs: test_raw_node_entries_after_snapshot
   test('replaces log and configuration, and nothing is applied until it is durable', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2] }, [1, 1]));
     const snapshot = snapshotOf(11, 4, { voters: [1, 2, 3] });
@@ -119,6 +121,7 @@ describe('installing a snapshot', () => {
     expect(peer.node.ready().committedEntries.map(({ index }) => index)).toEqual([12]);
   });
 
+  // raft-rs: test_restore_ignore_snapshot
   test.each([
     ['is older than what is committed', snapshotOf(1, 1, { voters: [1, 2] })],
     ['has lost this member', snapshotOf(9, 1, { voters: [2, 3] })],
@@ -130,6 +133,7 @@ describe('installing a snapshot', () => {
     expect([network.node(1).raft.raftLog.lastIndex(), network.peer(1).commands]).toEqual([2, ['x']]);
   });
 
+  // raft-rs: test_restore_ignore_snapshot
   test('of an entry that the log has: only commits, and keeps what follows', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2] }, [1, 1, 1]));
     peer.node.step(
@@ -150,6 +154,7 @@ describe('installing a snapshot', () => {
     expect(network.node(2).raft.promotable).toBe(true);
   });
 
+  // raft-rs: test_restore_with_voters_outgoing, test_restore_depromote_voter
   test.each([
     ['a voter may come back as a learner', { voters: [2, 3], learners: [1] }, false],
     [
@@ -167,6 +172,7 @@ describe('installing a snapshot', () => {
 });
 
 describe('asking for a snapshot (raft-rs)', () => {
+  // raft-rs: test_follower_request_snapshot
   test('a follower gets one, although its log is all right', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -181,6 +187,7 @@ describe('asking for a snapshot (raft-rs)', () => {
     expect(snapshotsSent(network)).toBe(1);
   });
 
+  // raft-rs, test_raft_snap.rs: test_request_snapshot
   test('is asked again at each message of the leader until it comes', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);

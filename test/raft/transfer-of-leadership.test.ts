@@ -13,6 +13,7 @@ function led(settings = {}): Network {
 }
 
 describe('a transfer of leadership', () => {
+  // raft-rs: test_leader_transfer_to_slow_follower
   test('to a follower that lags: it is brought up to date first', () => {
     const network = led();
     network.isolate(3);
@@ -26,6 +27,7 @@ describe('a transfer of leadership', () => {
     expect(network.peer(3).commands).toEqual(['a', 'b']);
   });
 
+  // raft-rs: test_leader_transfer_after_snapshot
   test('to a follower that needs a snapshot: as soon as that is acknowledged', () => {
     const network = led();
     network.isolate(3);
@@ -56,6 +58,7 @@ describe('a transfer of leadership', () => {
     }
   });
 
+  // raft-rs: test_leader_transfer_back
   test('is aborted by a transfer to the leader itself', () => {
     const network = led();
     network.isolate(3);
@@ -115,6 +118,7 @@ describe('a leader that is to leave', () => {
     expect(network.peer(3).commands).toEqual(['goes on']);
   });
 
+  // etcd/raft: TestConfChangeV2CheckBeforeCampaign
   test('may name a successor during its removal, and the successor completes it', () => {
     const network = led({ stepDownOnRemoval: true });
     network.node(1).proposeConfChange(EMPTY, change('r1'));

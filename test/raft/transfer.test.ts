@@ -16,6 +16,7 @@ function transfer(network: Network, at: number, to: number): void {
 }
 
 describe('transfer of leadership (thesis §3.10)', () => {
+  // raft-rs: test_leader_transfer_to_uptodate_node, test_leader_transfer_to_uptodate_node_from_follower
   test.each([
     ['the leader', 1],
     ['a follower, which passes it on', 3],
@@ -27,6 +28,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect(network.peer(3).commands).toEqual(['by way of the follower']);
   });
 
+  // raft-rs: test_leader_transfer_with_check_quorum
   test.each([
     ['pre-vote', { preVote: true }],
     ['the lease', { checkQuorum: true }],
@@ -50,6 +52,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect(network.leader.raft.id).toBe(3);
   });
 
+  // raft-rs: test_leader_transfer_to_self, test_leader_transfer_to_non_existing_node, test_leader_transfer_to_learner
   test.each([
     ['to itself', 1],
     ['to a stranger', 9],
@@ -60,6 +63,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect([network.leader.raft.id, network.leader.raft.leadTransferee]).toEqual([1, 0]);
   });
 
+  // raft-rs: test_leader_transfer_timeout
   test('ends after an election timeout: the leader continues', () => {
     const network = led();
     network.isolate(3);
@@ -97,6 +101,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect(raft.role).toBe('follower');
   });
 
+  // raft-rs: test_leader_transfer_ignore_proposal
   test('no proposal is taken meanwhile', () => {
     const network = led();
     network.isolate(3);
@@ -106,6 +111,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect(network.node(1).raft.raftLog.lastIndex()).toBe(before);
   });
 
+  // raft-rs: test_leader_transfer_second_transfer_to_another_node, test_leader_transfer_second_transfer_to_same_node
   test('a second request keeps the timeout for the same node, replaces the transfer for another, and aborts it for the leader', () => {
     const network = led();
     network.isolate(3);
@@ -160,6 +166,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect([node.raft.role, node.raft.leadTransferee]).toEqual(['leader', 0]);
   });
 
+  // raft-rs: test_leader_transfer_receive_higher_term_vote
   test('a higher term ends it', () => {
     const network = led();
     network.isolate(3);
@@ -168,6 +175,8 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect(network.node(1).raft.leadTransferee).toBe(0);
   });
 
+  // raft-rs: test_leader_transfer_remove_node
+  // etcd/raft: TestLeaderTransferDemoteNode
   test.each([
     ['removed', 1],
     ['made a learner', 2],
@@ -179,6 +188,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect(network.node(1).raft.leadTransferee).toBe(0);
   });
 
+  // raft-rs: test_transfer_non_member
   test('a node that is not a voter any more does not campaign when asked', () => {
     const network = led();
     network.node(3).applyConfChange({ id: 0, changeType: 1, nodeId: 3, context: bytes('') });

@@ -20,6 +20,7 @@ function tail(offset: number, ...entries: Entry[]): Unstable {
 }
 
 describe('the unstable tail of the log', () => {
+  // raft-rs, log_unstable.rs: test_maybe_term
   test('knows the terms of its entries and of a pending snapshot, and of nothing else', () => {
     const unstable = new Unstable(1);
     unstable.restore(snapshotAt(4, 2));
@@ -28,6 +29,7 @@ describe('the unstable tail of the log', () => {
     expect(unstable.lastIndex).toBe(6);
   });
 
+  // raft-rs, log_unstable.rs: test_truncate_and_append
   test.each([
     ['behind the end', [entry(7, 1)], 5, ['1/5', '1/6', '1/7']],
     ['in place of all', [entry(5, 2), entry(6, 2)], 5, ['2/5', '2/6']],
@@ -51,6 +53,9 @@ describe('the unstable tail of the log', () => {
     expect(() => unstable.collect([], 6, 8, NO_LIMIT)).toThrow('unstable entry 7 is out of [5, 6]');
   });
 
+  // raft-rs, raft_log.rs: test_unstable_ents
+  // raft-rs, log_unstable.rs: test_stable_snapshot_and_entries
+  // etcd/raft: TestUnstableAcceptInProgress
   test('drops the entries that storage has', () => {
     const unstable = tail(5, entry(5, 1), entry(6, 1), entry(7, 2));
     unstable.stableEntries(6, 1);
@@ -80,6 +85,8 @@ describe('the unstable tail of the log', () => {
     expect(terms(unstable)).toEqual(['1/5', '2/6']);
   });
 
+  // raft-rs, log_unstable.rs: test_stable_snapshot_and_entries
+  // etcd/raft: TestUnstableAcceptInProgress
   test('drops a stable snapshot, but not a newer one', () => {
     const unstable = new Unstable(1);
     unstable.restore(snapshotAt(4, 1));
@@ -91,6 +98,8 @@ describe('the unstable tail of the log', () => {
     expect(unstable.offset).toBe(10);
   });
 
+  // raft-rs, raft_log.rs: test_compaction_side_effects
+  // raft-rs, log_unstable.rs: test_maybe_last_index
   test('behaves like an array of entries for any sequence of calls', async () => {
     const step = fc.oneof(
       fc.record({ kind: fc.constant('append' as const), back: fc.nat(6), count: fc.integer({ min: 1, max: 600 }) }),

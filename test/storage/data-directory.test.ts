@@ -82,7 +82,7 @@ describe('a volume that Kubernetes has opened to a group of the pod', () => {
   });
 });
 
-describe('bad input 57: the file system of a node that starts', () => {
+describe('bad input: the file system of a node that starts', () => {
   const warnings: string[] = [];
   const logger = { ...silentLogger, warn: (message: string) => warnings.push(message) };
   const on = (type: number) => warnOfFileSystem(root, logger, async () => type);
@@ -120,7 +120,7 @@ describe('bad input 57: the file system of a node that starts', () => {
   });
 });
 
-test('bad input 57: a folder that cannot be made is refused, and not tried for ever', async () => {
+test('bad input: a folder that cannot be made is refused, and not tried for ever', async () => {
   for (const path of ['/proc/1/data', '/proc/nowhere/data', '/dev/null/data']) {
     await expect(prepareFolder(path)).rejects.toMatchObject({ code: 'E_USAGE' });
   }

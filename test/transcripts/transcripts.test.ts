@@ -4,6 +4,8 @@ import { playStory, rewriteStory } from './story.js';
 
 const stories = storiesOfFolder('test/testdata');
 
+// raft-rs, confchange/datadriven_test.rs: test_conf_change_data_driven
+// raft-rs, quorum/datadriven_test.rs: test_data_driven_quorum
 test('there are stories of every kind', () => {
   for (const kind of ['interaction', 'confchange', 'quorum']) {
     expect(stories.some(({ path }) => path.includes(`/${kind}/`))).toBe(true);

@@ -44,6 +44,7 @@ const anyConfiguration = fc
   .array(anyMove, { maxLength: 8 })
   .map((moves) => moves.reduce((conf, [name, changes]) => tryMove(conf, name, changes), configurationOf('v1 v2')));
 
+// etcd/raft: TestConfChangeQuick
 test('entering and leaving a joint change equals applying its steps one by one', async () => {
   await fc.assert(
     fc.property(anyConfiguration, anyChanges, (start, changes) => {

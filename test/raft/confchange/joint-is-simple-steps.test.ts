@@ -77,6 +77,7 @@ function everySequence(ids: readonly number[], longest: number): ConfChangeSingl
 }
 
 describe('entering and leaving a joint change equals its steps one by one', () => {
+  // etcd/raft: TestConfChangeQuick
   test('every sequence of up to three changes, in every group of three nodes', () => {
     const ids = [1, 2, 3];
     const groups = everyGroup(ids).filter(({ voters }) => voters.length > 0);

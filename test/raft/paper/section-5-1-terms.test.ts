@@ -3,10 +3,13 @@ import { MessageType } from '../../../src/gen/raft/v1/raft.js';
 import { message, Network } from '../network.js';
 
 describe('§5.1 Raft basics', () => {
+  // raft-rs, test_raft_paper.rs: test_start_as_follower
   test('"When servers start up, they begin as followers."', () => {
     for (const { node } of Network.ofVoters(3).peers.values()) expect(node.raft.role).toBe('follower');
   });
 
+  // raft-rs, test_raft_paper.rs: test_follower_update_term_from_message, test_candidate_update_term_from_message,
+  // test_leader_update_term_from_message
   test.each(['follower', 'candidate', 'leader'])(
     '"If one server\'s current term is smaller than the other\'s, then it updates its current term to the larger value": %s',
     (role) => {
@@ -31,6 +34,7 @@ describe('§5.1 Raft basics', () => {
     },
   );
 
+  // raft-rs, failpoints_cases/mod.rs: test_reject_stale_term_message
   test('"If a server receives a request with a stale term number, it rejects the request."', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);

@@ -16,6 +16,8 @@ function electionOutcome(size: number, granted: readonly number[]): string {
 }
 
 describe('§5.2 Leader election', () => {
+  // raft-rs: test_recv_msg_beat
+  // raft-rs, test_raft_paper.rs: test_leader_bcast_beat
   test('"Leaders send periodic heartbeats to all followers in order to maintain their authority."', () => {
     const network = Network.ofVoters(3, { heartbeatTick: 2 });
     network.campaign(1);
@@ -28,12 +30,14 @@ describe('§5.2 Leader election', () => {
     ]);
   });
 
+  // raft-rs, test_raft_paper.rs: test_follower_start_election
   test('"If a follower receives no communication over … the election timeout, then it … begins an election."', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     for (let ticks = 0; ticks < 20; ticks++) peer.node.tick();
     expect(peer.node.raft.role).toBe('candidate');
   });
 
+  // raft-rs, test_raft_paper.rs: test_vote_request
   test('"To begin an election, a follower increments its current term … votes for itself and issues RequestVote RPCs"', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     peer.node.campaign();
@@ -46,6 +50,7 @@ describe('§5.2 Leader election', () => {
     ]);
   });
 
+  // raft-rs, test_raft_paper.rs: test_leader_election_in_one_round_rpc
   test.each([
     [1, [], 'leader'],
     [3, [2, 3], 'leader'],
@@ -62,6 +67,7 @@ describe('§5.2 Leader election', () => {
     },
   );
 
+  // raft-rs, test_raft_paper.rs: test_follower_vote
   test('"Each server will vote for at most one candidate in a given term, on a first-come-first-served basis"', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     for (const from of [2, 3, 2]) peer.node.step(message(MessageType.REQUEST_VOTE, { from, to: 1, term: 5 }));
@@ -72,6 +78,7 @@ describe('§5.2 Leader election', () => {
     ]);
   });
 
+  // raft-rs, test_raft_paper.rs: test_candidate_fallback
   test('"If the leader\'s term … is at least as large as the candidate\'s current term, then the candidate … returns to follower"', () => {
     const network = Network.ofVoters(3);
     network.isolate(1);
@@ -91,6 +98,7 @@ describe('§5.2 Leader election', () => {
     expect(network.node(1).raft.term).toBe(2);
   });
 
+  // raft-rs, test_raft_paper.rs: test_candidate_start_new_election
   test('"When this happens [a split vote], each candidate will time out and start a new election by incrementing its term"', () => {
     const network = Network.ofVoters(3);
     network.isolate(1);
@@ -100,6 +108,7 @@ describe('§5.2 Leader election', () => {
     expect(network.node(1).raft.term).toBeGreaterThan(1);
   });
 
+  // raft-rs, test_raft_paper.rs: test_follower_election_timeout_randomized, test_candidate_election_timeout_randomized
   test('"Raft uses randomized election timeouts … chosen randomly from a fixed interval": all of [10, 20) come up, nothing else', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2] }));
     const seen = new Set<number>();

@@ -15,6 +15,7 @@ function follower(log: readonly number[]): Peer {
 }
 
 describe('§5.3 Log replication', () => {
+  // raft-rs, test_raft_paper.rs: test_leader_start_replication
   test('"The leader appends the command to its log as a new entry, then issues AppendEntries RPCs in parallel"', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -27,6 +28,8 @@ describe('§5.3 Log replication', () => {
     ]);
   });
 
+  // raft-rs: test_log_replication
+  // raft-rs, test_raft_paper.rs: test_leader_commit_entry
   test('"When the entry has been safely replicated, the leader applies the entry to its state machine"', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -48,6 +51,7 @@ describe('§5.3 Log replication', () => {
     expect(network.peer(3).commands).toEqual(['a', 'b', 'c']);
   });
 
+  // raft-rs, test_raft_paper.rs: test_leader_acknowledge_commit
   test.each([1, 2, 3, 4, 5])(
     '"A log entry is committed once the leader … has replicated it on a majority of the servers": %i of 5 have it',
     (holders) => {
@@ -59,6 +63,7 @@ describe('§5.3 Log replication', () => {
     },
   );
 
+  // raft-rs, test_raft_paper.rs: test_leader_commit_preceding_entries
   test('"This also commits all preceding entries in the leader\'s log, including entries created by previous leaders."', () => {
     for (const log of [[], [2], [1, 2], [1]]) {
       const network = new Network();
@@ -71,6 +76,7 @@ describe('§5.3 Log replication', () => {
     }
   });
 
+  // raft-rs, test_raft_paper.rs: test_follower_commit_entry
   test('"Once a follower learns that a log entry is committed, it applies the entry to its local state machine (in log order)"', () => {
     const peer = follower([]);
     const entries = [entry(1, 1, 'a'), entry(2, 1, 'b')];
@@ -82,6 +88,7 @@ describe('§5.3 Log replication', () => {
     expect(peer.commands).toEqual(['a', 'b']);
   });
 
+  // raft-rs, test_raft_paper.rs: test_follower_check_msg_append
   test.each([
     ['nothing before', 0, 0, false],
     ['an entry that it has', 1, 1, false],
@@ -97,6 +104,7 @@ describe('§5.3 Log replication', () => {
     },
   );
 
+  // raft-rs, test_raft_paper.rs: test_follower_append_entries
   test.each([
     [2, 2, [3], [1, 2, 3]],
     [1, 1, [3, 4], [1, 3, 4]],
@@ -117,6 +125,7 @@ describe('§5.3 Log replication', () => {
 
   // Figure 7: what followers may look like when a leader comes to power.
   const LEADER = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
+  // raft-rs, test_raft_paper.rs: test_leader_sync_follower_log
   test.each([
     ['a', [1, 1, 1, 4, 4, 5, 5, 6, 6]],
     ['b', [1, 1, 1, 4]],

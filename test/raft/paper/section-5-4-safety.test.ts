@@ -3,6 +3,7 @@ import { MessageType } from '../../../src/gen/raft/v1/raft.js';
 import { message, Network, Peer, storageWith, testConfig } from '../network.js';
 
 describe('§5.4 Safety', () => {
+  // raft-rs, test_raft_paper.rs: test_voter
   test.each([
     ['same last term, same length', [1], 1, 1, false],
     ['same last term, longer', [1], 1, 2, false],
@@ -33,6 +34,7 @@ describe('§5.4 Safety', () => {
     expect(network.peer(3).commands).toEqual(['committed']);
   });
 
+  // raft-rs, test_raft_paper.rs: test_leader_only_commits_log_from_current_term
   test('§5.4.2 "Raft never commits log entries from previous terms by counting replicas"', () => {
     for (const [acknowledged, committed] of [
       [1, 0],

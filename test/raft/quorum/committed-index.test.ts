@@ -12,6 +12,7 @@ function committedByDefinition(ids: readonly number[], acked: AckedIndexer): num
 }
 
 describe('the committed index', () => {
+  // etcd/raft: TestQuick
   test('is the highest that some majority has', async () => {
     await fc.assert(
       fc.property(anyVoters, anyAcked, (voters, acked) => {
@@ -20,6 +21,7 @@ describe('the committed index', () => {
     );
   });
 
+  // raft-rs, quorum/datadriven_test.rs: test_data_driven_quorum
   test('of a joint configuration is what both halves have committed', async () => {
     await fc.assert(
       fc.property(anyJoint, anyAcked, (joint, acked) => {

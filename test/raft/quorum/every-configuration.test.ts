@@ -85,6 +85,7 @@ function everyShape(visit: (incoming: number, outgoing: number, count: number) =
 }
 
 describe('the committed index of every configuration of up to seven nodes', () => {
+  // etcd/raft: TestQuick
   test('is the highest that both halves have, for every ordering of the logs', () => {
     const acked = new Acked();
     let compared = 0;
@@ -121,6 +122,7 @@ describe('the committed index of every configuration of up to seven nodes', () =
 });
 
 describe('the vote of every configuration of up to seven nodes', () => {
+  // etcd/raft: TestQuick
   test('is won, lost or pending as defined, for all votes', () => {
     let compared = 0;
     const shapes = everyShape((incoming, outgoing, count) => {

@@ -11,6 +11,7 @@ function resultByDefinition(ids: readonly number[], votes: Votes): VoteResult {
   return majorities.some((subset) => subset.every((id) => votes.get(id) !== false)) ? 'pending' : 'lost';
 }
 
+// etcd/raft: TestQuick
 test('the result of a vote agrees with brute force', async () => {
   await fc.assert(
     fc.property(anyVoters, anyVotes, (voters, votes) => {
@@ -19,6 +20,7 @@ test('the result of a vote agrees with brute force', async () => {
   );
 });
 
+// raft-rs, quorum/datadriven_test.rs: test_data_driven_quorum
 test('a joint vote is won if both halves win, lost if one does, in either order', async () => {
   await fc.assert(
     fc.property(anyJoint, anyVotes, (joint, votes) => {

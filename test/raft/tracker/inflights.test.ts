@@ -36,6 +36,7 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constant('setCap' as const), limit: fc.nat(20) }) },
 );
 
+// raft-rs, inflights.rs: test_inflight_add, test_inflight_free_to, test_inflight_free_first_one
 test('the ring buffer behaves like a list', async () => {
   await fc.assert(
     fc.property(
@@ -96,6 +97,7 @@ describe('a window', () => {
     expect([ins.bytes, ins.full()]).toEqual([60, false]);
   });
 
+  // raft-rs, inflights.rs: test_inflights_set_cap
   test('that is made smaller drops nothing that is in flight', () => {
     const ins = new Inflights(4);
     for (const index of [1, 2, 3]) ins.add(index);

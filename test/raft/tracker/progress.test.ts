@@ -11,6 +11,7 @@ function replicating(matched: number): Progress {
 }
 
 describe('while probing', () => {
+  // raft-rs, progress.rs: test_progress_is_paused
   test('one append goes out, and nothing more until an answer comes', () => {
     const progress = new Progress(5, 3);
     progress.sentEntries(2, 20);
@@ -19,12 +20,14 @@ describe('while probing', () => {
     expect([progress.isPaused(), progress.nextIdx]).toEqual([false, 7]);
   });
 
+  // raft-rs, progress.rs: test_progress_resume
   test('an empty append holds nothing back', () => {
     const progress = new Progress(5, 3);
     progress.sentEntries(0, 0);
     expect(progress.isPaused()).toBe(false);
   });
 
+  // raft-rs, progress.rs: test_progress_resume
   test('a rejection moves to where the peer says the logs may meet', () => {
     const progress = new Progress(10, 3);
     progress.sentEntries(1, 1);
@@ -32,6 +35,7 @@ describe('while probing', () => {
     expect([progress.nextIdx, progress.isPaused()]).toEqual([5, false]);
   });
 
+  // raft-rs, progress.rs: test_progress_maybe_decr
   test('a rejection that is not for the current probe is stale', () => {
     const progress = new Progress(10, 3);
     expect(progress.maybeDecrTo(7, 4)).toBe(false);
@@ -47,6 +51,7 @@ describe('while probing', () => {
 });
 
 describe('while replicating', () => {
+  // raft-rs, progress.rs: test_progress_become_replicate
   test('appends stream out until the window is full', () => {
     const progress = replicating(10);
     for (let sent = 1; sent <= 3; sent++) {
@@ -67,6 +72,7 @@ describe('while replicating', () => {
     expect(progress.isPaused()).toBe(true);
   });
 
+  // raft-rs, progress.rs: test_progress_maybe_decr
   test('a rejection restarts after the matched index, and an older rejection is ignored', () => {
     const progress = replicating(10);
     progress.sentEntries(5, 5);
@@ -77,6 +83,7 @@ describe('while replicating', () => {
 });
 
 describe('while a snapshot is in flight', () => {
+  // raft-rs, progress.rs: test_progress_is_paused, test_progress_become_snapshot
   test('nothing is sent, and the next append comes after it', () => {
     const progress = new Progress(3, 3);
     progress.becomeSnapshot(20);
@@ -86,6 +93,7 @@ describe('while a snapshot is in flight', () => {
     expect(() => progress.sentEntries(1, 1)).toThrow('snapshot');
   });
 
+  // raft-rs, progress.rs: test_progress_become_probe
   test('the next probe starts after it, or after the matched index if it was lost', () => {
     const arrived = new Progress(3, 3);
     arrived.becomeSnapshot(20);
@@ -166,6 +174,7 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ do: fc.constantFrom('probe' as const, 'replicate' as const, 'reset' as const) }),
 );
 
+// raft-rs, progress.rs: test_progress_update
 test('matched stays below next for any sequence of calls, and only a reset lowers it', async () => {
   await fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 60 }), (steps) => {
