@@ -10,8 +10,8 @@ export function shortageBytes(context: NodeContext): number {
   const ofPeers = transport.links().map(({ id, space, spaceNeed }) => {
     if (spaceNeed === undefined || !context.isVoter(id)) return 0;
     if (space !== SpaceLevel.FULL) return spaceNeed.missingBytes;
-    // A full node applies no compaction. It gains only from a snapshot that is small enough.
-    return spaceNeed.snapshotBytesMax && store.snapshots.stateBytes - spaceNeed.snapshotBytesMax;
+    // A full node applies no compaction. It gains only from a snapshot, and the smallest one leaves it the most space.
+    return spaceNeed.snapshotBytesMax > 0 ? store.snapshots.stateBytes : 0;
   });
   return Math.max(context.space.need?.missingBytes ?? 0, ...ofPeers);
 }

@@ -8,7 +8,8 @@ import type { SnapshotSink, SnapshotSource } from './ports.js';
 import { isReliefDue, TRIMMED_BYTES_MIN, trimIndex } from './short-disks.js';
 
 const pauseAfterFailureMs = 30_000;
-const pauseAfterReliefMs = 5000;
+/** A full follower gets a snapshot after the state has not shrunk for this long. */
+const reliefDelayMs = 2000;
 /** Slow peers hold back compaction until the log is this many times the size that triggers it. */
 const keptForPeersMax = 2;
 /** The largest share of `snapshotLogBytes` that a compaction leaves in the log. */
@@ -27,7 +28,8 @@ interface SnapshotHooks {
 export class Snapshots {
   private running = false;
   private notBeforeMs = Number.NEGATIVE_INFINITY;
-  private reliefNotBeforeMs = Number.NEGATIVE_INFINITY;
+  /** While a full follower waits for a snapshot: the smallest size of the state so far, and when it was reached. */
+  private relief: { readonly stateBytes: number; readonly sinceMs: number } | undefined;
   /** Log bytes left after the last compaction. They do not count towards the next one. */
   private keptBytes = 0;
   /** Log growth at which the size of the state is checked again. */
@@ -71,16 +73,24 @@ export class Snapshots {
   /** Frees space if this node's disk is short, or a follower's is full. */
   onTick(): void {
     const { context } = this;
-    const { store, clock } = context.options;
+    const { store } = context.options;
     if (this.running || !context.isBootstrapped) return;
     const fileBytes = store.snapshots.list().reduce((sum, { bytes }) => sum + bytes, 0);
     if (context.space.isShort && fileBytes >= TRIMMED_BYTES_MIN) store.snapshots.removeIdle();
     const index = trimIndex(context);
     if (index !== undefined) this.run(this.compact(index, []));
-    else if (clock() >= this.reliefNotBeforeMs && isReliefDue(context)) {
-      this.reliefNotBeforeMs = clock() + pauseAfterReliefMs;
-      this.run(this.take(0));
-    }
+    else this.relieveFullPeers();
+  }
+
+  private relieveFullPeers(): void {
+    const { store, clock } = this.context.options;
+    const { relief } = this;
+    this.relief = undefined;
+    if (!isReliefDue(this.context)) return;
+    const { stateBytes } = store.snapshots;
+    if (relief === undefined || stateBytes < relief.stateBytes) this.relief = { stateBytes, sinceMs: clock() };
+    else if (clock() - relief.sinceMs < reliefDelayMs) this.relief = relief;
+    else this.run(this.take(0));
   }
 
   private run(work: Promise<unknown>): void {

@@ -75,3 +75,10 @@ test('doctor says that writes have stopped if both followers are nearly full', a
   }
   expect((await runCommand(Doctor, 'doctor', at)).stdout).toContain('writes have stopped');
 });
+
+test('doctor says how little data must remain for a full follower to follow a deletion', async () => {
+  nodes[0].status.stateMachine = 'kv';
+  nodes[0].status.space = SpaceStatus.fromPartial({ level: SpaceLevel.AMPLE, stateBytes: GiB });
+  nodes[1].status.space = SpaceStatus.fromPartial({ level: SpaceLevel.FULL, snapshotBytesMax: GiB / 64 });
+  expect((await runCommand(Doctor, 'doctor', at)).stdout).toContain('delete keys until less than 16 MiB remain');
+});

@@ -26,8 +26,8 @@ describe('the level of a disk', () => {
   test.each([
     [1000, 7000, AMPLE],
     [1000, 6999, LOW],
-    [600, 1e9, AMPLE],
-    [599, 1e9, LOW],
+    [500, 1e9, AMPLE],
+    [499, 1e9, LOW],
     [400, 1e9, LOW],
     [399, 1e9, FULL],
     [500, 299, FULL],

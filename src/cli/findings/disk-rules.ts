@@ -1,6 +1,8 @@
 import { formatBytes, formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
+import { spaceNames } from '../../client/wire-names.js';
 import { statusesOf } from '../cluster/cluster-data.js';
+import { shellWord } from '../terminal/shell.js';
 import { formatTime, orUnknown } from '../terminal/units.js';
 import type { Rules } from './finding.js';
 
@@ -27,9 +29,13 @@ export const diskRules = {
       if (status === undefined) continue;
       const usableBytes = usableBytesOf(status);
       const free = `the disk of ${name} has ${orUnknown(status.storage?.diskFreeBytes ?? null, formatBytes)} free`;
-      const history = historyOf(view);
+      const history = historyOf(view, status);
       const finding = { id: 'disk', nodes: [id], evidence: [...useOf(status), ...history.evidence] };
-      const next = [`free some space in ${status.storage?.dataDir} on ${name}`, ...history.next];
+      const next = [
+        `free some space in ${status.storage?.dataDir} on ${name}`,
+        ...history.next,
+        ...shrinkAdvice(status),
+      ];
       if (space === 'low' || space === 'full') {
         const effect = space === 'low' ? 'takes no writes as a leader' : 'acknowledges no more entries';
         yield {
@@ -49,12 +55,24 @@ export const diskRules = {
   },
 } satisfies Rules;
 
+function freePageBytes(storage: NodeStatus['storage']): number {
+  return Math.max(0, (storage?.dbBytes ?? 0) - (storage?.dbUsedBytes ?? Number.POSITIVE_INFINITY));
+}
+
+/** Many free pages do not help a node if they are scattered, or if its journal lacks the space. */
+function shrinkAdvice({ name, storage, space }: NodeStatus): string[] {
+  if (storage === undefined || space === undefined || spaceNames[space.level] === 'ample') return [];
+  if (freePageBytes(storage) - (space.pinnedBytes ?? 0) <= space.appendReserveBytes) return [];
+  const command = `raftctl offline compact --data-dir ${shellWord(storage.dataDir)} --backup-dir DIR`;
+  return [`or stop ${name}, and shrink its file with a DIR on another disk: ${command}`];
+}
+
 /** What takes the space of a node. */
 function useOf({ storage, space, log, snapshots }: NodeStatus): string[] {
   const { stateBytes, reusableBytes = 0, pinnedBytes = 0 } = space ?? {};
   const database = `the database takes ${orUnknown(storage?.dbBytes ?? null, formatBytes)}`;
   if (stateBytes === undefined) return [database];
-  const freeBytes = Math.max(0, (storage?.dbBytes ?? 0) - (storage?.dbUsedBytes ?? 0));
+  const freeBytes = freePageBytes(storage);
   const fileBytes = snapshots.reduce((sum, { bytes }) => sum + bytes, 0);
   const parts = `state ${formatBytes(stateBytes)}, log ${formatBytes(log?.bytes ?? 0)}, free pages ${formatBytes(freeBytes)}`;
   return [
@@ -66,14 +84,14 @@ function useOf({ storage, space, log, snapshots }: NodeStatus): string[] {
 }
 
 /** The share of old revisions, and how to free them. The leader measures them, and its `--history` counts. */
-function historyOf(view: ClusterView): { evidence: string[]; next: string[] } {
+function historyOf(view: ClusterView, short: NodeStatus): { evidence: string[]; next: string[] } {
   const leader = statusesOf(view).find(({ id, leader }) => id === leader);
   if (leader?.stateMachine !== 'kv' || leader.space?.stateBytes === undefined) return { evidence: [], next: [] };
   const { stateBytes, historyBytes, historyMs } = leader.space;
   const oldBytes = Math.min(stateBytes, historyBytes ?? 0);
   const split = `the store has ${formatBytes(stateBytes - oldBytes)} of live keys and ${formatBytes(oldBytes)} of old revisions`;
   const evidence = historyBytes === undefined ? [] : [split];
-  if (historyMs === undefined) return { evidence, next: ['or delete keys: old revisions give way by themselves'] };
+  if (historyMs === undefined) return { evidence, next: deletionAdvice(short, leader) };
   const kept =
     historyMs === 0
       ? '--history 0 keeps all old revisions'
@@ -82,4 +100,11 @@ function historyOf(view: ClusterView): { evidence: string[]; next: string[] } {
     evidence: [...evidence, `${kept}, deleted keys too`],
     next: ['or restart the nodes without --history: old revisions then give way to writes'],
   };
+}
+
+/** A full follower applies no deletion. It takes only a snapshot that fits. */
+function deletionAdvice({ id, space }: NodeStatus, leader: NodeStatus): string[] {
+  if (space === undefined || spaceNames[space.level] !== 'full' || id === leader.id)
+    return ['or delete keys: old revisions give way by themselves'];
+  return space.snapshotBytesMax ? [`or delete keys until less than ${formatBytes(space.snapshotBytesMax)} remain`] : [];
 }

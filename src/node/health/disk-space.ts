@@ -16,7 +16,7 @@ const leavingMs = 5000;
 
 // Shares of the append reserve that must be free in the file system. Free pages are of no use to the journal, and the
 // database may pass them over.
-const realShareForWrites = 3 / 4;
+const realShareForWrites = 5 / 8;
 const realShareForEntries = 1 / 2;
 /** No entry may use this share. */
 const untouchedShare = 1 / 4;
@@ -141,6 +141,8 @@ export class SpaceWatch {
   fit(message: Message): Message | undefined {
     if (message.msgType !== MessageType.APPEND || message.entries.length === 0) return message;
     if (!this.isFull) {
+      // The leader may send a whole window at once, which must not carry this node far into its reserve.
+      if (this.levelWith(-this.acceptedBytes * copiesOfEntry) === SpaceLevel.FULL) return undefined;
       return this.accept(message.entries.reduce((sum, { data }) => sum + data.length, 0)) ? message : undefined;
     }
     const at = message.entries.findIndex(
@@ -185,7 +187,8 @@ export class SpaceWatch {
     const { config, store, historyBytes } = this.options;
     const { spaceReserveBytes: reserveBytes, appendReserveBytes, historyMs } = config;
     const use = { ...this.pages, stateBytes: store.snapshots.stateBytes, historyBytes: historyBytes?.(), historyMs };
-    return { level, freeBytes, reserveBytes, appendReserveBytes, sinceMs, nearlyFull: this.need?.isNearlyFull, ...use };
+    const need = { nearlyFull: this.need?.isNearlyFull, snapshotBytesMax: this.need?.snapshotBytesMax };
+    return { level, freeBytes, reserveBytes, appendReserveBytes, sinceMs, ...need, ...use };
   }
 
   private nextLevel(freeBytes: number): SpaceLevel {
@@ -208,14 +211,15 @@ export class SpaceWatch {
     const usableBytes = freeBytes + this.pages.reusableBytes;
     const shortBytes = Math.ceil(spaceReserveBytes * shortFactor) - usableBytes;
     if (shortBytes <= 0 && !this.isLow) return undefined;
-    const realLeftBytes = freeBytes - appendReserveBytes * realShareForWrites;
-    const gainsUpToBytes = store.snapshots.stateBytes - appendReserveBytes * realShareForEntries;
-    const reliefBytes = Math.min(realLeftBytes + this.pages.reusableBytes, gainsUpToBytes);
+    const journalBytes = appendReserveBytes * realShareForEntries;
+    // A snapshot must leave enough for the node to take entries again, and replace a state that is clearly larger.
+    const roomBytes = usableBytes - journalBytes * (1 + leavingShare);
+    const reliefBytes = Math.floor(Math.min(roomBytes, store.snapshots.stateBytes - journalBytes));
     return {
       // The end of a hold frees its pages without a compaction.
       missingBytes: Math.max(0, shortBytes - this.pages.pinnedBytes),
-      isNearlyFull: this.isLow && (usableBytes < appendReserveBytes * nearlyFullFactor || realLeftBytes < 0),
-      snapshotBytesMax: this.isFull && realLeftBytes > 0 ? Math.max(0, Math.floor(reliefBytes)) : 0,
+      isNearlyFull: this.isLow && usableBytes < appendReserveBytes * nearlyFullFactor,
+      snapshotBytesMax: this.isFull && freeBytes > journalBytes ? Math.max(0, reliefBytes) : 0,
     };
   }
 
