@@ -109,6 +109,7 @@ export function checkHello(hello: PeerHello, identity: PeerIdentity, facts: Send
     checkFormat(hello, identity) ??
     checkStateMachine(hello, identity) ??
     checkSenderInstance(hello, identity) ??
+    checkEarlierNode(hello, identity, facts) ??
     checkOwnInstance(hello, identity) ??
     checkMember(hello, identity) ??
     (isEitherFresh ? checkFresh(hello, identity) : checkLoss(hello, identity));
@@ -116,8 +117,10 @@ export function checkHello(hello: PeerHello, identity: PeerIdentity, facts: Send
 }
 
 /** Checks an accepted hello against what this node may have learned since: its cluster, and the sender's directory. */
-export function recheckHello(hello: PeerHello, identity: PeerIdentity): Refusal | undefined {
-  return checkCluster(hello, identity) ?? checkSenderInstance(hello, identity);
+export function recheckHello(hello: PeerHello, identity: PeerIdentity, facts: SenderFacts): Refusal | undefined {
+  return (
+    checkCluster(hello, identity) ?? checkSenderInstance(hello, identity) ?? checkEarlierNode(hello, identity, facts)
+  );
 }
 
 /** Returns undefined without TLS. */
@@ -222,6 +225,18 @@ function checkStateMachine({ from, stateMachine }: PeerHello, identity: PeerIden
 function checkSenderInstance({ from, instance }: PeerHello, identity: PeerIdentity): Refusal | undefined {
   const known = identity.instanceOf(from);
   return known === undefined || known === instance ? undefined : refused(otherInstance(from, instance, known));
+}
+
+/**
+ * A removed learner keeps dialling, and its id may be used again. Until the directory of the new member is recorded,
+ * only the address tells the two apart. If the old learner itself returns, the members dial it.
+ */
+function checkEarlierNode(hello: PeerHello, identity: PeerIdentity, { dialled }: SenderFacts): Refusal | undefined {
+  const { from, address, configIndex } = hello;
+  const member = identity.memberAddresses?.().find(({ id }) => id === from);
+  if (dialled || member === undefined || identity.instanceOf(from) !== undefined) return undefined;
+  if (configIndex === 0 || configIndex >= identity.configIndex || address === member.address) return undefined;
+  return refused(`node ${from} was removed, and its id was added again at ${member.address}`);
 }
 
 function checkOwnInstance(hello: PeerHello, identity: PeerIdentity): Refusal | undefined {

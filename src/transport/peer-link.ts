@@ -117,7 +117,7 @@ export class PeerLink {
   recheck(): void {
     if (this.state.kind !== 'live') return;
     const { live } = this.state;
-    const refusal = recheckHello(live.hello, this.context.identity);
+    const refusal = recheckHello(live.hello, this.context.identity, live.stream.dialled ? { dialled: this.id } : {});
     if (refusal === undefined) return;
     live.abort(refusal.reason);
     this.onFailure(linkRefusal(refusal.reason));

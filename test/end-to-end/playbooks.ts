@@ -31,7 +31,7 @@ export const readOnly = `audit list, audit tail, auth can-i, auth whoami, bench 
   wait, watch, what-if`.split(/,\s+/);
 
 const fields = (names: string) => `grep -E '"(${names})":'`;
-const members = `raftctl member list --json | ${fields('configIndex|id|name|address|set|zone|priority|instance')}`;
+const members = `raftctl member export && raftctl member list --json | ${fields('configIndex')}`;
 const files = 'find . -type f -not -path "./data/*" -not -path "./bin/*" -exec cksum {} + | sort';
 const directories = 'for dir in data/[1-3]; do raftctl offline info --data-dir $dir || :; done; ls . data';
 const caughtUp = (id: number) => `raftctl wait healthy node=${id}:caught-up --timeout 45s`;

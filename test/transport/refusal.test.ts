@@ -49,6 +49,17 @@ describe('a peer is refused with a reason', () => {
     );
   });
 
+  it('because it is a removed learner, and a new member at another address has its id', async () => {
+    const [one, two] = [nodes.make(1), nodes.make(2)];
+    await cluster(one, two);
+    const member = { id: 2, address: '10.0.0.2:7400' };
+    const leader = { ...one.identity, ...learners, configIndex: 9, memberAddresses: () => [member] };
+    const hello = { ...makeHello(two.identity, 1), configIndex: 5 };
+    expect(checkHello(hello, leader)).toMatchObject({ reason: expect.stringContaining('its id was added again') });
+    expect(checkHello(hello, leader, { dialled: 2 })).toEqual({ kind: 'accepted' });
+    expect(checkHello({ ...hello, address: member.address }, leader)).toEqual({ kind: 'accepted' });
+  });
+
   it('because it is not a member', async () => {
     expect(await refusal({}, { identity: { configIndex: 7, isKnown: () => false } })).toBe(
       'refused: node 1 is not a member of the cluster since index 7 or before',

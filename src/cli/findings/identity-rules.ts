@@ -215,7 +215,9 @@ export const identityRules: Rules = {
   },
 
   *otherDataDirectory({ view }) {
-    for (const { id, name, address } of membersIn(view)) {
+    for (const { id, name, address, member, status } of membersIn(view)) {
+      // A peer may have refused another node with this id.
+      if (member?.instance && member.instance === status?.instance) continue;
       const others = view.strangers.filter((node) => node.id === id && !isBesideMember(node, view));
       const namesake = namesakesOf(view).find((node) => others.includes(node));
       if (!namesake && others.some(({ clusterId }) => ['', view.clusterId].includes(clusterId))) continue;
