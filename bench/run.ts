@@ -14,7 +14,7 @@ const benchmarks: Readonly<Record<string, string>> = {
   watches: 'memory and processor time with 100,000 keys and 10,000 watches',
   copies: 'copies and allocations per written value',
   core: 'the consensus core alone, in memory',
-  all: 'all benchmarks, with the tables of README.md',
+  all: 'all of these except watches, with their tables in one file',
 };
 
 await runCommand(async () => {

@@ -1,15 +1,14 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { flag, readOptions, runCommand, text, UsageError, wholeNumber } from '../../test/command-line/options.js';
 import { etcdVersion } from '../clusters/etcd-cluster.js';
 
-const USAGE = `npm run bench:all -- --out DIR [--etcd PATH] [--coaty DIR] [--dir DIR] [--port BASE] [--only TEXT,…] [--quick] [--readme]
+const USAGE = `npm run bench:all -- --out DIR [--etcd PATH] [--coaty DIR] [--dir DIR] [--port BASE] [--only TEXT,…] [--quick]
 
 Runs all benchmarks, in about an hour, and writes DIR/figures.md with the tables and one JSON file for each. The machine must have nothing
 else to do. --only takes those whose title has one of the texts in it; --quick measures as little as possible, to see that all of it works.
---readme puts the tables at the end of bench/README.md as well, each in the place of the one before; those that were not measured stay.
 `;
 
 /** One benchmark, with its normal and its shortest arguments. */
@@ -81,18 +80,14 @@ const steps: readonly Step[] = [
 ];
 
 const program = fileURLToPath(new URL('../run.js', import.meta.url));
-const readme = fileURLToPath(new URL('../../../bench/README.md', import.meta.url));
-/** The figures follow this marker. */
-const heading = '\n## Figures\n';
 
 await runCommand(() => {
   const values = readOptions(USAGE, {
-    ...{ out: text, etcd: text, coaty: text, dir: text, port: text, only: text, quick: flag, readme: flag },
+    ...{ out: text, etcd: text, coaty: text, dir: text, port: text, only: text, quick: flag },
   });
   const { out, only } = values;
   if (out === undefined) throw new UsageError(`--out is missing\n${USAGE}`);
   wholeNumber('port', values.port ?? '7900', 1024, 65_000);
-  if (values.quick && values.readme) throw new UsageError('--readme: the results of --quick are too imprecise');
   const version = etcdVersion(values.etcd ?? 'etcd');
   const chosen = steps.filter(
     ({ title }) => only === undefined || only.split(',').some((part) => title.includes(part)),
@@ -117,7 +112,6 @@ await runCommand(() => {
     else failed.push(title);
     // Write after each benchmark, so that an interruption loses no results.
     writeFileSync(join(out, 'figures.md'), inOrder(sections));
-    if (values.readme) writeFileSync(readme, withSections(readFileSync(readme, 'utf8'), sections));
   }
   process.stdout.write(inOrder(sections));
   if (failed.length > 0) {
@@ -129,11 +123,4 @@ await runCommand(() => {
 /** All sections, in the order of the benchmarks. */
 function inOrder(sections: ReadonlyMap<string, string>): string {
   return steps.flatMap(({ title }) => sections.get(title) ?? []).join('\n');
-}
-
-/** Replaces the sections of a page that have the same titles. */
-function withSections(page: string, sections: ReadonlyMap<string, string>): string {
-  const [before = '', ...old] = page.slice(page.indexOf(heading)).split(/^### /m);
-  const kept = old.map((text) => [text.slice(0, text.indexOf('\n')), `### ${text.trimEnd()}\n`] as const);
-  return `${page.slice(0, page.indexOf(heading))}${before}${inOrder(new Map([...kept, ...sections]))}`;
 }

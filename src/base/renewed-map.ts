@@ -2,7 +2,7 @@
 const addedMin = 64;
 
 /**
- * A map for short-lived values: calls, proposals, log entries. Gains about 10 % of write throughput (bench/README.md).
+ * A map for short-lived values: calls, proposals, log entries. It lets V8 collect them young.
  *
  * When V8 rehashes a `Map`, the old table points to the new one. Once one table is in the old generation, that chain
  * keeps all later values alive until a full collection. Copying to a new `Map` now and then breaks the chain.

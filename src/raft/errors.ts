@@ -62,7 +62,7 @@ export class CommitConflictError extends RaftError {
   }
 }
 
-/** A separate function, because inline V8 formats the numbers even if nothing is thrown (bench/README.md). */
+/** A separate function, because inline V8 formats the numbers even if nothing is thrown. */
 export function leavesGap(index: number, last: number): FatalRaftError {
   return new FatalRaftError(`entry ${index} leaves a gap after ${last}`);
 }

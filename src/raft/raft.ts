@@ -213,7 +213,7 @@ export function send(raft: Raft, message: Message): void {
   }
   traceMessage(raft, 'Send', message);
   if (waitsForDisk(message.msgType)) {
-    // Usually there is only one, and a push to an empty array allocates 17 slots (7 % slower).
+    // Usually there is only one, and a push to an empty array allocates 17 slots.
     if (raft.messagesAfterAppend.length === 0) raft.messagesAfterAppend = [message];
     else raft.messagesAfterAppend.push(message);
     return;

@@ -21,7 +21,7 @@ export interface PendingRead {
 /** Limit on a follower's unanswered reads. The oldest are dropped, as their callers have long timed out. */
 const FORWARDED_READS_MAX = 16_384;
 
-/** Encodes 8 bytes, little-endian. A DataView makes reads up to 2.4 times slower (bench/README.md). */
+/** Encodes 8 bytes, little-endian. Creating a DataView for each would slow reads down. */
 export function encodeReadNumber(value: number): Uint8Array {
   const bytes = new Uint8Array(8);
   let rest = value;

@@ -64,7 +64,7 @@ interface ReadyRecord {
  * Creates Readys and tracks them through three stages: handed out (`take`), readable from storage (`accept`) and
  * durable (`persist`). At most one is in the first stage. Any number may be in the second.
  *
- * Empty lists are not replaced, and one-element lists are literals. That gains 7 to 15 % (bench/README.md).
+ * Empty lists are not replaced, and one-element lists are literals. That saves allocations in every Ready.
  */
 export class ReadyTracker {
   #number = 0;

@@ -1,6 +1,6 @@
 /**
  * Protobuf and gRPC encoding for the write path. The leader encodes each entry once, and every node sends and stores
- * those same bytes (`batch-codec.ts`). This folder does no I/O. bench/README.md has the measured gains.
+ * those same bytes (`batch-codec.ts`). This folder does no I/O. bench/README.md gives the reasons.
  */
 export { decodeBatch, encodeBatch, entryBytes } from './batch-codec.js';
 export { decode, LightReader, limitedReader, type MessageInput, SharingReader, tryDecode } from './decode.js';

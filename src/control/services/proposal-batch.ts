@@ -70,7 +70,7 @@ const noBytes = new Uint8Array();
 
 /**
  * Decodes the commands of one message. Nearly all have the canonical encoding and the same client id. A fast path for
- * them raises the rate of a proposal stream by 10 % (bench/README.md).
+ * them raises the rate of a proposal stream.
  */
 class CommandReader {
   /** The encoded client id of the previous command. */

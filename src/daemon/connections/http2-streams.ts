@@ -103,7 +103,7 @@ function reset(stream: ServerHttp2Stream, reason: string): void {
 
 /**
  * A closed stream often stays in memory until the next full garbage collection, and its listeners keep the whole call
- * there too. Removing them raised the rate of writes by a tenth (measured on Node 20).
+ * there too. Without them, the call is collected young, which raises the rate of writes.
  */
 function releaseCall(this: ServerHttp2Stream): void {
   // The first step is for speed: without it, Node emits `removeListener` for each listener.

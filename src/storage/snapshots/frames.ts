@@ -18,7 +18,7 @@ const TAGS = { record: 0x0a, key: 0x0a, value: 0x12, checksum: 0x1d };
 
 /**
  * Encodes the frame of a `SnapshotFileChunk`, into `buffer` if it is large enough. The generated codec gives the same
- * bytes, but copies each record three times, which makes a snapshot much slower (bench/README.md).
+ * bytes, but copies each record three times, which makes a snapshot much slower.
  */
 export function encodeChunkFrame(records: readonly CarriedRecord[], buffer: Buffer): Buffer {
   const bytes = records.reduce((sum, record) => sum + fieldBytes(encodedBytes(record)), HEADER_BYTES);
