@@ -10,7 +10,7 @@
  *
  * etcd's clients do not look for the leader, and do not repeat writes. So the node does both for them.
  *
- * The folders watch and lease are explained in docs/internals/watches-and-leases.md.
+ * The folders watch and lease are explained in docs/storage.md.
  *
  * Read next: services.ts, then kv-service.ts. `npm run twins` compares the answers with those of a real etcd.
  */

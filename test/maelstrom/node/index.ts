@@ -10,6 +10,6 @@
  * and `raft_forward` (a write for the leader).
  *
  * The node writes only messages to stdout. It never returns a definite error for a request that may take effect.
- * See docs/internals/maelstrom.md.
+ * Keys and values are any JSON, but integers above 2^53 lose precision. See docs/testing.md.
  */
 export { runMaelstrom } from './run-maelstrom.js';

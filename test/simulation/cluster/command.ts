@@ -53,9 +53,8 @@ export async function main(args: readonly string[]): Promise<void> {
   const first = wholeNumber('seed', values.seed ?? String(Date.now() % 1_000_000));
   const seeds = values.minutes === undefined ? seedsOf(values) : Number.POSITIVE_INFINITY;
   const jobs = wholeNumber('jobs', values.jobs ?? '1');
-  const startedMs = Date.now();
   const write = (figures: Figures) => {
-    if (values.json !== undefined) writeFigures(values.json, figures, (Date.now() - startedMs) / 1000);
+    if (values.json !== undefined) writeFigures(values.json, figures);
   };
   const which = { first, seeds };
   const figures = await (jobs > 1 ? playJobs(values, jobs, which, write) : playSeeds(values, which, write));

@@ -85,23 +85,9 @@ export function describeFigures({ firstSeed, total, profiles, playedTwice, failu
 }
 
 /** Writes the results as JSON, atomically. */
-export function writeFigures(path: string, figures: Figures, seconds: number): void {
-  const { total, profiles, counters } = figures;
-  const withSpeed = (amount: Amount) => ({ ...amount, timesRealTime: timesReal(amount) });
-  const all = {
-    ...figures,
-    seconds,
-    total: withSpeed(total),
-    profiles: Object.fromEntries(sorted(profiles).map(([name, amount]) => [name, withSpeed(amount)])),
-    missed: missedSometimes((what) => counters[what] ?? 0),
-    counters: Object.fromEntries(sorted(counters)),
-  };
-  writeFileSync(`${path}.new`, `${JSON.stringify(all, null, 2)}\n`);
+export function writeFigures(path: string, figures: Figures): void {
+  writeFileSync(`${path}.new`, `${JSON.stringify(figures, null, 2)}\n`);
   renameSync(`${path}.new`, path);
-}
-
-function sorted<T>(record: Readonly<Record<string, T>>): [string, T][] {
-  return Object.entries(record).sort(([left], [right]) => (left < right ? -1 : 1));
 }
 
 function timesReal({ simulatedHours, cpuSeconds }: Amount): number {

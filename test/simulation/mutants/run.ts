@@ -1,10 +1,9 @@
 import { spawn } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { oneOf, readOptions, runCommand, text, wholeNumber } from '../../command-line/options.js';
 import { MUTANTS, type Mutant } from '../cluster/mutants.js';
 
-const USAGE = `npm run sim:mutants -- [--only X1,X2] [--seed S] [--seeds N] [--seconds T] [--json FILE]
+const USAGE = `npm run sim:mutants -- [--only X1,X2] [--seed S] [--seeds N] [--seconds T]
 
 Plants each known bug in turn, and simulates until an invariant is broken.
 The command fails if a bug is not found within N seeds.
@@ -21,13 +20,12 @@ interface Verdict {
   readonly seeds: number;
   /** The broken rule, or undefined if the mutant survived. */
   readonly killedBy: string | undefined;
-  readonly again: string | undefined;
 }
 
 await runCommand(main);
 
 async function main(): Promise<void> {
-  const values = readOptions(USAGE, { only: text, seed: text, seeds: text, seconds: text, json: text });
+  const values = readOptions(USAGE, { only: text, seed: text, seeds: text, seconds: text });
   const seed = wholeNumber('seed', values.seed ?? '1');
   const seeds = wholeNumber('seeds', values.seeds ?? '500', 1);
   const seconds = wholeNumber('seconds', values.seconds ?? '15', 1);
@@ -40,8 +38,6 @@ async function main(): Promise<void> {
     const { name, what, killedBy } = verdict;
     const end = killedBy === undefined ? 'LIVES' : `killed by ${killedBy}`;
     process.stdout.write(`${name.padEnd(10)} ${String(verdict.seeds).padStart(4)} seeds  ${end}  (${what})\n`);
-    // Write after each mutant, so that an interrupted run keeps its results.
-    if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(summaryOf(verdicts), null, 2)}\n`);
   }
   const { mutants, killed, bugs, bugsKilled, medianSeeds, worstSeeds } = summaryOf(verdicts);
   process.stdout.write(
@@ -68,7 +64,7 @@ function play({ name, what, profile = 'mix' }: Mutant, seeds: readonly string[])
       if (code !== 0 && rule === undefined && signal === null) reject(new Error(`${name} does not run: ${told}`));
       const killedBy = code === 0 ? undefined : (rule ?? 'no end of a run');
       const played = Number(/^(\d+) runs from seed/m.exec(told)?.[1] ?? 0);
-      resolve({ name, what, seeds: played, killedBy, again: /^again: (.*)$/m.exec(told)?.[1] });
+      resolve({ name, what, seeds: played, killedBy });
     });
   });
 }
@@ -87,6 +83,5 @@ function summaryOf(verdicts: readonly Verdict[]) {
     bugsKilled: bugs.size - living.size,
     medianSeeds: counts[Math.floor(counts.length / 2)] ?? 0,
     worstSeeds: counts.at(-1) ?? 0,
-    each: verdicts,
   };
 }
