@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// Writes the man pages from oclif.manifest.json, and lists them in package.json. The build runs this script, and the
-// pages are committed. With `--check` it only reports pages that are out of date.
+// Writes the man pages from oclif.manifest.json. The build runs this script, and only raftctl.1 is committed.
+// With `--check` it only reports pages that are out of date.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -20,6 +20,7 @@ const present = readdirSync(join(root, 'man')).filter((file) => file.endsWith('.
 const stale = [...pages].filter(([file, text]) => !present.includes(file) || read(join('man', file)) !== text);
 const surplus = present.filter((file) => !pages.has(file));
 
+// npm links only the pages that `man` names. It expands `directories.man` for a registry, but not in a tarball.
 const listed = [...pages.keys()].sort().map((file) => `man/${file}`);
 const misListed = program.man.join() !== listed.join();
 
