@@ -44,7 +44,7 @@ interface Route {
 }
 
 /** A put with `ignore_value` is small, but writes the stored value again. The limits on requests do not count that. */
-const COPIED_BYTES_MAX = 16 * 1024 * 1024;
+export const COPIED_BYTES_MAX = 16 * 1024 * 1024;
 
 /** A node has several stores, with different routes. They share these limits. */
 interface Shared {

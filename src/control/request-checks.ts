@@ -12,7 +12,7 @@ const addressCharsMax = 300;
  * Allows about 100,000 fields, ten for each operation of the largest transaction. Without a limit, a request can hold
  * two million empty elements, which take seconds to decode.
  */
-const requestNumbersMax = 200_000;
+export const requestNumbersMax = 200_000;
 
 /** The E_USAGE error for an invalid field. All checks in this file throw it. */
 export function badField(field: string, must: string): RaftctlError {

@@ -11,7 +11,7 @@ import type { ChangeMembersRequest, Member } from '../gen/raftctl/v1/member.js';
 import type { PlanningFacts } from './planning-facts.js';
 
 /** Every member costs the leader a stream, and many voters make writes slow. */
-const MEMBERS_MAX = 64;
+export const MEMBERS_MAX = 64;
 
 /** Voters and learners: disjoint and ascending. */
 export interface TargetSets {

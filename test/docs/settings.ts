@@ -143,5 +143,4 @@ export const settings: Readonly<Record<string, Setting>> = {
   'docs/performance.md': {
     excused: { 'check disk': 'its exit code depends on the speed of the disk; check-commands.test.ts runs it' },
   },
-  'docs/overload.md': { excused: { 'npm run overload': 'a synopsis of a benchmark that takes minutes' } },
 };

@@ -5,7 +5,7 @@ import { binaryFormatOf, documentFormatOf, type Format, peek, wrongFormat } from
 import { type InputFileRules, inputChunks, inputName, readWhole } from '../../input/read-input.js';
 
 /** Size limit of a plan or a similar document. `JSON.parse` may need 60 times the size in memory. */
-const documentBytesMax = 2 * 1024 * 1024;
+export const documentBytesMax = 2 * 1024 * 1024;
 
 /**
  * Reads a UTF-8 file, or standard input for `-`.

@@ -26,11 +26,11 @@ interface YamlOptions extends Pick<InputFileRules, 'check'> {
 type Yaml = typeof import('yaml');
 type Refusal = (offset: number, why: string) => RaftctlError;
 
-const yamlBytesMax = 1024 * 1024;
+export const yamlBytesMax = 1024 * 1024;
 /** The time to parse grows with the tokens. A line with a key and a value has about eight. */
-const tokensMax = 100_000;
+export const tokensMax = 100_000;
 /** The parser is recursive. On a nearly full stack, V8 may abort the process instead of throwing. */
-const levelsMax = 100;
+export const levelsMax = 100;
 
 /**
  * Reads one YAML document. It refuses duplicate keys, and aliases, which can expand to a huge value.

@@ -9,7 +9,7 @@ import { inputChunks, inputName, readInputFile, STANDARD_INPUT } from '../../inp
 import { decodeText, isJson } from '../files/read-file.js';
 
 /** No node accepts a larger message. */
-const payloadBytesMax = 16 * 1024 * 1024;
+export const payloadBytesMax = 16 * 1024 * 1024;
 
 /** Reads an argument: literal text, `@FILE`, or `-` for stdin. @throws RaftctlError E_USAGE, E_TOO_LARGE */
 export async function readPayload(argument: string): Promise<Uint8Array> {

@@ -8,7 +8,7 @@ import { readInputText } from '../files/read-file.js';
 
 const helpHint = 'raftctl kv txn --help';
 /** A message has at most 4 MiB, and a byte takes up to four characters. */
-const bytesMax = 16 * 1024 * 1024;
+export const bytesMax = 16 * 1024 * 1024;
 /** The longest valid operation has fewer words. */
 const wordsMax = 16;
 

@@ -59,7 +59,7 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
 }
 
 /** A file from `recover collect` lists every entry that is not known to be committed, so it can be large. */
-const bytesMax = 256 * 1024 * 1024;
+export const bytesMax = 256 * 1024 * 1024;
 
 /** Reads and verifies a file of a recovery or a restore. @throws RaftctlError E_USAGE */
 export async function readSealed<Kind extends keyof Documents>(kind: Kind, path: string) {

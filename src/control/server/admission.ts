@@ -33,12 +33,12 @@ export const defaultAdmissionLimits = {
   arrivalsWhenFullMax: 32,
 };
 
-const metadataKeysMax = 64;
-const metadataBytesMax = 8 * 1024;
+export const metadataKeysMax = 64;
+export const metadataBytesMax = 8 * 1024;
 /** Size of a request to a method that is open to anyone. */
-const openRequestBytesMax = 1024;
+export const openRequestBytesMax = 1024;
 /** Size of any other request of a stranger, such as the announcement of a new node. */
-const strangerBytesMax = 32 * 1024;
+export const strangerBytesMax = 32 * 1024;
 /** Intervals at which all open calls, and the incomplete requests of strangers, are checked. */
 const sweepMs = 100;
 const strangerCheckMs = 10;
@@ -65,7 +65,7 @@ interface AdmissionOptions {
   onRefused(reason: string): void;
 }
 
-/** Limits the number of open calls, their time and their memory. See docs/overload.md. */
+/** Limits the number of open calls, their time and their memory. See docs/limits.md. */
 export class Admission {
   readonly largeResponses = new LargeResponses((from) => this.options.sentBytes(from));
   /** Open calls of clients and admins, oldest first. */

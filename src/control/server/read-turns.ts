@@ -7,7 +7,7 @@ const bytesPerTurn = 256 * 1024;
 const msPerTurn = 5;
 
 /** Unsent responses of one connection, and of all together. Each connection may exceed its share by one response. */
-const connectionBytesMax = 4 * 1024 * 1024;
+export const connectionBytesMax = 4 * 1024 * 1024;
 const sharedBytesMax = 32 * 1024 * 1024;
 /** Smaller responses are not counted. The limit of open calls bounds them. */
 const countedBytesMin = 8 * 1024;

@@ -8,7 +8,7 @@ export const strangerStreamsMax = 16;
 /** Open calls on a connection after its first authenticated call. */
 export const streamsPerConnectionMax = 128;
 /** After its first watch or keep-alive. These never end, so a client at the limit would wait for ever. */
-const lastingStreamsMax = 8192;
+export const lastingStreamsMax = 8192;
 
 /**
  * Lets authenticated connections have more bytes and calls in flight.

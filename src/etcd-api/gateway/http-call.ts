@@ -10,7 +10,7 @@ import { callerError, type Status, toStatus } from '../../control/error-status.j
 import { requestsFromJson, responseToJson } from './json.js';
 
 /** Limits of a body. Admission cannot shed the incomplete body of a stream, so that limit is low. */
-const bodyBytesMax = { open: 1024, stream: 64 * 1024, unary: 4 * 1024 * 1024 };
+export const bodyBytesMax = { open: 1024, stream: 64 * 1024, unary: 4 * 1024 * 1024 };
 const sliceBytes = 256 * 1024;
 
 const metadataOfHeader = Object.entries({

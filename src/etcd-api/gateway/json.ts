@@ -6,10 +6,10 @@ import { assert } from '../../base/assert.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 
 /** Names, values and brackets in one body. They decide how long its conversion blocks the event loop. */
-const tokensMax = 32_768;
+export const tokensMax = 32_768;
 /** Nested objects and arrays. protobufjs refuses more than 100 nested messages. */
-const depthMax = 100;
-const requestsMax = 128;
+export const depthMax = 100;
+export const requestsMax = 128;
 
 /** The closing quote is optional, so that no text is scanned twice. */
 const tokenPattern = /"[^"\\]*(?:\\.[^"\\]*)*"?|[{}[\]]|[^\s"{}[\],:]+/gs;

@@ -13,7 +13,7 @@ import { NO_BYTES, NO_LEASE } from './records.js';
 import { KvError } from './refusals.js';
 
 /** Limit for all levels together, because nesting multiplies the limit of a list. */
-const TOTAL_OPS_MAX = 10_000;
+export const TOTAL_OPS_MAX = 10_000;
 
 /** The checks of a range that need no state. @throws KvError */
 export function checkRange({ key, sortOrder, sortTarget }: RangeRequest): void {

@@ -1,0 +1,102 @@
+/** The table of docs/limits.md. Every number in it comes from the constant that enforces it. */
+import * as kv from '../../src/base/kv-limits.js';
+import { TIMEOUT_MS_MAX } from '../../src/base/limits.js';
+import { documentBytesMax } from '../../src/cli/files/read-file.js';
+import * as yaml from '../../src/cli/files/yaml-file.js';
+import { payloadBytesMax } from '../../src/cli/kv/payload.js';
+import { bytesMax as txnBytesMax } from '../../src/cli/kv/txn-input.js';
+import { bytesMax as recoveryBytesMax } from '../../src/cli/recovery/plan-command.js';
+import { pendingAuditMax } from '../../src/control/callers/audit-trail.js';
+import * as tokens from '../../src/control/callers/tokens.js';
+import { COPIED_BYTES_MAX } from '../../src/control/kv-store.js';
+import { requestNumbersMax } from '../../src/control/request-checks.js';
+import * as admission from '../../src/control/server/admission.js';
+import { defaultCallLimits as calls } from '../../src/control/server/dispatcher.js';
+import { connectionBytesMax } from '../../src/control/server/read-turns.js';
+import { healthWatchersMax } from '../../src/control/services/health.js';
+import { defaultHttpLimits as http } from '../../src/daemon/connections/http-connections.js';
+import { defaultListenerLimits as listener } from '../../src/daemon/connections/listener.js';
+import * as streams from '../../src/daemon/connections/receive-window.js';
+import { bodyBytesMax } from '../../src/etcd-api/gateway/http-call.js';
+import * as json from '../../src/etcd-api/gateway/json.js';
+import { defaultWatchLimits as watch } from '../../src/etcd-api/watch/watch-hub.js';
+import { CREDENTIAL_BYTES_MAX } from '../../src/input/read-input.js';
+import { MEMBERS_MAX } from '../../src/membership/target.js';
+import { defaultNodeConfig as node, PROPOSAL_BYTES_LIMIT } from '../../src/node/options.js';
+import { HISTORY_EVENTS_MAX } from '../../src/node/state/history-records.js';
+import { SESSIONS_MAX } from '../../src/node/state/sessions.js';
+import { TOTAL_OPS_MAX } from '../../src/state-machine/kv/requests.js';
+import { FRAME_BYTES_MAX } from '../../src/transport/transport-config.js';
+
+const count = (amount: number) => amount.toLocaleString('en-US');
+const time = (ms: number) => (ms < 1000 ? `${ms} ms` : `${count(ms / 1000)} s`);
+const size = (bytes: number) =>
+  bytes % 2 ** 20 === 0 ? `${count(bytes / 2 ** 20)} MiB` : `${count(bytes / 1024)} KiB`;
+
+const admitted = admission.defaultAdmissionLimits;
+
+/** The limits by topic. Each has the limited thing as its key. */
+const topics: Record<string, Record<string, string>> = {
+  Data: {
+    'a key': size(kv.KV_KEY_BYTES_MAX),
+    'a write, or any proposal': `${size(node.proposalBytesMax)} by default, at most ${size(PROPOSAL_BYTES_LIMIT)}`,
+    'each list of a transaction': `${count(kv.KV_TXN_OPS_MAX)} items`,
+    'a transaction with its nested ones': `${count(TOTAL_OPS_MAX)} items`,
+    'keys that one write deletes or compares, or that one lease has': count(kv.KV_COMMAND_KEYS_MAX),
+    'values that the writes in flight on a node copy with `ignore_value`': size(COPIED_BYTES_MAX),
+    "a page of a list, in raftctl's own API": `${count(kv.KV_LIST_LIMIT_MAX)} keys, and about ${size(kv.KV_LIST_BYTES_MAX)}`,
+    "a response, in etcd's API": size(kv.KV_ANSWER_BYTES_MAX),
+  },
+  Cluster: {
+    members: count(MEMBERS_MAX),
+    'node ids': '1 to 2^53-1',
+    'client sessions': `${count(SESSIONS_MAX)}; the least recently used is evicted`,
+    'events in the history, with the audit records': count(HISTORY_EVENTS_MAX),
+    'audit records of one caller that wait on a node': `${count(pendingAuditMax)}; then its changes are refused`,
+    'entries kept when a node compacts its log': `${count(node.keepEntries)} by default`,
+    'proposals that wait in a node': `${count(node.inboxItemsMax)} or ${size(node.inboxBytesMax)} by default`,
+  },
+  'Connections of a node': {
+    'with a slot': `${count(listener.connectionsMax)}, and ${listener.reservedMax} more for admins; members have their own`,
+    'without a slot': `${count(listener.extraMax)}, for ${time(listener.extraMs)} each; their calls get \`E_OVERLOADED\``,
+    'from one IPv4 address or IPv6 /64, except loopback': count(listener.connectionsPerAddressMax),
+    'a handshake': time(listener.handshakeMs),
+    'an idle connection': `${time(http.idleMs)}; ${time(listener.idleMs)} if a new one needs its slot`,
+    'open calls on a connection': `${streams.strangerStreamsMax} until one is authenticated, then ${streams.streamsPerConnectionMax}; ${count(streams.lastingStreamsMax)} after a watch of keys or a keep-alive; one with HTTP/1.1`,
+    'unsent responses on a connection': `${size(connectionBytesMax)}; then its reads wait`,
+    'wrong tokens from one address': `${tokens.wrongTokensMax} in ${time(tokens.wrongTokensWindowMs)}; further ones are answered ${time(tokens.lateAnswerMs)} late`,
+  },
+  'Calls of a node': {
+    'open calls of clients': `${count(admitted.callsMax)}, and ${count(admitted.adminCalls)} more for admins`,
+    'open calls of strangers': `${count(admitted.strangerCallsMax)}; ${count(admitted.loginsMax)} logins and health checks on authenticated connections`,
+    'open streams': count(calls.streamsMax),
+    'watches of keys': `${count(watch.watches.nodeMax)} in ${count(watch.streams.nodeMax)} streams; for one name at one host, ${count(watch.watches.callerMax)} in ${count(watch.streams.callerMax)}`,
+    'unsent events': `${size(watch.streamUnsentBytesMax)} on a stream, ${size(watch.unsentBytesMax)} in all; then watches wait, and lose nothing`,
+    'health watchers': `${count(healthWatchersMax)}; a new one evicts an old one`,
+    'memory for messages': `${size(admitted.messageMemoryMax)}; then reads and writes are refused`,
+    'a request': `${size(FRAME_BYTES_MAX)}, and about ${count(requestNumbersMax / 2)} fields; ${size(admission.strangerBytesMax)} for a stranger; ${size(admission.openRequestBytesMax)} for a health check or a login`,
+    'a JSON body': `${size(bodyBytesMax.unary)}, ${count(json.tokensMax)} tokens and ${json.depthMax} levels; for a stream, ${size(bodyBytesMax.stream)} and ${json.requestsMax} requests`,
+    'the metadata of a call': `${admission.metadataKeysMax} keys, ${size(admission.metadataBytesMax)}`,
+    'time to send a request': `${time(admitted.requestMs)}; ${time(admitted.strangerRequestMs)} for a stranger`,
+    'a unary call': `${time(calls.unaryDefaultMs)} without a deadline, at most ${time(calls.unaryMaxMs)}`,
+    'time to read a response': `${time(admitted.unreadMs)}; ${time(admitted.shortUnreadMs)} for a stranger, or if memory is full; then the connection is closed`,
+  },
+  'Input of a command': {
+    'YAML: members, contexts, settings': `${size(yaml.yamlBytesMax)}, ${count(yaml.tokensMax)} tokens and ${yaml.levelsMax} levels`,
+    'a plan of a membership change, a result of `bench run`': size(documentBytesMax),
+    'the files of a recovery or a restore': size(recoveryBytesMax),
+    'the text of a transaction': size(txnBytesMax),
+    'a value, a line of a batch': `${size(payloadBytesMax)}; the limit of a write applies too`,
+    'a file with certificates, a key or tokens': size(CREDENTIAL_BYTES_MAX),
+    'a timeout': `${TIMEOUT_MS_MAX / 86_400_000} days`,
+  },
+};
+
+export const limitsTable = [
+  '| | limit |',
+  '|---|---|',
+  ...Object.entries(topics).flatMap(([topic, limits]) => [
+    `| **${topic}** | |`,
+    ...Object.entries(limits).map(([thing, limit]) => `| ${thing} | ${limit} |`),
+  ]),
+].join('\n');
