@@ -8,6 +8,8 @@ import { afterThisTest } from '../clean-up.js';
 import { FakeNode } from '../client/fake-node.js';
 import { RunningDaemons } from '../daemon/running-daemons.js';
 
+const page = readFileSync('docs/client.md', 'utf8');
+
 /** Runs a program on the built package. Resolves when the process exits by itself. */
 function run(program: string, address: string) {
   const running = promisify(execFile)(process.execPath, ['--input-type=module', '--eval', program, 'main', address]);
@@ -25,7 +27,6 @@ async function startCluster() {
 }
 
 test('the program of the page prints what the page says', async () => {
-  const page = readFileSync('docs/client.md', 'utf8');
   const program = readFileSync('docs/examples/client/counter.ts', 'utf8');
   expect(page).toContain(program);
   const nodes = await startCluster();
@@ -34,10 +35,13 @@ test('the program of the page prints what the page says', async () => {
   expect(stderr).toBe('');
 });
 
-test.each(['locks', 'locks-etcd3'])('the program of %s.md prints what the page says', async (name) => {
-  const page = readFileSync(`docs/${name}.md`, 'utf8');
-  const program = page.match(/(?<=```ts\n).*?(?=```)/gs)!.join('\n');
-  expect(program).toBe(readFileSync(`docs/examples/client/${name}.ts`, 'utf8').replace(/^\/\/ .*\n/gm, ''));
+test('the lock of the page is that of the program', () => {
+  const [lock] = /(?<=```ts\n)async function nextChange.*?(?=```)/s.exec(page)!;
+  expect(readFileSync('docs/examples/client/locks.ts', 'utf8')).toContain(lock);
+});
+
+test.each(['locks', 'locks-etcd3'])('the program %s.ts prints what the page says', async (name) => {
+  const program = readFileSync(`docs/examples/client/${name}.ts`, 'utf8');
   const [node] = await startCluster();
   const client = createClient({ endpoints: [node.address], timeoutMs: 60_000 });
   afterThisTest(() => client.close());

@@ -20,9 +20,9 @@ function testExamples(some: readonly string[]): void {
 testExamples(pages.filter((page) => !settings[page]?.needsEtcd));
 describeWithEtcd('on etcd', () => testExamples(pages.filter((page) => settings[page]?.needsEtcd)));
 
-test('the index links to every page, and every setting has a page', () => {
-  const index = readFileSync(join(checkout, 'docs/README.md'), 'utf8');
-  expect(names.filter((name) => !index.includes(`(${name})`))).toEqual(['README.md']);
+test('the README links to every page, and every setting has a page', () => {
+  const index = readFileSync(join(checkout, 'README.md'), 'utf8');
+  expect(names.filter((name) => !index.includes(`(docs/${name})`))).toEqual([]);
   expect(pages).toEqual(expect.arrayContaining(Object.keys(settings)));
 });
 

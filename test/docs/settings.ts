@@ -27,29 +27,28 @@ const sparesJoined = 'eventually raftctl member change --learners 4,5 --dry-run'
 /** A page that is not listed runs with the defaults. */
 export const settings: Readonly<Record<string, Setting>> = {
   'README.md': {
-    follows: null,
-    before: {
-      bootstrap: 'listening 127.0.0.1:750{1,2,3}',
-      '--dry-run': sparesJoined,
-      'kill ': members('1 2 3'),
-      'ENDPOINTS=127.0.0.1:7401': `raftctl node start --id 1 --data-dir one --listen 127.0.0.1:7401 &
-        eventually raftctl cluster bootstrap --peer 1=127.0.0.1:7401; raftctl kv put colour green -e 127.0.0.1:7401`,
-    },
+    given: `spares 4 5; ${sparesJoined}`,
     excused: {
-      'etcdctl ': 'it needs etcd',
       ETCDCTL_: 'docs/etcd.md runs it on etcd',
       'npm install': 'it needs a registry; .ci/check-package.js --install runs it',
       'npm start': 'playground.test.ts runs the playground',
       'npm test': 'it would run the tests again',
     },
+    check: members('1 3 4 5'),
+  },
+  'docs/first-cluster.md': {
+    follows: null,
+    before: { bootstrap: 'listening 127.0.0.1:750{1,2,3}', '--dry-run': sparesJoined, 'kill ': members('1 2 3') },
   },
   'docs/install.md': {
     follows: null,
     given: `machines n1 n2 n3; cat >raftnode.service <<'EOF'\n${unit}EOF`,
     before: { bootstrap: 'listening 10.0.0.{1,2,3}:7400' },
-    excused: { 'npm install -g': 'it needs root and a registry; `npm run verify` checks the content of the package' },
+    excused: {
+      'npm install -g': 'it needs root and a registry; `npm run verify` checks the content of the package',
+      docker: 'it needs Docker; .ci/deploy/container tries the image',
+    },
   },
-  'docs/containers.md': { excused: { docker: 'it needs Docker; .ci/deploy/container tries the image' } },
   'docs/kubernetes.md': { excused: { '': '.ci/deploy/kubernetes runs the whole page' } },
   'docs/etcd.md': {
     follows: null,
@@ -94,10 +93,6 @@ export const settings: Readonly<Record<string, Setting>> = {
   },
   'docs/monitoring.md': { before: { '/readyz': 'nodes restart n1 n2 n3; raftctl wait healthy' } },
   'docs/upgrade.md': { given: write, check: read },
-  'docs/release.md': {
-    follows: null,
-    excused: { 'npm pack': 'it builds and needs a registry; `npm run verify` packs the package and starts it' },
-  },
   'docs/fewer-rights.md': {
     before: {
       chmod: 'unset RAFTCTL_CERT RAFTCTL_KEY; cp certs/ca.pem .',

@@ -20,7 +20,7 @@ import { bytes, clusterSpec, openTestStore, temporaryFolder } from '../storage/s
 
 /**
  * The results of the logs, by data format. Never edit a recorded value or its log: nodes of one format would then
- * differ in their state. Raise DATA_FORMAT and add a row (docs/release.md). A new kind of entry gets a new log.
+ * differ in their state. Raise DATA_FORMAT and add a row (CONTRIBUTING.md). A new kind of entry gets a new log.
  */
 const golden: Record<number, object> = {
   4: {

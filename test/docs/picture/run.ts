@@ -1,4 +1,4 @@
-/** `npm run picture`: runs the examples of the README on real nodes, and draws the plan that the terminal showed. */
+/** `npm run picture`: runs docs/first-cluster.md on real nodes, and draws the plan that the terminal showed. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { binary } from '../../end-to-end/binary.js';
@@ -25,11 +25,11 @@ function draw(line: string, row: number): string {
 }
 
 // The plan depends on the leader.
-const readme = settings['README.md'];
-const before = { ...readme?.before, 'kv put': 'raftctl leader transfer 1' };
-const shown = await typeSteps(stepsOf('README.md', { ...readme, before }));
+const page = 'docs/first-cluster.md';
+const before = { ...settings[page]?.before, 'kv put': 'raftctl leader transfer 1' };
+const shown = await typeSteps(stepsOf(page, { ...settings[page], before }));
 const plan = shown.split(/^\$ /m).find((step) => /^raftctl member change .*--dry-run/.test(step));
-if (plan === undefined) throw new Error('the README has no dry run of a member change');
+if (plan === undefined) throw new Error(`${page} has no dry run of a member change`);
 const lines = `$ \u001b[1m${plan}`.trimEnd().split('\n');
 const [width, height] = [80 * columnPx + 2 * marginPx, lines.length * rowPx + 2 * marginPx];
 writeFileSync(
