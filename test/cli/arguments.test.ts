@@ -77,11 +77,11 @@ describe('an endpoint given as a URL', () => {
     for (const node of nodes) node.stop();
   });
 
-  test('is accepted, and explained with -v', async () => {
+  test('is accepted, and -v shows its address', async () => {
     const web = `http://${nodes[0]?.address}/`;
     expect(await runCommand(Status, 'status', ['-e', web])).toMatchObject({ exitCode: 0, stderr: '' });
     expect((await runCommand(Status, 'status', ['-e', web, '-v'])).stderr).toContain(
-      `${web.slice(0, -1)}: http:// is left out`,
+      `endpoints: ${nodes[0]?.address}\n`,
     );
   });
 });
