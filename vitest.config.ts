@@ -27,7 +27,7 @@ const alone = [
   ...withFakeClock,
   'test/base/renewed-map.test.ts',
   'test/bench/core.test.ts',
-  'test/control/call-layout.test.ts',
+  'test/server/calls/call-layout.test.ts',
   'test/daemon/run-daemon.test.ts',
   'test/simulation/cluster/cluster.test.ts',
   'test/storage/simulated-disk.test.ts',
@@ -38,36 +38,7 @@ const alone = [
  * Tests that only `npm run test:all` runs: fault campaigns, exhaustive searches, overload, runs of the compiler, and
  * many process starts.
  */
-const long = [
-  'test/etcd/*.test.ts',
-  'test/{bit-rot,help,monitoring,power-cut}/*.test.ts',
-  'test/embedding/file-storage.test.ts',
-  'test/maelstrom/router-run.test.ts',
-  'test/etcd-api/{one-way-link,streams}.test.ts',
-  'test/node/{preferred-zone,regions}.test.ts',
-  'test/client/{long-lived,store}.test.ts',
-  'test/cli/{bad-arguments,bad-files}.test.ts',
-  'test/storage/{damage,kill}.test.ts',
-  'test/docs/{client,pages,tour,tutorial}.test.ts',
-  'test/raft/{quorum/every-configuration,confchange/joint-is-simple-steps,public-api}.test.ts',
-  'test/membership/{single-steps,transition}.test.ts',
-  'test/embed/{cluster,programs}.test.ts',
-  'test/torture/torture.test.ts',
-  'test/upgrade/upgrade.test.ts',
-  'test/fuzz/fuzz.test.ts',
-  'test/maelstrom/maelstrom-node.test.ts',
-  'test/daemon/{crowds,fresh-nodes,newcomers,offline-recovery,offline-restore,strangers}.test.ts',
-  'test/node/changes/{leaders-die,same-everywhere,taken-back}.test.ts',
-  'test/end-to-end/{all-killed,clean-stop,minority,missed-change,new-addresses,simulator,snapshot}.test.ts',
-  'test/end-to-end/{bad-input,command-environment,data-directory,node-environment}.test.ts',
-  'test/end-to-end/{run-twice,same-id}.test.ts',
-  'test/end-to-end/{leader-killed,playground,security,simulator-mutants}.test.ts',
-  'test/end-to-end/{changes-under-load,membership-plans,membership-spares}.test.ts',
-  'test/end-to-end/{backup,older-disk,recover,recover-under-tls,restore-drill}.test.ts',
-  'test/end-to-end/{benchmarks,check-commands,large-reads,overload,overload-burst}.test.ts',
-  'test/end-to-end/{change-survives-kills,joint-phase,member-replace,membership-abort,voter-never-arrives}.test.ts',
-  'test/end-to-end/{draining-rolling-restart,full-disk,kv-watch,recipes,support-bundle,watch}.test.ts',
-];
+const long = ['test/**/*.long.test.ts'];
 
 export default defineConfig({
   test: {

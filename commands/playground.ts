@@ -34,7 +34,7 @@ export default class Playground extends BaseCommand<typeof Playground> {
     const dir = playgroundDir(this.flags.dir, process.env);
     const layout = `--nodes ${count} --port ${port}`;
     await preparePlayground(dir, { layout, reset }, async (dataDir) => {
-      const { refuseRunning } = await import('../src/daemon/offline/index.js');
+      const { refuseRunning } = await import('../src/offline/index.js');
       await refuseRunning(dataDir);
     });
     const cluster = new LocalCluster({ program: process.argv[1] ?? '', dir, portBase: port });

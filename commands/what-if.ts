@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
-import { ofOneCluster } from '../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { idSetFlag, inputFlag, numberFlag, partitionFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
 import { readPlanDocument, toSavedPlan } from '../src/cli/health/saved-plan.js';
 import { toWhatIfData, whatIfError, whatIfText } from '../src/cli/health/what-if.js';
+import { ofOneCluster } from '../src/diagnosis/cluster-data.js';
 
 export default class WhatIf extends ClusterCommand<typeof WhatIf> {
   static override summary = 'simulate failures: would writes continue?';

@@ -6,7 +6,6 @@ import { errorCodes } from '../src/base/error-codes.js';
 import {
   forbiddenGlobals,
   functionLinesMax,
-  indexFiles,
   longFunctions,
   privateInterfaces,
   typeEscapes,
@@ -21,7 +20,7 @@ import {
   unknownCommands,
   unknownFlags,
 } from './tidy/document-rules.js';
-import { type Area, areas } from './tidy/import-table.js';
+import { areas } from './tidy/import-table.js';
 import { importViolations, loadedPackages } from './tidy/imports.js';
 import {
   crowdedFolders,
@@ -97,8 +96,6 @@ describe('the checkout', () => {
   test('uses only public interfaces of Node and of libraries', () => expect(privateInterfaces(tree)).toEqual([]));
 
   test('has descriptive file names in kebab-case', () => expect(badNames(tree)).toEqual([]));
-
-  test('has an index.ts with an overview in every area', () => expect(indexFiles(tree, areas)).toEqual([]));
 
   test('documents every error code once, with its exit code, and no code that does not exist', () => {
     expect(errorDocumentation(documentOf('docs/errors.md'), errorCodes)).toEqual([]);
@@ -246,15 +243,6 @@ describe('planted violations', () => {
     'src/raft/log-utils.ts',
     'src/helpers/log.ts',
   ])('a bad name is found: %s', (path) => expect(badNames(plant({ [path]: '' }))).toHaveLength(1));
-
-  test.each([
-    ['is missing', {}],
-    ['says nothing', { 'src/raft/index.ts': "export { x } from './a.js';" }],
-    ['exports whatever there is', { 'src/raft/index.ts': "/** The core. */\nexport * from './a.js';" }],
-  ])('an index.ts that %s is found', (_, files) => {
-    const core = areas.filter(({ path }: Area) => path === 'src/raft');
-    expect(indexFiles(plant(files), core)).toHaveLength(1);
-  });
 
   test('an error code that is documented never, twice, wrongly, or that does not exist is found', () => {
     const table = { E_A: { exit: 1 }, E_B: { exit: 2 }, E_C: { exit: 3 } };

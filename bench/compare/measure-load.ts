@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { LatencySummary } from '../../src/load/index.js';
+import type { LatencySummary } from '../../src/cli/load/index.js';
 import type { MeasuredCluster } from '../clusters/measured-cluster.js';
 import { processorMs } from '../figures/process-usage.js';
 import type { Generators } from '../generator/generators.js';

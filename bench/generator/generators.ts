@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { type HistogramJson, LatencyHistogram, type LoadReport } from '../../src/load/index.js';
+import { type HistogramJson, LatencyHistogram, type LoadReport } from '../../src/cli/load/index.js';
 import { OrderProcess } from '../order-process.js';
 import type { LoadOrder } from './orders.js';
 

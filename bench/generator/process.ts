@@ -1,4 +1,4 @@
-import { closedLoop, type LoadReport, openLoop } from '../../src/load/index.js';
+import { closedLoop, type LoadReport, openLoop } from '../../src/cli/load/index.js';
 import { carryOutOrders } from '../order-process.js';
 import { callForms, keyOf, valueText } from './calls.js';
 import type { LoadOrder } from './orders.js';

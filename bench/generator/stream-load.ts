@@ -1,5 +1,5 @@
+import { type LoadReport, MeasuredWindow } from '../../src/cli/load/index.js';
 import { type BatchItem, CommandKind, createClient } from '../../src/client/index.js';
-import { type LoadReport, MeasuredWindow } from '../../src/load/index.js';
 import type { LoadOrder } from './orders.js';
 
 /** Sends proposals over the client library's stream, with a full window. */

@@ -1,10 +1,10 @@
 import { formatBytes, formatDuration } from '../../src/base/words.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dirFlag, durationFlag, sizeFlag } from '../../src/cli/command/flags.js';
+import { LatencyHistogram } from '../../src/cli/load/index.js';
 import { checkText } from '../../src/cli/measure/checks.js';
 import { checkDiskError, toCheckDiskData } from '../../src/cli/measure/disk-check.js';
 import { tidyWhenInterrupted } from '../../src/cli/terminal/interrupted.js';
-import { LatencyHistogram } from '../../src/load/index.js';
 
 export default class CheckDisk extends BaseCommand<typeof CheckDisk> {
   static override summary = 'check whether a disk is good enough for a node';
@@ -29,7 +29,7 @@ export default class CheckDisk extends BaseCommand<typeof CheckDisk> {
 
   async execute() {
     const { dir, size: writeBytes, duration: durationMs, 'election-timeout': electionTimeoutMs } = this.flags;
-    const { examineDisk } = await import('../../src/daemon/offline/index.js');
+    const { examineDisk } = await import('../../src/offline/index.js');
     this.progress(`writing to ${dir} for ${formatDuration(durationMs)}; Ctrl-C stops it`);
     const histogram = new LatencyHistogram();
     const { tried, ...disk } = await tidyWhenInterrupted((signal) =>

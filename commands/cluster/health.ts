@@ -1,9 +1,9 @@
 import { MAX_LAG_DEFAULT } from '../../src/base/limits.js';
-import { ofOneCluster } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { assess, outageOf } from '../../src/cli/findings/assess.js';
 import { healthError, healthText, toHealthData } from '../../src/cli/health/health.js';
+import { assess, outageOf } from '../../src/diagnosis/assess.js';
+import { ofOneCluster } from '../../src/diagnosis/cluster-data.js';
 
 export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> {
   static override summary = 'check the cluster, with the verdict as exit code';

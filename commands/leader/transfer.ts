@@ -3,9 +3,9 @@ import { usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
 import { withNames } from '../../src/cli/command/node-names.js';
-import { assess } from '../../src/cli/findings/assess.js';
 import { alreadyMoved, sessionOf, transferOutput } from '../../src/cli/node/leading.js';
 import { confirm } from '../../src/cli/terminal/confirm.js';
+import { assess } from '../../src/diagnosis/assess.js';
 
 export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer> {
   static override summary = 'move the leadership to another voter';

@@ -1,12 +1,12 @@
 import { Flags } from '@oclif/core';
-import { ofOneCluster } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { inputFlag } from '../../src/cli/command/flags.js';
 import { typedConnection } from '../../src/cli/command/hints.js';
-import { assess } from '../../src/cli/findings/assess.js';
 import { differenceError, diffMembers, type MemberDiffData, memberDiffText } from '../../src/cli/member/member-diff.js';
 import { readSpec } from '../../src/cli/member/member-file.js';
 import { toMemberListData } from '../../src/cli/member/members.js';
+import { assess } from '../../src/diagnosis/assess.js';
+import { ofOneCluster } from '../../src/diagnosis/cluster-data.js';
 
 export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
   static override summary = 'compare the members with a file';

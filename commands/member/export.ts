@@ -1,11 +1,11 @@
 import { Args } from '@oclif/core';
 import { counted } from '../../src/base/words.js';
-import { ofOneCluster } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { overwriteFlag } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, standardOutput, writeWholeFile } from '../../src/cli/files/write-file.js';
 import { specOf, specText } from '../../src/cli/member/member-file.js';
 import { toMemberListData } from '../../src/cli/member/members.js';
+import { ofOneCluster } from '../../src/diagnosis/cluster-data.js';
 
 export default class MemberExport extends ClusterCommand<typeof MemberExport> {
   static override summary = 'export the members as YAML';

@@ -1,7 +1,7 @@
-import { ofOneCluster, toStatusData } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { sortFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { nodeListText, sortRows } from '../../src/cli/status/nodes.js';
+import { ofOneCluster, toStatusData } from '../../src/diagnosis/cluster-data.js';
 
 export default class NodeList extends ClusterCommand<typeof NodeList> {
   static override summary = 'list the nodes, each with its own view';

@@ -30,7 +30,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   async execute() {
     const { 'data-dir': dataDir, 'backup-dir': folder, 'accept-risk': accepted = [], id, backup, confirm } = this.flags;
     if (!backup && folder !== undefined) throw usageError('--backup-dir cannot be used with --no-backup');
-    const { finishedReset, resetNode } = await import('../../src/daemon/offline/index.js');
+    const { finishedReset, resetNode } = await import('../../src/offline/index.js');
     const nodeId = await finishedReset(dataDir, id);
     if (nodeId !== undefined) {
       const text = `node ${nodeId}: already removed from ${dataDir}`;

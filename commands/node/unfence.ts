@@ -29,7 +29,7 @@ export default class NodeUnfence extends BaseCommand<typeof NodeUnfence> {
 
   async execute() {
     const { 'data-dir': dataDir, confirm, 'accept-risk': risks = [] } = this.flags;
-    const { unfenceNode } = await import('../../src/daemon/offline/index.js');
+    const { unfenceNode } = await import('../../src/offline/index.js');
     const data = await unfenceNode(dataDir, async (node) => {
       const { clusterName, clusterId, nodeId, incarnation } = node;
       const { found, silent } = await probeAddresses(node.members, this.flags);

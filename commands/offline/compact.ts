@@ -14,7 +14,7 @@ export default class OfflineCompact extends BaseCommand<typeof OfflineCompact> {
   static override mutating = true;
 
   async execute() {
-    const { offlineCompact } = await import('../../src/daemon/offline/index.js');
+    const { offlineCompact } = await import('../../src/offline/index.js');
     const { 'data-dir': dataDir, 'backup-dir': backupDir, confirm } = this.flags;
     const data = await offlineCompact({
       dataDir,

@@ -19,7 +19,7 @@ export default class OfflineCopy extends BaseCommand<typeof OfflineCopy> {
   static override kind = 'OfflineCopy';
 
   async execute() {
-    const { offlineCopy } = await import('../../src/daemon/offline/index.js');
+    const { offlineCopy } = await import('../../src/offline/index.js');
     const { 'data-dir': dataDir, out, compact } = this.flags;
     const data = await offlineCopy(dataDir, out, compact);
     return { data, text: `${offlineHeader(data)}\ncopied and verified  ${data.to}`, paths: [data.to] };

@@ -20,7 +20,7 @@ export default class OfflineEntries extends BaseCommand<typeof OfflineEntries> {
   static override kind = 'OfflineEntries';
 
   async execute() {
-    const { offlineEntries } = await import('../../src/daemon/offline/index.js');
+    const { offlineEntries } = await import('../../src/offline/index.js');
     const { from, to, last, 'data-dir': dataDir } = this.flags;
     const tail = last ?? (from === undefined && to === undefined ? lastDefault : undefined);
     const { lastIndex, entries, ...rest } = await offlineEntries(dataDir, { from, to, last: tail });

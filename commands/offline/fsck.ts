@@ -14,7 +14,7 @@ export default class OfflineFsck extends BaseCommand<typeof OfflineFsck> {
   static override kind = 'OfflineCheck';
 
   async execute() {
-    const { offlineCheck } = await import('../../src/daemon/offline/index.js');
+    const { offlineCheck } = await import('../../src/offline/index.js');
     const data = await offlineCheck(this.flags['data-dir']);
     this.fail(fsckError(data));
     return { data, text: fsckText(data) };

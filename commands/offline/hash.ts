@@ -15,7 +15,7 @@ export default class OfflineHash extends BaseCommand<typeof OfflineHash> {
   static override kind = 'OfflineHash';
 
   async execute() {
-    const { offlineHash } = await import('../../src/daemon/offline/index.js');
+    const { offlineHash } = await import('../../src/offline/index.js');
     const data = await offlineHash(this.flags['data-dir']);
     const { state } = data;
     const line =

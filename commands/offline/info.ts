@@ -14,7 +14,7 @@ export default class OfflineInfo extends BaseCommand<typeof OfflineInfo> {
   static override kind = 'OfflineInfo';
 
   async execute() {
-    const { offlineInfo } = await import('../../src/daemon/offline/index.js');
+    const { offlineInfo } = await import('../../src/offline/index.js');
     return offlineInfoOutput(await offlineInfo(this.flags['data-dir']), this.tableOptions);
   }
 }

@@ -32,7 +32,7 @@ export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
     const { plan: file } = this.args;
     const plan = await readSealed('RecoveryPlan', file);
     await confirmName(plan.clusterName || plan.clusterId, `apply ${file} to ${dataDir}`, this.flags.confirm);
-    const { applyRecovery } = await import('../../src/daemon/offline/index.js');
+    const { applyRecovery } = await import('../../src/offline/index.js');
     const node = await applyRecovery(plan, {
       dataDir,
       backupDir,

@@ -2,7 +2,7 @@ import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag, fileFlag, overwriteFlag } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, writeDocumentFile } from '../../src/cli/files/write-file.js';
 import { collectedText } from '../../src/cli/recovery/recover.js';
-import { sealDocument } from '../../src/recovery/index.js';
+import { sealDocument } from '../../src/planning/recovery/index.js';
 
 export default class RecoverCollect extends BaseCommand<typeof RecoverCollect> {
   static override summary = 'step 1: record what a stopped node has on its disk';
@@ -20,7 +20,7 @@ export default class RecoverCollect extends BaseCommand<typeof RecoverCollect> {
   static override kind = 'RecoveryFacts';
 
   async execute() {
-    const { collectNode } = await import('../../src/daemon/offline/index.js');
+    const { collectNode } = await import('../../src/offline/index.js');
     const { out: file, 'data-dir': dataDir } = this.flags;
     await refuseToOverwrite(file, this.flags.overwrite);
     const node = await collectNode(dataDir, new Date());

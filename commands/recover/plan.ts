@@ -11,7 +11,7 @@ import {
 import { once, PlanCommand, planFileFlags, readSealed } from '../../src/cli/recovery/plan-command.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
 import { shellWord } from '../../src/cli/terminal/shell.js';
-import { planRecovery, sealDocument } from '../../src/recovery/index.js';
+import { planRecovery, sealDocument } from '../../src/planning/recovery/index.js';
 
 export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   static override summary = 'step 2: plan the recovery from a lost quorum';

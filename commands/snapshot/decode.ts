@@ -21,7 +21,7 @@ export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
 
   async execute() {
     requireLines(this.format, 'records');
-    const { decodeSnapshot } = await import('../../src/daemon/offline/snapshot-files.js');
+    const { decodeSnapshot } = await import('../../src/offline/snapshot-files.js');
     const lines = new LineWriter();
     for await (const record of decodeSnapshot(this.args.file)) {
       await lines.write(safeJson(JSON.stringify(toRecordLine(record))));

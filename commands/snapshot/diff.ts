@@ -24,7 +24,7 @@ export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   static override kind = 'SnapshotDiff';
 
   async execute() {
-    const { diffSnapshots } = await import('../../src/daemon/offline/snapshot-files.js');
+    const { diffSnapshots } = await import('../../src/offline/snapshot-files.js');
     const { before, after } = this.args;
     const lines = new LineWriter();
     const data = await collectDifferences({ before, after }, diffSnapshots(before, after), async (difference) => {

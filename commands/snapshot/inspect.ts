@@ -21,7 +21,7 @@ export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect>
   static override kind = 'SnapshotInspection';
 
   async execute() {
-    const { inspectSnapshot } = await import('../../src/daemon/offline/snapshot-files.js');
+    const { inspectSnapshot } = await import('../../src/offline/snapshot-files.js');
     const { file } = this.args;
     const inspected = await inspectSnapshot(file, this.flags.depth);
     return inspectionOutput(file, inspected, this.tableOptions);

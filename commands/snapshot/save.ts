@@ -42,7 +42,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     } else {
       await refuseToOverwrite(file, overwrite);
     }
-    const { SnapshotDecoder, verifySnapshotFile } = await import('../../src/daemon/offline/snapshot-files.js');
+    const { SnapshotDecoder, verifySnapshotFile } = await import('../../src/offline/snapshot-files.js');
     const cluster = await this.adapter();
     // A pipe cannot take bytes back, and a named source has no substitute.
     const restartsMax = isStreamed || from !== undefined ? 0 : 2;

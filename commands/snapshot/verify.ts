@@ -18,7 +18,7 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   static override kind = 'SnapshotFileList';
 
   async execute() {
-    const { verifySnapshotFile } = await import('../../src/daemon/offline/snapshot-files.js');
+    const { verifySnapshotFile } = await import('../../src/offline/snapshot-files.js');
     const files: SnapshotFileData[] = [];
     for (const path of this.args.files) {
       const { info, sha256 } = await checkSnapshotFile(path, verifySnapshotFile);

@@ -4,9 +4,9 @@ import { stat } from 'node:fs/promises';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import { refuseOpenFile } from '../base/file-access.js';
 import type { Logger } from '../base/logger.js';
-import { TokenTable } from '../control/index.js';
 import { CREDENTIAL_BYTES_MAX, readInputFile } from '../input/read-input.js';
 import type { CredentialsStatus, NodeCertificate } from '../node/options.js';
+import { TokenTable } from '../server/index.js';
 import type { TlsFiles } from './daemon-options.js';
 import { readTlsFiles, type TlsMaterial } from './tls-files.js';
 

@@ -3,8 +3,8 @@ import { formatAddress, isDialable, isLoopback, isUnspecified, parseAddress } fr
 import { RaftctlError } from '../base/errors.js';
 import { etcdRoles } from '../base/permissions.js';
 import { nameOrDefault } from '../base/words.js';
-import { checkName } from '../control/request-checks.js';
 import { defaultNodeConfig, type NodeConfig, PROPOSAL_BYTES_LIMIT } from '../node/options.js';
+import { checkName } from '../server/calls/request-checks.js';
 import type { UnknownMachine } from '../state-machine/machine-interface.js';
 
 /** Log levels, the most verbose first. */

@@ -6,19 +6,19 @@ import { messageOf, RaftctlError, refuseOldNode } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import { QuietLog } from '../base/quiet-log.js';
 import { whyNotReady } from '../base/readiness.js';
-import { AuditTrail, addControlServices, type ControlServices } from '../control/index.js';
-import { KvStore } from '../control/kv-store.js';
-import { KvSweeper } from '../control/kv-sweeper.js';
-import { addEtcdServices, EtcdContext, type EtcdServices, etcdGateway } from '../etcd-api/index.js';
 import type { HistoryEvent } from '../gen/raftctl/v1/history.js';
+import { KvStore } from '../kv/store.js';
+import { KvSweeper } from '../kv/sweeper.js';
 import { noMetrics, selfAbilities } from '../node/options.js';
 import type { LogStore, StateMachine } from '../node/ports.js';
 import { RaftNode } from '../node/raft-node.js';
+import { upgradeDirectory } from '../offline/upgrade/index.js';
+import { GrpcServer } from '../server/connections/grpc-server.js';
+import { listenOn } from '../server/connections/listener.js';
+import { addEtcdServices, EtcdContext, type EtcdServices, etcdGateway } from '../server/etcd/index.js';
+import { AuditTrail, addControlServices, type ControlServices } from '../server/index.js';
 import { openStore } from '../storage/index.js';
 import { GrpcTransport } from '../transport/index.js';
-import { upgradeDirectory } from '../upgrade/index.js';
-import { GrpcServer } from './connections/grpc-server.js';
-import { listenOn } from './connections/listener.js';
 import { Credentials } from './credentials.js';
 import { type CheckedOptions, checkOptions, type DaemonOptions, programVersion, withPort } from './daemon-options.js';
 import { describeSettings, LogTail } from './diagnostics.js';
@@ -144,7 +144,7 @@ class RunningDaemon implements Daemon {
     const { listener, dispatcher } = this.#server;
     if (trace !== undefined) this.#trace = openTraceFile(trace, logger);
     // The proto loader is slow to load and rarely needed.
-    if (reflection) (await import('../control/services/reflection.js')).addReflection(dispatcher);
+    if (reflection) (await import('../server/raftctl/reflection.js')).addReflection(dispatcher);
     this.address = withPort(listen, await this.#listen());
     this.store.serve(this.address);
     // No `await` until the services are registered, so that no call arrives before them.

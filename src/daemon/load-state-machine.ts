@@ -3,9 +3,9 @@ import { pathToFileURL } from 'node:url';
 import { types } from 'node:util';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { StateMachine } from '../node/ports.js';
+import { UpgradedKvMachine, UpgradedRegisterMachine } from '../offline/upgrade/index.js';
 import { CustomMachine } from '../state-machine/index.js';
 import type { UnknownMachine } from '../state-machine/machine-interface.js';
-import { UpgradedKvMachine, UpgradedRegisterMachine } from '../upgrade/index.js';
 
 const builtInMachines = new Map<string, () => StateMachine>([
   ['kv', () => new UpgradedKvMachine()],

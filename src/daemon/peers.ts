@@ -4,12 +4,12 @@ import { isDialable } from '../base/address.js';
 import { identityIn } from '../base/certificate-identity.js';
 import { ANNOUNCE_TIMEOUT_MS } from '../base/limits.js';
 import type { Logger } from '../base/logger.js';
-import { errorDetailKey, instanceKey } from '../control/index.js';
-import type { LeaseLine } from '../etcd-api/index.js';
 import { ErrorDetail } from '../gen/raftctl/v1/errors.js';
 import { type HistoryEvent, HistoryServiceClient } from '../gen/raftctl/v1/history.js';
 import { LeaseClockServiceClient } from '../gen/raftctl/v1/lease.js';
 import { type AnnounceRequest, type AnnounceResponse, MemberServiceClient } from '../gen/raftctl/v1/member.js';
+import type { LeaseLine } from '../server/etcd/index.js';
+import { errorDetailKey, instanceKey } from '../server/index.js';
 import { channelTo, describeStatus, type PeerTls } from '../transport/index.js';
 import type { TlsMaterial } from './tls-files.js';
 

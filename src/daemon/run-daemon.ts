@@ -2,7 +2,7 @@ import { closeSync, fstatSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
-import { waitForOwnNames } from './connections/own-names.js';
+import { waitForOwnNames } from '../server/connections/own-names.js';
 import { type Daemon, startDaemon } from './daemon.js';
 import { checkOptions, type DaemonOptions } from './daemon-options.js';
 import { LineOutput, unblocked } from './line-output.js';

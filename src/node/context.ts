@@ -7,7 +7,7 @@ import type { LostEntries } from '../gen/raftctl/v1/cluster.js';
 import type { LeaderPreference } from '../gen/raftctl/v1/control.js';
 import type { Member, Tombstone } from '../gen/raftctl/v1/member.js';
 import type { PeerDistance } from '../gen/raftctl/v1/transport.js';
-import { voterSets } from '../membership/tolerance.js';
+import { voterSets } from '../planning/members/tolerance.js';
 import type { RawNode } from '../raft/raw-node.js';
 import { SpaceWatch } from './health/disk-space.js';
 import { Founders } from './health/founders.js';

@@ -2,7 +2,7 @@ import type { RaftctlError } from '../base/errors.js';
 import { failureFields } from '../base/errors.js';
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
 import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
-import { forbidsTransfer } from '../membership/index.js';
+import { forbidsTransfer } from '../planning/members/index.js';
 import { checkMessage } from '../raft/malformed.js';
 import type { SoftState } from '../raft/raft.js';
 import { Proposing } from './calls/proposing.js';

@@ -80,7 +80,7 @@ export interface StateMachine {
   freesSpace?(payload: Uint8Array): boolean;
   /** Applies a command and returns its result. Report an invalid command in the result: throwing stops the node. */
   apply(txn: StateTxn, command: AppliedCommand): Uint8Array;
-  /** Replaces `apply` for an entry of an older data format (src/upgrade). */
+  /** Replaces `apply` for an entry of an older data format (src/offline/upgrade). */
   applyOld?(txn: StateTxn, command: AppliedCommand, oldFormat: number): Uint8Array;
   /** Shortens a result of over 1 KiB before a session stores it. The short form should say what it omits. */
   shorten?(result: Uint8Array): Uint8Array;

@@ -2,7 +2,7 @@ import { DATA_FORMAT } from '../base/peer-facts.js';
 import { Entry, EntryType } from '../gen/raft/v1/raft.js';
 import { type LogStatus, type NodeStatus, Role } from '../gen/raftctl/v1/cluster.js';
 import type { TermRun } from '../gen/raftctl/v1/log.js';
-import { isUndialable } from '../membership/index.js';
+import { isUndialable } from '../planning/members/index.js';
 import { configuredIds, decodeConfChange, stringifyConfChange } from '../raft/conf-change.js';
 import type { NodeContext } from './context.js';
 import { absenceOf } from './health/absence.js';

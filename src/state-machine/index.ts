@@ -18,7 +18,7 @@
  *
  * Read next: `StateMachine` in src/node/ports.ts, and src/node/state/sessions.ts, which filters out retries.
  */
-export { CustomMachine, codecOf } from './custom-machine.js';
+
 export {
   answerLeaseKeys,
   answerLeases,
@@ -28,16 +28,17 @@ export {
   hashPairs,
   headerOf,
   type Sliced,
-} from './kv/answers.js';
-export { isSwept, skipKvRevisions } from './kv/compaction.js';
-export { readEvents, type StoredEvent } from './kv/history.js';
-export { HistoryMeter } from './kv/history-meter.js';
-export { KvMachine } from './kv/machine.js';
-export { readLease, readLeases, readRevisions } from './kv/records.js';
-export { KvError } from './kv/refusals.js';
-export { checkRange, checkTxn, hasOperation } from './kv/requests.js';
-export { isRetainDue, MARKS_PER_HISTORY } from './kv/retention.js';
-export { isOrphaned } from './kv/ttl-leases.js';
-export { copiedBytes } from './kv/txn.js';
+} from '../kv/machine/answers.js';
+export { isSwept, skipKvRevisions } from '../kv/machine/compaction.js';
+export { readEvents, type StoredEvent } from '../kv/machine/history.js';
+export { HistoryMeter } from '../kv/machine/history-meter.js';
+export { KvMachine } from '../kv/machine/machine.js';
+export { readLease, readLeases, readRevisions } from '../kv/machine/records.js';
+export { KvError } from '../kv/machine/refusals.js';
+export { checkRange, checkTxn, hasOperation } from '../kv/machine/requests.js';
+export { isRetainDue, MARKS_PER_HISTORY } from '../kv/machine/retention.js';
+export { isOrphaned } from '../kv/machine/ttl-leases.js';
+export { copiedBytes } from '../kv/machine/txn.js';
+export { CustomMachine, codecOf } from './custom-machine.js';
 export { decodeMachineRecord, type MachineRecord } from './machine-records.js';
 export { RegisterMachine } from './register-machine.js';

@@ -1,8 +1,8 @@
 import { RegisterValue } from '../gen/raftctl/v1/register.js';
 import { KvLease, KvRevisions, KvVersion } from '../gen/raftctl/v1/store.js';
+import type { Found } from '../kv/machine/history.js';
+import { type Change, decodeChange, Table } from '../kv/machine/records.js';
 import type { StateRecord } from '../node/ports.js';
-import type { Found } from './kv/history.js';
-import { type Change, decodeChange, Table } from './kv/records.js';
 
 /** A state machine's record, decoded for display. */
 export type MachineRecord =

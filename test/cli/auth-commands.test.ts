@@ -7,7 +7,7 @@ import AuthToken from '../../commands/auth/token.js';
 import AuthWhoami from '../../commands/auth/whoami.js';
 import { permissionOf } from '../../src/base/permissions.js';
 import { allVerbs, verbMethods } from '../../src/cli/command/verb-methods.js';
-import { TokenTable } from '../../src/control/index.js';
+import { TokenTable } from '../../src/server/index.js';
 import { FakeNode } from '../client/fake-node.js';
 import { readSourceTree } from '../tidy/source-tree.js';
 import { documentOf, runCommand } from './run-command.js';

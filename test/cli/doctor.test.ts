@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { assess } from '../../src/cli/findings/assess.js';
 import { type DoctorData, diagnose, doctorError, doctorText } from '../../src/cli/health/doctor.js';
 import { toHealthData } from '../../src/cli/health/health.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ClusterView } from '../../src/client/index.js';
+import { assess } from '../../src/diagnosis/assess.js';
 import { type NodeStatus, ProgressState, SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { ChangePhase, ChangeRecord, GetChangeResponse, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';

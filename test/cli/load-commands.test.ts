@@ -6,13 +6,13 @@ import BenchRun from '../../commands/bench/run.js';
 import CheckPerf from '../../commands/check/perf.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { parseShare } from '../../src/cli/command/flag-values.js';
+import { MeasuredWindow, pause } from '../../src/cli/load/index.js';
 import type { BenchData } from '../../src/cli/measure/bench.js';
 import { judgeLoad } from '../../src/cli/measure/perf-check.js';
 import { StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { DeleteResponse, GetResponse, PutResponse } from '../../src/gen/raftctl/v1/kv.js';
-import { MeasuredWindow, pause } from '../../src/load/index.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
-import { temporaryFolder } from '../daemon/offline-fixture.js';
+import { temporaryFolder } from '../offline/offline-fixture.js';
 import { bareEnvironment } from './bare-environment.js';
 import { documentOf, runCommand } from './run-command.js';
 

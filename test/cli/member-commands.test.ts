@@ -8,10 +8,10 @@ import MemberRemove from '../../commands/member/remove.js';
 import MemberReplace from '../../commands/member/replace.js';
 import MemberShow from '../../commands/member/show.js';
 import MemberUpdate from '../../commands/member/update.js';
-import { toConfigData } from '../../src/cli/cluster/configuration.js';
 import { toChangeData } from '../../src/cli/member/change-data.js';
 import { planText } from '../../src/cli/member/plan-text.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
+import { toConfigData } from '../../src/diagnosis/configuration.js';
 import type { ConfState } from '../../src/gen/raft/v1/raft.js';
 import {
   ChangeMembersRequest,

@@ -12,7 +12,7 @@ import { silentLogger } from '../../src/base/logger.js';
 import { applyWholeLog } from '../../src/node/loop/applier.js';
 import { KvMachine } from '../../src/state-machine/index.js';
 import { openStore } from '../../src/storage/index.js';
-import { stoppedNode, temporaryFolder } from '../daemon/offline-fixture.js';
+import { stoppedNode, temporaryFolder } from '../offline/offline-fixture.js';
 import { documentOf, runCommand } from './run-command.js';
 
 /** A stopped node with two keys, and a snapshot of it. */

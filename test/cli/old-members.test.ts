@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { type Answering, checkOldMembers, checkQuorumLost } from '../../src/cli/recovery/old-members.js';
 import { checkSuperseded } from '../../src/cli/recovery/reset.js';
 import { certificatesCommand } from '../../src/cli/recovery/restore.js';
-import { planRestore, type SnapshotFacts } from '../../src/recovery/index.js';
+import { planRestore, type SnapshotFacts } from '../../src/planning/recovery/index.js';
 
 const oldId = '0123456789abcdef0123456789abcdef';
 const newId = 'fedcba9876543210fedcba9876543210';

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { checkRecovery, recoveryPlanText } from '../../src/cli/recovery/recover.js';
 import { loadStyle } from '../../src/cli/terminal/style.js';
 import { visibleLength } from '../../src/cli/terminal/table.js';
-import { planRecovery } from '../../src/recovery/index.js';
-import { collected, request } from '../recovery/collected.js';
+import { planRecovery } from '../../src/planning/recovery/index.js';
+import { collected, request } from '../planning/recovery/collected.js';
 import { saying, steady } from './views.js';
 
 test('a recovery plan is coloured, escaped and wrapped for the terminal', async () => {

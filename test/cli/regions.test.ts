@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { startAdvice } from '../../src/base/lost-quorum.js';
-import { toQuorumData } from '../../src/cli/cluster/configuration.js';
 import { parseZonedAddress } from '../../src/cli/command/flag-values.js';
-import { assess, outageOf } from '../../src/cli/findings/assess.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
+import { assess, outageOf } from '../../src/diagnosis/assess.js';
+import { toQuorumData } from '../../src/diagnosis/configuration.js';
 import { ChangePhase, ChangeRecord, Member } from '../../src/gen/raftctl/v1/member.js';
 import { leaderless, link, oneDown, steady } from './views.js';
 

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { checkMeant, checkRemoved, resetText } from '../../src/cli/recovery/reset.js';
 import type { ClusterView } from '../../src/client/index.js';
-import type { ResetFacts } from '../../src/daemon/offline/reset.js';
 import { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
+import type { ResetFacts } from '../../src/offline/reset.js';
 
 const facts: ResetFacts = {
   ...{ nodeId: 3, clusterId: 'c1', clusterName: 'prod', incarnation: 1, membership: 'voter', configIndex: 7 },

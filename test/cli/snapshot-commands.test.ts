@@ -13,7 +13,7 @@ import { SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
 import { memberRecords } from '../../src/node/state/member-records.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
-import { kvRecords } from '../state-machine/kv-client.js';
+import { kvRecords } from '../kv/machine/kv-client.js';
 import { snapshotFile } from '../storage/store-fixture.js';
 import { bareEnvironment } from './bare-environment.js';
 import { documentOf, runCommand } from './run-command.js';

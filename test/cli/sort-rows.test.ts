@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { toStatusData } from '../../src/cli/cluster/cluster-data.js';
 import { sortRows } from '../../src/cli/status/nodes.js';
+import { toStatusData } from '../../src/diagnosis/cluster-data.js';
 import { oneDown } from './views.js';
 
 describe('a list of nodes', () => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { toStatusData } from '../../src/cli/cluster/cluster-data.js';
-import { assess } from '../../src/cli/findings/assess.js';
 import { statusScreen } from '../../src/cli/status/screen.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
+import { assess } from '../../src/diagnosis/assess.js';
+import { toStatusData } from '../../src/diagnosis/cluster-data.js';
 import { type NodeStatus, SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { ChangePhase, ChangeRecord, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import { joint, leaderless, link, oneDown, saying, steady } from './views.js';

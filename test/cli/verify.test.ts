@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import type { StateHash } from '../../src/cli/command/adapter.js';
 import { collectHashes, toVerifyData, verifyError, verifyText } from '../../src/cli/health/verify.js';
+import type { StateHash } from '../../src/clusters/adapter.js';
 import { GetStateHashResponse, StateHashPhase } from '../../src/gen/raftctl/v1/cluster.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
 import { steady } from './views.js';

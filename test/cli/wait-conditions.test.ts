@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Adapter } from '../../src/cli/command/adapter.js';
-import { assess } from '../../src/cli/findings/assess.js';
 import { parseCondition } from '../../src/cli/health/wait.js';
+import type { Adapter } from '../../src/clusters/adapter.js';
+import { assess } from '../../src/diagnosis/assess.js';
 import { steady } from './views.js';
 
 /** A cluster whose leader has committed up to 2000, and whose node 2 has applied up to `applied`. */

@@ -6,9 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Client, createClient } from '../../src/client/index.js';
-import { listenOn } from '../../src/daemon/connections/listener.js';
 import { LogStatus, NodeStatus, Role, SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
 import type { PutRequest } from '../../src/gen/raftctl/v1/kv.js';
+import { listenOn } from '../../src/server/connections/listener.js';
 import { waitUntil } from '../wait-until.js';
 import { errorOf, type FakeNode, notLeader, startTrio, withoutLeader } from './fake-node.js';
 

@@ -8,7 +8,7 @@ import { createClient as createLibraryClient } from '../../src/client/library/in
 import { ClientContext } from '../../src/client/routing/context.js';
 import { toSettings } from '../../src/client/routing/options.js';
 import { probe } from '../../src/client/routing/survey.js';
-import { EtcdConnection } from '../../src/etcd/connection.js';
+import { EtcdConnection } from '../../src/clusters/etcd/connection.js';
 import { MaintenanceService } from '../../src/gen/etcdserverpb/etcd.js';
 import { HealthService } from '../../src/gen/grpc/health/v1/health.js';
 import { errorOf, startTrio } from './fake-node.js';

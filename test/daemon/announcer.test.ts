@@ -4,8 +4,8 @@ import type { LogFields, Logger } from '../../src/base/logger.js';
 import { Announcer, forwardAudit } from '../../src/daemon/peers.js';
 import { HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { AnnounceRequest, type PeerMembers } from '../../src/gen/raftctl/v1/member.js';
-import { ControlServer } from '../control/control-server.js';
-import { FakeNode } from '../control/fake-node.js';
+import { ControlServer } from '../server/control-server.js';
+import { FakeNode } from '../server/fake-node.js';
 
 const announcement = AnnounceRequest.fromPartial({
   member: { id: 4, name: 'n4', address: '127.0.0.1:7404', instance: '4'.repeat(32) },

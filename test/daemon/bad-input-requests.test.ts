@@ -14,10 +14,10 @@ import { LeaderServiceService } from '../../src/gen/raftctl/v1/leader.js';
 import { ListEntriesRequest, LogServiceService } from '../../src/gen/raftctl/v1/log.js';
 import { ChangeMembersRequest, MemberServiceService, UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
 import { SnapshotServiceService } from '../../src/gen/raftctl/v1/snapshot.js';
-import { detailOf, unary } from '../control/control-server.js';
 import { allMethods } from '../fuzz/protos.js';
 import { RunningNode } from '../fuzz/running-node.js';
 import { WireClient } from '../fuzz/wire-client.js';
+import { detailOf, unary } from '../server/control-server.js';
 
 /** Bad requests. All share one node, which must survive them. */
 let node: RunningNode;

@@ -3,9 +3,9 @@ import { connect as connectPlain, type Socket } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { serverOptions } from '../../src/daemon/connections/grpc-server.js';
 import { ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
 import { KvServiceService, PutRequest } from '../../src/gen/raftctl/v1/kv.js';
+import { serverOptions } from '../../src/server/connections/grpc-server.js';
 import { RunningNode } from '../fuzz/running-node.js';
 import { framed, WireClient, type WireEnd } from '../fuzz/wire-client.js';
 

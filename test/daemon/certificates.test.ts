@@ -17,7 +17,7 @@ import {
   MemberServiceService,
 } from '../../src/gen/raftctl/v1/member.js';
 import { afterThisTest } from '../clean-up.js';
-import { ownConnection, unary } from '../control/control-server.js';
+import { ownConnection, unary } from '../server/control-server.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
 let folder: string;

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { CertificateAuthority, newToken, tokenLine } from '../../src/credentials/index.js';
 import { Credentials } from '../../src/daemon/credentials.js';
 import type { TlsFiles } from '../../src/daemon/index.js';
-import { RecordingLogger } from '../control/control-server.js';
+import { RecordingLogger } from '../server/control-server.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
 const authority = new TestAuthority();

@@ -13,7 +13,7 @@ import { ClusterServiceClient } from '../../src/gen/raftctl/v1/cluster.js';
 import { Changed } from '../../src/gen/raftctl/v1/errors.js';
 import { KvServiceClient, KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
 import { ConnectRequest, PeerHello } from '../../src/gen/raftctl/v1/transport.js';
-import { failure, type RecordingLogger, unary } from '../control/control-server.js';
+import { failure, type RecordingLogger, unary } from '../server/control-server.js';
 import { RunningDaemons } from './running-daemons.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 

@@ -13,7 +13,7 @@ import { HistoryServiceClient } from '../../src/gen/raftctl/v1/history.js';
 import { KvServiceClient, KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
 import { MemberServiceClient, MemberServiceService } from '../../src/gen/raftctl/v1/member.js';
 import { CommandKind, ProposalServiceClient, ProposalServiceService } from '../../src/gen/raftctl/v1/proposal.js';
-import { failure, type RecordingLogger, unary } from '../control/control-server.js';
+import { failure, type RecordingLogger, unary } from '../server/control-server.js';
 import { RunningDaemons } from './running-daemons.js';
 
 let running: RunningDaemons;

@@ -1,12 +1,12 @@
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { assess } from '../../src/cli/findings/assess.js';
 import { createClient } from '../../src/client/index.js';
 import type { Daemon } from '../../src/daemon/index.js';
-import { applyRecovery, applyRestore, collectNode } from '../../src/daemon/offline/index.js';
-import { readRestorable, restoredSha256 } from '../../src/daemon/offline/snapshot-files.js';
-import { planRecovery, planRestore } from '../../src/recovery/index.js';
+import { assess } from '../../src/diagnosis/assess.js';
+import { applyRecovery, applyRestore, collectNode } from '../../src/offline/index.js';
+import { readRestorable, restoredSha256 } from '../../src/offline/snapshot-files.js';
+import { planRecovery, planRestore } from '../../src/planning/recovery/index.js';
 import { afterThisTest } from '../clean-up.js';
 import { RunningDaemons } from './running-daemons.js';
 

@@ -14,10 +14,10 @@ import { loadSync } from '@grpc/proto-loader';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { CertificateIdentity } from '../../src/base/certificate-identity.js';
 import { type ClientRole, clientRoles, isAllowed, permissionOf, permissions } from '../../src/base/permissions.js';
-import { Admission, Callers, Dispatcher, TokenTable } from '../../src/control/index.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
-import { Listener } from '../../src/daemon/connections/listener.js';
-import { ownConnection, RecordingLogger, unloaded } from '../control/control-server.js';
+import { Listener } from '../../src/server/connections/listener.js';
+import { Admission, Callers, Dispatcher, TokenTable } from '../../src/server/index.js';
+import { ownConnection, RecordingLogger, unloaded } from '../server/control-server.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
 /** All raftctl services in the proto files. */

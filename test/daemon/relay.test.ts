@@ -1,13 +1,13 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import type { Caller } from '../../src/control/callers/callers.js';
 import { Relay } from '../../src/daemon/relay/relay.js';
-import { toEtcdStatus } from '../../src/etcd-api/errors.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import type { Proposal, ProposalResult } from '../../src/node/api.js';
 import type { Absence } from '../../src/node/health/absence.js';
 import { defaultNodeConfig } from '../../src/node/options.js';
+import type { Caller } from '../../src/server/callers/callers.js';
+import { toEtcdStatus } from '../../src/server/etcd/errors.js';
 
 const applied = { index: 5, term: 1, result: Uint8Array.of(1), duplicate: false };
 const unknown = new RaftctlError('E_OUTCOME_UNKNOWN', 'lost', { changed: 'unknown' });

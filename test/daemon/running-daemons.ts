@@ -6,7 +6,7 @@ import { ChannelCredentials, type Client, type ClientOptions } from '@grpc/grpc-
 import { type Daemon, type DaemonOptions, startDaemon } from '../../src/daemon/index.js';
 import { ClusterServiceClient, ClusterServiceService, type NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { KvServiceClient, KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
-import { ownConnection, RecordingLogger, unary } from '../control/control-server.js';
+import { ownConnection, RecordingLogger, unary } from '../server/control-server.js';
 import { waitUntil } from '../wait-until.js';
 
 type ClientConstructor<C extends Client> = new (

@@ -10,7 +10,7 @@ import {
   SendSnapshotRequest,
   TransportServiceService,
 } from '../../src/gen/raftctl/v1/transport.js';
-import { ownConnection } from '../control/control-server.js';
+import { ownConnection } from '../server/control-server.js';
 import { testClusterId } from './test-certificates.js';
 
 const hello = (fields: Partial<PeerHello>) =>

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { startDaemon } from '../../src/daemon/index.js';
 import { openTraceFile } from '../../src/daemon/log.js';
 import { type TraceEvent, traceLine } from '../../src/raft/index.js';
-import { RecordingLogger } from '../control/control-server.js';
+import { RecordingLogger } from '../server/control-server.js';
 
 let folder: string;
 let logger: RecordingLogger;

@@ -122,7 +122,7 @@ export const settings: Readonly<Record<string, Setting>> = {
     },
     excused: {
       'node unfence': 'it needs a node that a copy has fenced; offline-unfence.test.ts covers it',
-      '--lost none': 'it needs terms that are billions apart; test/recovery covers it',
+      '--lost none': 'it needs terms that are billions apart; test/planning/recovery covers it',
     },
   },
   'docs/clients.md': {

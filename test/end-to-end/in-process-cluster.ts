@@ -4,7 +4,7 @@ import type { DaemonOptions } from '../../src/daemon/daemon-options.js';
 import { allCommands } from '../cli/all-commands.js';
 import { bareEnvironment } from '../cli/bare-environment.js';
 import { runCommand } from '../cli/run-command.js';
-import { RecordingLogger } from '../control/control-server.js';
+import { RecordingLogger } from '../server/control-server.js';
 import { TestCluster } from './cluster.js';
 import { freePorts } from './ports.js';
 import { type CommandResult, raftctl, toResult } from './raftctl.js';

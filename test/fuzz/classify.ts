@@ -1,7 +1,7 @@
 import { status } from '@grpc/grpc-js';
 import { errorCodes } from '../../src/base/error-codes.js';
 import { RaftctlError } from '../../src/base/errors.js';
-import { toStatus } from '../../src/control/error-status.js';
+import { toStatus } from '../../src/server/calls/error-status.js';
 import type { WireEnd } from './wire-client.js';
 
 /**

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { createFileRegistry, type DescMethod, fromBinary } from '@bufbuild/protobuf';
 import { type FileDescriptorProto, FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
 import { loadSync } from '@grpc/proto-loader';
-import { withLinkedDescriptors } from '../../src/control/services/reflection.js';
+import { withLinkedDescriptors } from '../../src/server/raftctl/reflection.js';
 
 /** A method, by its path as `/raftctl.v1.KvService/Get`. */
 export interface Method {

@@ -12,7 +12,7 @@ import { NodeServiceClient, NodeServiceService } from '../../src/gen/raftctl/v1/
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import { SnapshotServiceClient, SnapshotServiceService } from '../../src/gen/raftctl/v1/snapshot.js';
 import { collectGarbage } from '../collect-garbage.js';
-import { detailOf, unary } from '../control/control-server.js';
+import { detailOf, unary } from '../server/control-server.js';
 
 /** Allowed memory growth since the first check. */
 const growthBytesMax = 48 * 1024 * 1024;

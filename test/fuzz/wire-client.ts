@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders } from 'node:http2';
-import { errorDetailKey } from '../../src/control/index.js';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
+import { errorDetailKey } from '../../src/server/index.js';
 
 /** How a call of raw bytes ended. */
 export interface WireEnd {

@@ -15,7 +15,7 @@ import type { StateMachine } from '../../src/node/ports.js';
 import { memberRecords, TOMBSTONES_MAX } from '../../src/node/state/member-records.js';
 import { SESSIONS_MAX } from '../../src/node/state/sessions.js';
 import { CustomMachine, KvMachine, RegisterMachine } from '../../src/state-machine/index.js';
-import * as etcd from '../state-machine/kv-requests.js';
+import * as etcd from '../kv/machine/kv-requests.js';
 import { bytes, clusterSpec, openTestStore, temporaryFolder } from '../storage/store-fixture.js';
 
 /**

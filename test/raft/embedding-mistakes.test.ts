@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { Group } from '../../src/library/storage-tests/group.js';
 import {
   decodeConfChange,
   EMPTY,
@@ -11,7 +12,6 @@ import {
   parseConfChange,
   RawNode,
 } from '../../src/raft/index.js';
-import { Group } from '../../src/storage-tests/group.js';
 import { bytes, entry, message, text } from './network.js';
 
 const inMemory = { create: () => new MemStorage(), reopen: (same: MemStorage) => same };

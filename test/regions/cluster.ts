@@ -9,7 +9,7 @@ import { processorMs } from '../../bench/figures/process-usage.js';
 import { callForms } from '../../bench/generator/calls.js';
 import { assert } from '../../src/base/assert.js';
 import { type Client, createClient, type TlsOptions } from '../../src/client/index.js';
-import { Channel } from '../../src/etcd/channel.js';
+import { Channel } from '../../src/clusters/etcd/channel.js';
 import { MaintenanceService } from '../../src/gen/etcdserverpb/etcd.js';
 import { ClusterServiceService, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { LeaderServiceService } from '../../src/gen/raftctl/v1/leader.js';

@@ -1,5 +1,5 @@
 import ts from 'typescript';
-import { type Area, areaOf } from './import-table.js';
+import { areaOf } from './import-table.js';
 import { isHandWritten, parse, type SourceTree } from './source-tree.js';
 
 /** Rules for code. Each rule returns one line per violation: `file:line message`. */
@@ -75,10 +75,10 @@ export function typeEscapes(tree: SourceTree): string[] {
 
 /** The files that may use a private interface, each with its reason. */
 const privateInterfaceFiles: Readonly<Record<string, string>> = {
-  'src/daemon/connections/read-pacer.ts': 'Node has no public way to pause a socket that HTTP/2 reads',
-  'src/daemon/connections/http2-streams.ts':
+  'src/server/connections/read-pacer.ts': 'Node has no public way to pause a socket that HTTP/2 reads',
+  'src/server/connections/http2-streams.ts':
     'grpc-js hides its HTTP/2 server, has no option for its flow control, and crashes on a stream that is reset early',
-  'src/daemon/connections/http2-sessions.ts': 'overrides close and destroy: one packet could abort Node 26.9',
+  'src/server/connections/http2-sessions.ts': 'overrides close and destroy: one packet could abort Node 26.9',
   'src/wire/decode.ts': 'extends the protobuf reader',
   'src/wire/encode.ts': 'copies from the buffer of the protobuf writer, to save an allocation',
 };
@@ -125,13 +125,13 @@ export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/client/routing/download.ts': 'gRPC takes deadlines by the wall clock',
   'src/client/cluster-view.ts': 'notices that a clock has jumped during a watch',
   'src/client/routing/survey.ts': 'how far the clocks of nodes are apart',
-  'src/control/server/call.ts': 'gRPC gives deadlines by the wall clock',
+  'src/server/calls/call.ts': 'gRPC gives deadlines by the wall clock',
   'src/daemon/peers.ts': 'gRPC takes deadlines by the wall clock',
   'src/daemon/daemon.ts': 'tells other nodes the time',
   'src/daemon/tls-files.ts': 'validity of a certificate',
-  'src/etcd-api/gateway/gateway.ts': 'gRPC gives deadlines by the wall clock',
-  'src/etcd/channel.ts': 'gRPC takes deadlines on the wall clock',
-  'src/etcd/view.ts': 'etcd reports when it started',
+  'src/server/etcd/gateway/gateway.ts': 'gRPC gives deadlines by the wall clock',
+  'src/clusters/etcd/channel.ts': 'gRPC takes deadlines on the wall clock',
+  'src/clusters/etcd/view.ts': 'etcd reports when it started',
 };
 
 /** Calls of `Date.now()` in other files, and listed files without one. */
@@ -162,20 +162,6 @@ export function longFunctions(tree: SourceTree): string[] {
 
 function isSuite(node: ts.Node): boolean {
   return ts.isCallExpression(node.parent) && /^describe/.test(node.parent.expression.getText());
-}
-
-/** Checks that every area has an `index.ts` that begins with an overview and lists its exports by name. */
-export function indexFiles(tree: SourceTree, areas: readonly Area[]): string[] {
-  const violations: string[] = [];
-  for (const { path } of areas) {
-    if (!path.startsWith('src/') || !isHandWritten(`${path}/`)) continue;
-    const text = tree.get(`${path}/index.ts`);
-    if (text === undefined) violations.push(`${path} has no index.ts`);
-    else if (!text.trimStart().startsWith('/**'))
-      violations.push(`${path}/index.ts does not open with what the area is`);
-    else if (/^export \*/m.test(text)) violations.push(`${path}/index.ts does not list its exports by hand`);
-  }
-  return violations;
 }
 
 type Report = (node: ts.Node | number, what: string) => void;

@@ -100,7 +100,7 @@ function whyForbidden(tree: SourceTree, file: string, found: FoundImport): strin
   const other = areaOf(target.path);
   if (other === undefined) return `imports ${target.path}, which is in no area of the import table`;
   if (other.path === area.path || area.path.startsWith(`${other.path}/`)) return undefined;
-  const form = area.areas[other.path];
+  const form = area.areas === 'all' ? 'any' : area.areas[other.path];
   if (form !== undefined && allowsForm(form, found.kind)) return undefined;
   return `${area.path} must not import ${other.path}${form === undefined ? '' : ` otherwise than by ${spelling[form]}`}`;
 }

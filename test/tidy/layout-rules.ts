@@ -18,7 +18,7 @@ const shortFiles: Readonly<Record<string, string>> = {
 /** The parts of a folder, lowest layer first. A part imports only from itself and from lower layers. */
 const layers: Readonly<Record<string, string>> = {
   'src/cli':
-    'terminal < files etcd < command < kv node access help index < program cluster < findings < status < health member recovery measure < top snapshot',
+    'terminal load < files < command < kv node access help index < program < status < health member recovery measure < top snapshot',
 
   'src/storage':
     'limits damage < directory < database < journal log state page-check < snapshots < lmdb-store < open-store < offline index',

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer as createPlainServer } from 'node:net';
 import { createSecureContext, createServer } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
-import { listenOn } from '../../src/daemon/connections/listener.js';
+import { listenOn } from '../../src/server/connections/listener.js';
 import { DialledCall } from '../../src/transport/dialled-call.js';
 import { TestAuthority } from '../daemon/test-certificates.js';
 

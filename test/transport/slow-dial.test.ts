@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer as createPlainServer, type Socket } from 'node:net';
 import { createSecureContext, createServer } from 'node:tls';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { listenOn } from '../../src/daemon/connections/listener.js';
+import { listenOn } from '../../src/server/connections/listener.js';
 import type { TransportContext } from '../../src/transport/context.js';
 import { PeerStream } from '../../src/transport/peer-stream.js';
 import { defaultTransportConfig as config } from '../../src/transport/transport-config.js';

@@ -1,8 +1,8 @@
 import { Args } from '@oclif/core';
-import { configText, toConfigData } from '../../../src/cli/cluster/configuration.js';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { needlessYesFlag } from '../../../src/cli/member/change-flags.js';
 import { silentVoterWarnings } from '../../../src/cli/member/change-status.js';
+import { configText, toConfigData } from '../../../src/diagnosis/configuration.js';
 
 export default class MemberChangeLeave extends ClusterCommand<typeof MemberChangeLeave> {
   static override summary = 'leave the joint configuration after --explicit-leave';

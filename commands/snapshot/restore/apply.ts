@@ -35,7 +35,7 @@ export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRes
     const { plan: planFile } = this.args;
     const plan = await this.#plan();
     await confirmName(restoreConfirmedBy(plan), `apply ${planFile} to ${dataDir}`, confirm);
-    const { applyRestore } = await import('../../../src/daemon/offline/index.js');
+    const { applyRestore } = await import('../../../src/offline/index.js');
     const node = await applyRestore(plan, {
       dataDir,
       backupDir,

@@ -17,7 +17,7 @@ import {
   restoreConfirmedBy,
   restorePlanText,
 } from '../../../src/cli/recovery/restore.js';
-import { planRestore, sealDocument, WRONG_CLOCK } from '../../../src/recovery/index.js';
+import { planRestore, sealDocument, WRONG_CLOCK } from '../../../src/planning/recovery/index.js';
 
 export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRestorePlan> {
   static override summary = 'step 1: plan the restore of a cluster from a snapshot file';
@@ -49,7 +49,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
   static override kind = 'RestorePlan';
 
   readonly #facts = once(async () => {
-    const { readRestorable } = await import('../../../src/daemon/offline/snapshot-files.js');
+    const { readRestorable } = await import('../../../src/offline/snapshot-files.js');
     return readRestorable(this.args.snapshot);
   });
 
@@ -58,7 +58,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
   }
 
   async execute() {
-    const { restoredSha256 } = await import('../../../src/daemon/offline/snapshot-files.js');
+    const { restoredSha256 } = await import('../../../src/offline/snapshot-files.js');
     const { peer: voters, learner: learners, name, reason, 'same-cluster': isSame } = this.flags;
     const { snapshot } = this.args;
     const out = this.outFile(this.flags);

@@ -3,13 +3,13 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import { isOpenSecret } from '../../base/file-access.js';
 import { mayBeOutdated } from '../../base/lost-quorum.js';
 import type { Client, ClientOptions, ClusterSight, ClusterView, NodeStatus } from '../../client/index.js';
-import { notForEtcd, otherToolFor } from '../etcd/other-tools.js';
+import type { Adapter } from '../../clusters/adapter.js';
+import { notForEtcd, otherToolFor } from '../../clusters/etcd/other-tools.js';
 import type { Context } from '../files/contexts.js';
 import { beforeFatalSignal } from '../terminal/interrupted.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage } from '../terminal/table.js';
-import type { Adapter } from './adapter.js';
 import { BaseCommand } from './base-command.js';
 import {
   type ChosenCluster,
@@ -94,7 +94,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     if (this.#connectionFlags.node !== undefined && this.#name !== 'snapshot save')
       throw notForEtcd(`${this.#name} --node`, 'to ask one member: -e URL --no-discover');
     if (this.verbose) this.#explain(cluster);
-    const { EtcdCluster } = await import('../../etcd/index.js');
+    const { EtcdCluster } = await import('../../clusters/etcd/index.js');
     const warn = (message: string) => this.caution({ code: 'W_OPEN_KEY', message });
     this.#useEtcdctlTimeouts();
     const chosen = await toEtcdOptions(this.#connectionFlags, cluster, warn);
@@ -107,7 +107,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   async #detectEtcd(): Promise<boolean> {
     const cluster = this.#cluster;
     if (cluster === undefined || cluster.kind !== undefined) return false;
-    const { isEtcd } = await import('../../etcd/index.js');
+    const { isEtcd } = await import('../../clusters/etcd/index.js');
     if (!(await isEtcd(await toEtcdOptions(this.#connectionFlags, cluster, () => {})))) return false;
     this.#cluster = { ...cluster, kind: 'etcd' };
     this.#client = undefined;

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { isSecureUrl, normalizeAddress, socketPathOf, toSecureUrl } from '../../base/address.js';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import type { ClientOptions } from '../../client/index.js';
-import type { EtcdOptions } from '../../etcd/index.js';
+import type { EtcdOptions } from '../../clusters/etcd/index.js';
 import {
   askPassword,
   endpointVariable,
@@ -13,7 +13,7 @@ import {
   readEtcdctlCredentials,
   readEtcdctlVariable,
   refuseEtcdOnlyVariables,
-} from '../etcd/variables.js';
+} from '../../clusters/etcd/variables.js';
 import { type ConfigFiles, type Context, configFiles, findContext } from '../files/contexts.js';
 import { type Credentials, readOpenSecret, readSecret, readTls, readToken, tokenPattern } from './credential-files.js';
 import { parseDuration, parseEndpointList, parseWholeNumber } from './flag-values.js';
@@ -335,7 +335,7 @@ export async function withTrueKind(flags: ConnectionFlags, cluster: ChosenCluste
   const { etcd, ifEtcd } = cluster;
   if (ifEtcd !== undefined) return withEtcdctlFiles(flags, cluster, ifEtcd);
   if (etcd === undefined) return cluster;
-  const { isRaftctl } = await import('../../etcd/index.js');
+  const { isRaftctl } = await import('../../clusters/etcd/index.js');
   const options = await toEtcdOptions(flags, { ...cluster, etcd: { ...etcd, login: undefined } }, () => {});
   if (!(await isRaftctl(options))) return cluster;
   refuseEtcdOnlyVariables(process.env, cluster.credentials.cacert !== undefined);
@@ -346,7 +346,7 @@ export async function withTrueKind(flags: ConnectionFlags, cluster: ChosenCluste
 
 /** Uses the files of etcdctl's variables if there are no other credentials, or if they lead to etcd. */
 async function withEtcdctlFiles(flags: ConnectionFlags, cluster: ChosenCluster, credentials: Credentials) {
-  const { isEtcd, isRaftctl } = await import('../../etcd/index.js');
+  const { isEtcd, isRaftctl } = await import('../../clusters/etcd/index.js');
   const unused = cluster.unused.filter((name) => !/^ETCDCTL_(?:CACERT|CERT|KEY)$/.test(name));
   const withFiles = { ...cluster, credentials, unused };
   const options = toEtcdOptions(flags, withFiles, () => {});

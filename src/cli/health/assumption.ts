@@ -3,10 +3,10 @@ import { mayBeOutdated } from '../../base/lost-quorum.js';
 import { standInForName } from '../../base/wide-ids.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
-import { type VoterSets, voterSets } from '../../membership/tolerance.js';
-import { type Situation, without } from '../../membership/what-if.js';
-import { nameOf } from '../cluster/cluster-data.js';
-import { writeSituationOf } from '../cluster/configuration.js';
+import { nameOf } from '../../diagnosis/cluster-data.js';
+import { writeSituationOf } from '../../diagnosis/configuration.js';
+import { type VoterSets, voterSets } from '../../planning/members/tolerance.js';
+import { type Situation, without } from '../../planning/members/what-if.js';
 import type { Phase, SavedPlan } from './saved-plan.js';
 
 /** The failures that `what-if` assumes. Everything else stays as it is now. */

@@ -1,10 +1,10 @@
 import { RaftctlError } from '../../base/errors.js';
 import { counted, formatBytes } from '../../base/words.js';
-import { nameOf, statusesOf } from '../cluster/cluster-data.js';
-import { phaseText } from '../cluster/configuration.js';
-import type { Assessment } from '../findings/assess.js';
-import { diskFreeBytesWanted, usableBytesOf } from '../findings/disk-rules.js';
-import type { CheckId, Facts } from '../findings/finding.js';
+import type { Assessment } from '../../diagnosis/assess.js';
+import { nameOf, statusesOf } from '../../diagnosis/cluster-data.js';
+import { phaseText } from '../../diagnosis/configuration.js';
+import { diskFreeBytesWanted, usableBytesOf } from '../../diagnosis/disk-rules.js';
+import type { CheckId, Facts } from '../../diagnosis/finding.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
 import { formatTime, isoTime } from '../terminal/units.js';

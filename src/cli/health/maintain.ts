@@ -2,7 +2,7 @@ import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
 import { formatBytes } from '../../base/words.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
-import type { Adapter, Databases } from '../command/adapter.js';
+import type { Adapter, Databases } from '../../clusters/adapter.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage, renderTable, type TableOptions } from '../terminal/table.js';
 import { orUnknown } from '../terminal/units.js';

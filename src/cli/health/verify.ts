@@ -2,8 +2,8 @@ import { RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
 import { hashPhaseNames } from '../../client/wire-names.js';
-import type { Adapter, StateHash } from '../command/adapter.js';
-import { assess } from '../findings/assess.js';
+import type { Adapter, StateHash } from '../../clusters/adapter.js';
+import { assess } from '../../diagnosis/assess.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 import { orUnknown } from '../terminal/units.js';
 

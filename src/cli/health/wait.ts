@@ -3,12 +3,12 @@ import { whyNotReady } from '../../base/readiness.js';
 import { isWideId, shownId } from '../../base/wide-ids.js';
 import { formatDuration } from '../../base/words.js';
 import { phaseNames, resultNames } from '../../client/wire-names.js';
-import type { NodeData } from '../cluster/cluster-data.js';
-import { phaseText } from '../cluster/configuration.js';
-import type { Adapter } from '../command/adapter.js';
+import type { Adapter } from '../../clusters/adapter.js';
+import { type Assessment, assess, degrades } from '../../diagnosis/assess.js';
+import type { NodeData } from '../../diagnosis/cluster-data.js';
+import { phaseText } from '../../diagnosis/configuration.js';
 import { parseId } from '../command/flag-values.js';
 import { isNodeName, resolveNode } from '../command/node-names.js';
-import { type Assessment, assess, degrades } from '../findings/assess.js';
 import { escapeControl } from '../terminal/style.js';
 
 /** The state of a condition. It is `impossible` if waiting cannot help any more. */

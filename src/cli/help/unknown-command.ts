@@ -1,8 +1,8 @@
 import type { Command } from '@oclif/core';
 import { type RaftctlError, usageError } from '../../base/errors.js';
+import { endpointVariable } from '../../clusters/etcd/variables.js';
 import { closest } from '../command/errors.js';
 import { renamedCommandError } from '../command/renamed-commands.js';
-import { endpointVariable } from '../etcd/variables.js';
 import { shellWord } from '../terminal/shell.js';
 import { helpTopics } from './topics.js';
 

@@ -1,6 +1,6 @@
 import type { RaftctlError } from '../../base/errors.js';
-import type { LatencySummary } from '../../load/index.js';
-import { diskFreeBytesMin } from '../findings/disk-rules.js';
+import { diskFreeBytesMin } from '../../diagnosis/disk-rules.js';
+import type { LatencySummary } from '../load/index.js';
 import { type CheckResult, checkError, judge, judgeWord } from './checks.js';
 
 /** The settings and measurements of `check disk`. */

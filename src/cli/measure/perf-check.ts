@@ -1,9 +1,9 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
-import { type LoadReport, pause } from '../../load/index.js';
-import { assess, degrades } from '../findings/assess.js';
-import { usableBytesOf } from '../findings/disk-rules.js';
+import { assess, degrades } from '../../diagnosis/assess.js';
+import { usableBytesOf } from '../../diagnosis/disk-rules.js';
+import { type LoadReport, pause } from '../load/index.js';
 import { type CheckResult, judge, judgeWord } from './checks.js';
 
 /** The loads of `check perf`, in writes per second. The first two are those of `etcdctl check perf`. */

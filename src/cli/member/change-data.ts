@@ -8,8 +8,8 @@ import type {
   GetChangeResponse,
 } from '../../client/index.js';
 import { checkNames, phaseNames, promoteWhenNames, resultNames } from '../../client/wire-names.js';
-import { settledSets } from '../../membership/index.js';
-import { nodeName } from '../../membership/words.js';
+import { settledSets } from '../../planning/members/index.js';
+import { nodeName } from '../../planning/members/words.js';
 import { quotedWord, shellWord } from '../terminal/shell.js';
 import { isoTime } from '../terminal/units.js';
 

@@ -1,7 +1,7 @@
 import { formatBytes, formatDuration, nameIn } from '../../base/words.js';
 import type { CatchUp, ChangeMembersResponse, QuorumAcks } from '../../client/index.js';
 import { checkNames, phaseNames } from '../../client/wire-names.js';
-import type { TargetSets } from '../../membership/index.js';
+import type { TargetSets } from '../../planning/members/index.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage, fitSentence } from '../terminal/table.js';
 import { formatIds } from '../terminal/units.js';

@@ -3,7 +3,7 @@ import { optional, RaftctlError, rethrowAfterChanges } from '../../base/errors.j
 import { isLinkAlive } from '../../base/limits.js';
 import { formatDuration, nameIn } from '../../base/words.js';
 import type { ChangeRecord, Client } from '../../client/index.js';
-import { nodeName } from '../../membership/words.js';
+import { nodeName } from '../../planning/members/words.js';
 import { localUser } from '../command/connection.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';

@@ -9,7 +9,7 @@ import {
   type Member,
 } from '../../client/index.js';
 import { freshId } from '../../client/joiners.js';
-import { memberIds, settledSets, wantedSets } from '../../membership/index.js';
+import { memberIds, settledSets, wantedSets } from '../../planning/members/index.js';
 import type { ChangeTarget } from './change-flags.js';
 
 /** A new node, as the command line describes it. */

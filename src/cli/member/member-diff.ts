@@ -1,6 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { nodeList } from '../../base/words.js';
-import { isJoinerName } from '../../membership/single-steps/goal.js';
+import { isJoinerName } from '../../planning/members/single-steps/goal.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { peerFlag } from './change-data.js';

@@ -8,10 +8,10 @@ import type {
   Tombstone,
   UpdateMemberRequest,
 } from '../../client/index.js';
-import { fatalZone, idsIn } from '../../membership/placement/distances.js';
-import { braces, nounWithIds } from '../../membership/words.js';
-import { type ClusterStatusData, toStatusData } from '../cluster/cluster-data.js';
-import { type ConfigData, setOf, toConfigData } from '../cluster/configuration.js';
+import { type ClusterStatusData, toStatusData } from '../../diagnosis/cluster-data.js';
+import { type ConfigData, setOf, toConfigData } from '../../diagnosis/configuration.js';
+import { fatalZone, idsIn } from '../../planning/members/placement/distances.js';
+import { braces, nounWithIds } from '../../planning/members/words.js';
 import type { Output } from '../command/base-command.js';
 import type { Warning } from '../command/documents.js';
 import { escapeControl, factsText } from '../terminal/style.js';

@@ -1,7 +1,7 @@
 import { DISTANT_RTT_MS } from '../../base/limits.js';
 import { counted, nameIn } from '../../base/words.js';
-import type { TargetSets } from '../../membership/index.js';
-import { describeCuts } from '../../membership/words.js';
+import type { TargetSets } from '../../planning/members/index.js';
+import { describeCuts } from '../../planning/members/words.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
 import { formatIds, orUnknown } from '../terminal/units.js';

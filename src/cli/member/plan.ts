@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import type { ChangeMembersRequest, Client } from '../../client/index.js';
+import type { Adapter } from '../../clusters/adapter.js';
 import { documents } from '../../input/formats.js';
-import { sameSets, settledSets, wantedSets } from '../../membership/index.js';
-import type { Adapter } from '../command/adapter.js';
+import { sameSets, settledSets, wantedSets } from '../../planning/members/index.js';
 import { readDocument } from '../files/read-file.js';
 import { isDeeperThan, isMapping } from '../files/yaml-file.js';
 import { type ChangeData, endOf, recordedChange, toChangeData } from './change-data.js';

@@ -10,7 +10,7 @@ import {
   settledSets,
   type TargetSets,
   wantedSets,
-} from '../../membership/index.js';
+} from '../../planning/members/index.js';
 import { findDuplicate } from '../command/flag-values.js';
 import { idFlag, idSetFlag, joinerFlag, zonedAddressFlag } from '../command/flags.js';
 import { peerFlag } from './change-data.js';

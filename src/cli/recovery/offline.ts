@@ -1,8 +1,8 @@
 import { RaftctlError } from '../../base/errors.js';
 import { counted, formatBytes, nameOrDefault } from '../../base/words.js';
-import type { LookedAt, OfflineInfo, offlineCheck } from '../../daemon/offline/inspection.js';
-import { serviceText } from '../cluster/cluster-data.js';
-import { configText, toConfigData } from '../cluster/configuration.js';
+import { serviceText } from '../../diagnosis/cluster-data.js';
+import { configText, toConfigData } from '../../diagnosis/configuration.js';
+import type { LookedAt, OfflineInfo, offlineCheck } from '../../offline/inspection.js';
 import type { Output } from '../command/base-command.js';
 import { factsText } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';

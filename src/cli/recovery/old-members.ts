@@ -2,7 +2,12 @@ import type { Interfaces } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
 import type { Client } from '../../client/index.js';
 import { newClusterId } from '../../credentials/index.js';
-import { type NewCluster, type RecoveryPlan, type RestorePlan, replacesCluster } from '../../recovery/index.js';
+import {
+  type NewCluster,
+  type RecoveryPlan,
+  type RestorePlan,
+  replacesCluster,
+} from '../../planning/recovery/index.js';
 import { openClient } from '../command/cluster-command.js';
 import { type ChosenCluster, chooseCluster, isClusterNamed, toClientOptions } from '../command/connection.js';
 import type { Warning } from '../command/documents.js';

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Command, Flags, type Interfaces } from '@oclif/core';
 import { usageError } from '../../base/errors.js';
 import { documents } from '../../input/formats.js';
-import { type Documents, openDocument } from '../../recovery/index.js';
+import { type Documents, openDocument } from '../../planning/recovery/index.js';
 import { BaseCommand, type Output } from '../command/base-command.js';
 import { confirmFlag, fileFlag, reasonFlag } from '../command/flags.js';
 import { readDocument } from '../files/read-file.js';

@@ -1,10 +1,10 @@
 import { RaftctlError } from '../../base/errors.js';
 import { counted, nodeList } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
-import type { RecoveredNode } from '../../daemon/offline/recover.js';
-import type { CollectedNode, EntryRange, PlannedSurvivor, RecoveryPlan } from '../../recovery/index.js';
-import { isMember } from '../cluster/configuration.js';
-import { unseenOldNodes } from '../findings/identity-rules.js';
+import { isMember } from '../../diagnosis/configuration.js';
+import { unseenOldNodes } from '../../diagnosis/identity-rules.js';
+import type { RecoveredNode } from '../../offline/recover.js';
+import type { CollectedNode, EntryRange, PlannedSurvivor, RecoveryPlan } from '../../planning/recovery/index.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, type TableOptions, usualWidth } from '../terminal/table.js';

@@ -2,10 +2,10 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import { mayBeOutdated } from '../../base/lost-quorum.js';
 import { replaceCommand } from '../../base/peer-facts.js';
 import type { ClusterView } from '../../client/index.js';
-import type { ResetFacts, ResetNode } from '../../daemon/offline/reset.js';
-import { type FencedNode, isRivalIncarnation } from '../../recovery/index.js';
-import { statusesOf } from '../cluster/cluster-data.js';
-import { configText, isMember, toConfigData } from '../cluster/configuration.js';
+import { statusesOf } from '../../diagnosis/cluster-data.js';
+import { configText, isMember, toConfigData } from '../../diagnosis/configuration.js';
+import type { ResetFacts, ResetNode } from '../../offline/reset.js';
+import { type FencedNode, isRivalIncarnation } from '../../planning/recovery/index.js';
 import { shellWord } from '../terminal/shell.js';
 import type { Answering } from './old-members.js';
 

@@ -1,6 +1,6 @@
 import { hostOf } from '../../base/address.js';
 import { nameOrDefault } from '../../base/words.js';
-import { fatalZone } from '../../membership/placement/distances.js';
+import { fatalZone } from '../../planning/members/placement/distances.js';
 import {
   type PlacedNode,
   type RestoredMember,
@@ -8,7 +8,7 @@ import {
   type RestorePlan,
   replacesCluster,
   type SnapshotFacts,
-} from '../../recovery/index.js';
+} from '../../planning/recovery/index.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';

@@ -1,7 +1,7 @@
 import { formatBytes } from '../../base/words.js';
 import type { Member } from '../../client/index.js';
-import type { InspectedSnapshot, ReadableRecord } from '../../daemon/offline/snapshot-files.js';
-import { configText, toConfigData } from '../cluster/configuration.js';
+import { configText, toConfigData } from '../../diagnosis/configuration.js';
+import type { InspectedSnapshot, ReadableRecord } from '../../offline/snapshot-files.js';
 import type { Output } from '../command/base-command.js';
 import { encodeBytes } from '../kv/payload.js';
 import { storedText } from '../kv/values.js';

@@ -1,5 +1,5 @@
 import { counted } from '../../base/words.js';
-import type { diffSnapshots, KeyDifference } from '../../daemon/offline/snapshot-files.js';
+import type { diffSnapshots, KeyDifference } from '../../offline/snapshot-files.js';
 import { storedText } from '../kv/values.js';
 
 /** A document lists this many differences, and only counts the rest. */

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import type { EventType, HistoryEvent } from '../../client/index.js';
 import { eventTypeNames } from '../../client/wire-names.js';
-import { toConfigData } from '../cluster/configuration.js';
+import { toConfigData } from '../../diagnosis/configuration.js';
 import { closest } from '../command/errors.js';
 import { flagType } from '../command/flags.js';
 import { escapeControl } from '../terminal/style.js';

@@ -2,7 +2,7 @@ import { RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 import type { Client, GetLogInfoResponse, ListEntriesResponse } from '../../client/index.js';
 import { entryTypeNames } from '../../client/wire-names.js';
-import { toLogData } from '../cluster/cluster-data.js';
+import { toLogData } from '../../diagnosis/cluster-data.js';
 import { encodeBytes } from '../kv/payload.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 

@@ -1,7 +1,7 @@
 import { formatBytes, formatDuration, nameIn } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
-import { type NodeData, toLogData, toProgressData, toStatusData } from '../cluster/cluster-data.js';
-import { setOf, toConfigData } from '../cluster/configuration.js';
+import { type NodeData, toLogData, toProgressData, toStatusData } from '../../diagnosis/cluster-data.js';
+import { setOf, toConfigData } from '../../diagnosis/configuration.js';
 import { type Columns, renderColumns, type TableOptions } from '../terminal/table.js';
 import { orUnknown } from '../terminal/units.js';
 import { nodeListText } from './nodes.js';

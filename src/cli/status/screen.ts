@@ -1,9 +1,9 @@
 import { counted, formatBytes, formatDuration } from '../../base/words.js';
-import { describeCuts } from '../../membership/words.js';
-import { type ClusterStatusData, type NodeData, nameOf } from '../cluster/cluster-data.js';
-import { configText } from '../cluster/configuration.js';
-import type { Assessment } from '../findings/assess.js';
-import type { Finding } from '../findings/finding.js';
+import type { Assessment } from '../../diagnosis/assess.js';
+import { type ClusterStatusData, type NodeData, nameOf } from '../../diagnosis/cluster-data.js';
+import { configText } from '../../diagnosis/configuration.js';
+import type { Finding } from '../../diagnosis/finding.js';
+import { describeCuts } from '../../planning/members/words.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { type Columns, fitParts, fitSentence, renderColumns, type TableOptions } from '../terminal/table.js';
 import { orUnknown } from '../terminal/units.js';

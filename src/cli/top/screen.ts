@@ -1,10 +1,10 @@
 import { shownId, withShownIds } from '../../base/wide-ids.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
-import { describeCuts } from '../../membership/words.js';
-import { type NodeData, nameOf, serviceText } from '../cluster/cluster-data.js';
-import { configText, phaseText } from '../cluster/configuration.js';
+import type { Assessment } from '../../diagnosis/assess.js';
+import { type NodeData, nameOf, serviceText } from '../../diagnosis/cluster-data.js';
+import { configText, phaseText } from '../../diagnosis/configuration.js';
+import { describeCuts } from '../../planning/members/words.js';
 import { withNames } from '../command/node-names.js';
-import type { Assessment } from '../findings/assess.js';
 import { toWhatIfData, verdictText } from '../health/what-if.js';
 import { eventLine } from '../status/events.js';
 import { loadText, logText } from '../status/nodes.js';

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { ClusterView } from '../../client/index.js';
-import type { NodeData } from '../cluster/cluster-data.js';
-import { type Assessment, assess } from '../findings/assess.js';
+import { type Assessment, assess } from '../../diagnosis/assess.js';
+import type { NodeData } from '../../diagnosis/cluster-data.js';
 import type { EventData } from '../status/events.js';
 
 const nextSort = { id: 'lag', lag: 'role', role: 'id' } as const;

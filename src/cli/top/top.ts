@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { RaftctlError } from '../../base/errors.js';
 import { endOfHistory } from '../../client/events.js';
-import { pause } from '../../load/index.js';
-import type { Adapter } from '../command/adapter.js';
+import type { Adapter } from '../../clusters/adapter.js';
+import { pause } from '../load/index.js';
 import { toEventData } from '../status/events.js';
 import { INTERRUPTED_EXIT } from '../terminal/interrupted.js';
 import { isUtf8, type Style } from '../terminal/style.js';

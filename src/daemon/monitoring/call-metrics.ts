@@ -1,7 +1,7 @@
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { Counter, Histogram, type Registry } from '@prometheus-io/client';
 import { errorCodes } from '../../base/error-codes.js';
-import type { CallObserver } from '../../control/index.js';
+import type { CallObserver } from '../../server/index.js';
 
 /** The buckets of all histograms. */
 export const secondsBuckets = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];

@@ -4,9 +4,9 @@ import { prometheusContentType } from '@prometheus-io/client';
 import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { QuietLog } from '../../base/quiet-log.js';
-import { type ConnectionLimits, ConnectionTable } from '../connections/connection-table.js';
-import { HttpConnections } from '../connections/http-connections.js';
-import { ReadPacer } from '../connections/read-pacer.js';
+import { type ConnectionLimits, ConnectionTable } from '../../server/connections/connection-table.js';
+import { HttpConnections } from '../../server/connections/http-connections.js';
+import { ReadPacer } from '../../server/connections/read-pacer.js';
 import { monotonicClock } from '../host.js';
 
 /** Idle connections are evicted for new ones. */

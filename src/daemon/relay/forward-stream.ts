@@ -1,10 +1,10 @@
 import { type ClientDuplexStream, connectivityState, Metadata, type ServiceError } from '@grpc/grpc-js';
 import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
-import { commandsMax, instanceKey } from '../../control/index.js';
 import { Changed, ErrorDetail } from '../../gen/raftctl/v1/errors.js';
 import type { ForwardRequest, ForwardResponse, ProposalServiceClient } from '../../gen/raftctl/v1/proposal.js';
 import type { OutcomeListener, Proposal, ProposalResult } from '../../node/api.js';
+import { commandsMax, instanceKey } from '../../server/index.js';
 
 /** Payload bytes in one message. A larger proposal gets its own. */
 const messageBytesMax = 256 * 1024;

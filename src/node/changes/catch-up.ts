@@ -1,7 +1,7 @@
 import { majority } from '../../base/majority.js';
 import { formatDuration, nodeList } from '../../base/words.js';
 import type { CatchUp, ChangeRecord } from '../../gen/raftctl/v1/member.js';
-import { sparesOf, wayOf } from '../../membership/index.js';
+import { sparesOf, wayOf } from '../../planning/members/index.js';
 import type { NodeContext } from '../context.js';
 import type { LinkStatus } from '../ports.js';
 

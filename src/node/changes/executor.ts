@@ -20,8 +20,8 @@ import {
   roundTripLimits,
   watchedVoters,
   wayOf,
-} from '../../membership/index.js';
-import { nodeName } from '../../membership/words.js';
+} from '../../planning/members/index.js';
+import { nodeName } from '../../planning/members/words.js';
 import { EMPTY } from '../../raft/messages.js';
 import type { NodeContext } from '../context.js';
 import { bestSuccessor, requireCaughtUp, successionOf, successors } from '../leadership/successors.js';
@@ -164,7 +164,7 @@ class ChangeRun implements Execution {
 
   /**
    * Appends the next configuration. This is where learners are added and, once they have caught up, promoted to voters.
-   * `nextStep` in src/membership decides what the configuration is.
+   * `nextStep` in src/planning/members decides what the configuration is.
    */
   private proposeConfiguration(record: ChangeRecord, step: NextStep & { readonly kind: 'propose' }): void {
     const { core } = this.context;

@@ -10,7 +10,7 @@ import {
   type PromoteChangeRequest,
   type PromoteChangeResponse,
 } from '../../gen/raftctl/v1/member.js';
-import { isBeyondAbort, settledSets, waitsForPromotion } from '../../membership/index.js';
+import { isBeyondAbort, settledSets, waitsForPromotion } from '../../planning/members/index.js';
 import { EMPTY } from '../../raft/messages.js';
 import type { CallOptions, Configuration } from '../api.js';
 import type { Proposing } from '../calls/proposing.js';

@@ -20,7 +20,7 @@ import {
   settledSets,
   wantedSets,
   wayOf,
-} from '../../membership/index.js';
+} from '../../planning/members/index.js';
 import type { Configuration } from '../api.js';
 import type { NodeContext } from '../context.js';
 import { knownMatch } from '../health/peer-progress.js';

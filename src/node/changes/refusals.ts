@@ -1,7 +1,7 @@
 import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { ChangePhase, type ChangeRecord, ChangeResult } from '../../gen/raftctl/v1/member.js';
-import { forbidsTransfer, waitsForPromotion } from '../../membership/index.js';
+import { forbidsTransfer, waitsForPromotion } from '../../planning/members/index.js';
 import type { CallOptions } from '../api.js';
 import type { WaitLimits } from '../loop/conditions.js';
 import { isRunning } from '../state/change-records.js';

@@ -11,9 +11,9 @@ import {
   type QuorumAcks,
   SpaceLevel,
 } from '../../gen/raftctl/v1/member.js';
-import { brokenLinksOf, type ElectionObstacle, isBeyondAbort, isSplit } from '../../membership/index.js';
-import { toleratedFailures } from '../../membership/what-if.js';
-import { braces } from '../../membership/words.js';
+import { brokenLinksOf, type ElectionObstacle, isBeyondAbort, isSplit } from '../../planning/members/index.js';
+import { toleratedFailures } from '../../planning/members/what-if.js';
+import { braces } from '../../planning/members/words.js';
 import type { NodeContext } from '../context.js';
 import { successionOf } from '../leadership/successors.js';
 import { isRunning } from '../state/change-records.js';

@@ -3,8 +3,8 @@ import { NETWORK_BOUND_RTT_MS } from '../../base/limits.js';
 import { cutHint } from '../../base/lost-quorum.js';
 import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import { type Member, SpaceLevel } from '../../gen/raftctl/v1/member.js';
-import { ascending } from '../../membership/target.js';
-import { quorumSets, voterSets } from '../../membership/tolerance.js';
+import { ascending } from '../../planning/members/target.js';
+import { quorumSets, voterSets } from '../../planning/members/tolerance.js';
 import type { AppliedMark, LinkStatus, Transport } from '../ports.js';
 
 interface QuorumContext {

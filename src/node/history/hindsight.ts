@@ -1,6 +1,6 @@
 import { EventType, type HistoryEvent } from '../../gen/raftctl/v1/history.js';
 import type { ChangeRecord } from '../../gen/raftctl/v1/member.js';
-import { describeTransition } from '../../membership/index.js';
+import { describeTransition } from '../../planning/members/index.js';
 import type { StateView } from '../ports.js';
 import { readChanges } from '../state/change-records.js';
 import { eventsAfter } from '../state/history-records.js';

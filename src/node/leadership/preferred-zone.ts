@@ -1,7 +1,7 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { PreferZoneResponse } from '../../gen/raftctl/v1/leader.js';
 import { DeclineCause } from '../../gen/raftctl/v1/transport.js';
-import { countCutOff, dialFailures, idsIn, isDialUntested, isTooFarToWin } from '../../membership/index.js';
+import { countCutOff, dialFailures, idsIn, isDialUntested, isTooFarToWin } from '../../planning/members/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { Control } from '../state/keyspace.js';

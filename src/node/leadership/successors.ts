@@ -12,10 +12,10 @@ import {
   type Succession,
   unreached,
   voterSets,
-} from '../../membership/index.js';
-import { ascending, memberIds, settledSets } from '../../membership/target.js';
-import { STOPPED, tolerance } from '../../membership/tolerance.js';
-import { nounWithIds } from '../../membership/words.js';
+} from '../../planning/members/index.js';
+import { ascending, memberIds, settledSets } from '../../planning/members/target.js';
+import { STOPPED, tolerance } from '../../planning/members/tolerance.js';
+import { nounWithIds } from '../../planning/members/words.js';
 import type { NodeContext } from '../context.js';
 import type { LinkStatus } from '../ports.js';
 

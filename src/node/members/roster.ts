@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import { DATA_FORMAT, formatMismatch, otherInstance, sameReleaseHint } from '../../base/peer-facts.js';
 import type { AnnounceRequest, AnnounceResponse, Member } from '../../gen/raftctl/v1/member.js';
-import type { SaidFacts } from '../../membership/index.js';
+import type { SaidFacts } from '../../planning/members/index.js';
 import type { NodeApi } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { MonotonicClock, StateView } from '../ports.js';

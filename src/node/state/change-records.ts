@@ -2,7 +2,7 @@ import { ConfChangeTransition, type ConfChangeV2, type ConfState } from '../../g
 import type { BeginChange } from '../../gen/raftctl/v1/control.js';
 import { EventType } from '../../gen/raftctl/v1/history.js';
 import { ChangePhase, ChangeRecord, ChangeResult, type MembershipContext } from '../../gen/raftctl/v1/member.js';
-import { isBeyondAbort, settledSets, waitsForPromotion } from '../../membership/index.js';
+import { isBeyondAbort, settledSets, waitsForPromotion } from '../../planning/members/index.js';
 import { configuredIds } from '../../raft/conf-change.js';
 import type { AppliedMark, StateTxn, StateView } from '../ports.js';
 import { appendEvent, type NewEvent } from './history-records.js';

@@ -2,7 +2,7 @@ import { unverifiedName } from '../../base/permissions.js';
 import { LeaderPreference } from '../../gen/raftctl/v1/control.js';
 import { AuditRecord, EventType, type HistoryEvent } from '../../gen/raftctl/v1/history.js';
 import { ChangeRecord, ChangeResult, Member } from '../../gen/raftctl/v1/member.js';
-import { describeTransition } from '../../membership/index.js';
+import { describeTransition } from '../../planning/members/index.js';
 import type { AppliedMark, StateRecord, StateTxn } from '../ports.js';
 import { applyChangeStep, isRunning, newestChange } from './change-records.js';
 import { appendEvent, decodeHistoryRecord } from './history-records.js';

@@ -22,7 +22,7 @@ function writeRecord(txn: StateTxn, revision: number, timeMs: number): void {
   txn.put(KEY, timeMs === 0 ? u64Bytes(revision) : u64Bytes(revision, timeMs));
 }
 
-/** The format whose rules apply, from an upgrade until the first command of this format (src/upgrade). */
+/** The format whose rules apply, from an upgrade until the first command of this format (src/offline/upgrade). */
 export function readOldFormat(view: StateView): number | undefined {
   return readRecord(view).oldFormat;
 }

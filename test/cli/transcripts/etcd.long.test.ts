@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { test } from 'vitest';
-import { describeWithEtcd, startEtcd } from '../../etcd/cluster.js';
+import { describeWithEtcd, startEtcd } from '../../clusters/etcd/cluster.js';
 import { play, transcriptsOf } from './play.js';
 import { type Stage, Terminal } from './terminal.js';
 

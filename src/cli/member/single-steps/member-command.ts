@@ -2,6 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Command } from '@oclif/core';
 import { RaftctlError, usageError } from '../../../base/errors.js';
 import { MAX_LAG_DEFAULT } from '../../../base/limits.js';
+import type { SingleSteps } from '../../../clusters/adapter.js';
 import {
   goalOf,
   parsePeerUrl,
@@ -9,10 +10,9 @@ import {
   type RosterMember,
   requireMember,
   type StepRequest,
-} from '../../../membership/single-steps/goal.js';
-import { weakestOf } from '../../../membership/single-steps/order.js';
-import { planSteps, type StepPlan, stepRefusal, stepRisks } from '../../../membership/single-steps/plan.js';
-import type { SingleSteps } from '../../command/adapter.js';
+} from '../../../planning/members/single-steps/goal.js';
+import { weakestOf } from '../../../planning/members/single-steps/order.js';
+import { planSteps, type StepPlan, stepRefusal, stepRisks } from '../../../planning/members/single-steps/plan.js';
 import type { Output } from '../../command/base-command.js';
 import { ClusterCommand } from '../../command/cluster-command.js';
 import { confirm } from '../../terminal/confirm.js';

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../../base/errors.js';
-import { progressOf, type Roster } from '../../../membership/single-steps/goal.js';
-import { weakestOf } from '../../../membership/single-steps/order.js';
-import { planSteps, type StepPlan } from '../../../membership/single-steps/plan.js';
+import { progressOf, type Roster } from '../../../planning/members/single-steps/goal.js';
+import { weakestOf } from '../../../planning/members/single-steps/order.js';
+import { planSteps, type StepPlan } from '../../../planning/members/single-steps/plan.js';
 import { isMapping } from '../../files/yaml-file.js';
 
 /** The flags that are saved with a plan. */

@@ -1,7 +1,7 @@
 /** Reads a request from the words as they were typed. Parsed flags have lost the names and the schemes of URLs. */
 import type { Interfaces } from '@oclif/core';
 import { usageError } from '../../../base/errors.js';
-import type { StepRequest } from '../../../membership/single-steps/goal.js';
+import type { StepRequest } from '../../../planning/members/single-steps/goal.js';
 
 type Tokens = Interfaces.ParserOutput['raw'];
 

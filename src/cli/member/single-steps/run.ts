@@ -4,10 +4,10 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Changed, RaftctlError } from '../../../base/errors.js';
-import { type Goal, progressOf, type Roster, type RosterMember } from '../../../membership/single-steps/goal.js';
-import { weakestOf } from '../../../membership/single-steps/order.js';
-import { planSteps, type StepPlan, stepRefusal, successorOf } from '../../../membership/single-steps/plan.js';
-import type { SingleSteps } from '../../command/adapter.js';
+import type { SingleSteps } from '../../../clusters/adapter.js';
+import { type Goal, progressOf, type Roster, type RosterMember } from '../../../planning/members/single-steps/goal.js';
+import { weakestOf } from '../../../planning/members/single-steps/order.js';
+import { planSteps, type StepPlan, stepRefusal, successorOf } from '../../../planning/members/single-steps/plan.js';
 import { escapeControl } from '../../terminal/style.js';
 import { fitMessage } from '../../terminal/table.js';
 import type { StepSettings } from './plan-file.js';

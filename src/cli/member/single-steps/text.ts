@@ -1,4 +1,4 @@
-import type { StepPlan } from '../../../membership/single-steps/plan.js';
+import type { StepPlan } from '../../../planning/members/single-steps/plan.js';
 import { shellWord } from '../../terminal/shell.js';
 import { escapeControl, type Style } from '../../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../../terminal/table.js';

@@ -1,0 +1,79 @@
+import type {
+  Client,
+  ClusterSight,
+  ClusterView,
+  ClusterWatchOptions,
+  GetStateHashResponse,
+  LeaderSight,
+  ListMembersResponse,
+  SaveSnapshotResponse,
+  TransferLeaderResponse,
+} from '../client/index.js';
+import type { Roster, RosterMember } from '../planning/members/single-steps/goal.js';
+
+/**
+ * The interface between commands and a cluster. `Client` is the adapter for raftctl's own nodes, and `EtcdCluster` the one for
+ * etcd. An optional member is an ability that only some clusters have. Commands test for the ability, never for the kind.
+ */
+export interface Adapter
+  extends Partial<Pick<Client, 'changes' | 'diagnostics' | 'identify' | 'listEvents' | 'watchEvents'>> {
+  /** Asks all members for their status. Needs no leader and no quorum. */
+  view(): Promise<ClusterView>;
+  /** Yields the view now and as it changes, until the signal is aborted. */
+  watch(signal: AbortSignal, options?: ClusterWatchOptions): AsyncGenerator<ClusterSight>;
+  /** Finds the leader. Waits if an election is in progress. */
+  leader(): Promise<LeaderSight>;
+  /** The members. Needs no leader and no quorum. */
+  listMembers(): Promise<ListMembersResponse>;
+  /** Present if the cluster changes one member at a time, and the command must run the steps. */
+  readonly singleSteps?: SingleSteps;
+  /** Moves the leadership, by default to the most up-to-date voter. @param maxLag in entries */
+  transferLeader(target?: number, maxLag?: number): Promise<TransferLeaderResponse>;
+  /** Streams a snapshot: first its size, then its bytes. @param stale skip the quorum check */
+  saveSnapshot(stale: boolean, reason: string, id?: number): Promise<AsyncIterable<SaveSnapshotResponse>>;
+  /** Chooses the point at which members hash their state. `unit` names it, if it is not an index of the log. */
+  beginStateHash(at: number, bytesPerSecond: number): Promise<{ index: number; unit?: string }>;
+  /** Waits for a member's hash, until `performance.now()` reaches the deadline. */
+  awaitStateHash(id: number, index: number, deadlineMs: number): Promise<StateHash>;
+  /** Present if the members do not reclaim space by themselves. */
+  readonly databases?: Databases;
+  /** Every change needs a confirmation, because the endpoints may have been set for another tool. */
+  readonly confirmsChanges?: true;
+  close(): void;
+}
+
+/** A member's hash of its state, or its progress. */
+export interface StateHash extends Partial<GetStateHashResponse> {
+  readonly phase: GetStateHashResponse['phase'];
+  readonly hash: string;
+  /** The start of the hashed history. Hashes are comparable only if this is equal. */
+  readonly compactedTo?: number;
+}
+
+/** The calls of `cluster maintain`. All are safe to repeat. */
+export interface Databases {
+  /** The current revision, and whether NOSPACE is raised. Needs a quorum. */
+  inspect(): Promise<{ revision: number; isFull: boolean }>;
+  /** Deletes the cluster's history before a revision, and waits until this voter has done so. */
+  compact(id: number, revision: number, timeoutMs: number): Promise<void>;
+  /** Rewrites a voter's file without its free pages. The voter serves no requests meanwhile. */
+  defragment(id: number, timeoutMs: number): Promise<void>;
+  /** Waits until a voter serves linearizable reads. Fails at once if it is down. */
+  awaitServing(id: number, timeoutMs: number): Promise<void>;
+  clearSpaceAlarms(): Promise<void>;
+}
+
+/** The steps of a membership change. After an error that is `retryable` or of unknown outcome, read the roster again. */
+export interface SingleSteps {
+  /** @throws RaftctlError E_NO_LEADER */
+  roster(): Promise<Roster>;
+  addLearner(peerUrl: string): Promise<void>;
+  promote(id: string): Promise<void>;
+  remove(id: string): Promise<void>;
+  setPeerUrl(id: string, peerUrl: string): Promise<void>;
+  /** Whether this client can open a connection to a peer URL. */
+  listensAt(peerUrl: string): Promise<boolean>;
+  moveLeader(id: string): Promise<void>;
+  /** The flags that an added member must be started with, without their dashes. */
+  startFlags(roster: Roster, joiner: RosterMember, name: string): Record<string, string>;
+}

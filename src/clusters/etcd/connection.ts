@@ -1,0 +1,193 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RaftctlError } from '../../base/errors.js';
+import type { Method } from '../../client/routing/connection.js';
+import { seemsDown } from '../../client/routing/status-error.js';
+import { AuthService, KVService, RangeRequest } from '../../gen/etcdserverpb/etcd.js';
+import { Channel, type EtcdOptions } from './channel.js';
+import { isEndedByElection, orError } from './errors.js';
+import { type Survey, type SurveyedMember, survey } from './survey.js';
+
+/** The receiver of a call: a member by the stand-in of its id, the leader, or a voter, which is the leader if possible. */
+export type Receiver = number | 'leader' | 'voter';
+
+const electionPollMs = 200;
+/** A login is lost if it is forwarded to a leader that has just failed. */
+const loginTries = 2;
+
+/**
+ * Calls to the members of one etcd cluster. All methods throw `RaftctlError`. A call is never sent again if it may
+ * have had an effect: then its error has `changed: 'unknown'`.
+ */
+export class EtcdConnection {
+  readonly #channels = new Map<string, Channel>();
+  #last: Survey | undefined;
+  #token: string | undefined;
+  #login: Promise<void> | undefined;
+  #firstLogin: Promise<unknown> | undefined;
+
+  constructor(readonly options: EtcdOptions) {}
+
+  /** Asks all members for their status. Needs no quorum. */
+  async survey(): Promise<Survey> {
+    const { dialTimeoutMs, clusterId = this.#last?.clusterId } = this.options;
+    this.#last = await survey(
+      (url, method, request) => this.callAt(url, method, request, dialTimeoutMs),
+      { ...this.options, clusterId },
+      this.#last,
+    );
+    return this.#last;
+  }
+
+  /** Sends a request. If the leader or the voter is gone and nothing was changed, it tries the next one. */
+  async call<Request, Response>(
+    to: Receiver,
+    method: Method<Request, Response>,
+    request: Request,
+    timeoutMs = this.options.timeoutMs,
+  ): Promise<Response> {
+    const deadlineMs = performance.now() + this.options.timeoutMs;
+    for (;;) {
+      const result = await orError(this.#urlOf(to).then((url) => this.callAt(url, method, request, timeoutMs)));
+      if (!(result instanceof RaftctlError)) return result;
+      const isGone = ['E_NOT_LEADER', 'E_NO_LEADER', 'E_CONN_REFUSED', 'E_CONN_TIMEOUT'].includes(result.code);
+      if (!isGone || result.changed !== 'no' || typeof to === 'number' || performance.now() > deadlineMs) throw result;
+      await sleep(electionPollMs);
+      await this.survey();
+    }
+  }
+
+  /**
+   * Like `call`, for a change. It tries a login first, or etcd would apply the rights of the client certificate. If no
+   * endpoint can check the password, the certificate still allows repairs.
+   */
+  async change<Request, Response>(
+    to: Receiver,
+    method: Method<Request, Response>,
+    request: Request,
+    timeoutMs?: number,
+  ): Promise<Response> {
+    const { login, tls } = this.options;
+    if (login !== undefined && tls?.cert !== undefined && this.#token === undefined) {
+      this.#firstLogin ??= orError(this.#authenticate(login, 1));
+      const failure = await this.#firstLogin;
+      if (failure instanceof RaftctlError && failure.code === 'E_PERMISSION') throw failure;
+    }
+    return this.call(to, method, request, timeoutMs);
+  }
+
+  /** Streams the responses to a request. There is no timeout. */
+  async *stream<Request, Response>(to: Receiver, method: Method<Request, Response>, request: Request) {
+    const url = await this.#urlOf(to);
+    const { first, rest } = await this.#loggedIn(async (token) => {
+      const responses = this.#channel(url).stream(method, request, token);
+      return { first: await responses.next(), rest: responses };
+    });
+    try {
+      if (!first.done) yield first.value;
+      yield* rest;
+    } finally {
+      await rest.return();
+    }
+  }
+
+  /** Sends a request to a URL. */
+  callAt<Request, Response>(url: string, method: Method<Request, Response>, request: Request, timeoutMs: number) {
+    return this.#loggedIn(async (token) => this.#channel(url).unary(method, request, timeoutMs, token));
+  }
+
+  /**
+   * Whether a voter completes a linearizable read in time. It then reaches a quorum, and has applied all that is
+   * committed. This needs no login, because etcd waits for both before it checks the permission.
+   */
+  async servesReads(url: string): Promise<boolean> {
+    const request = RangeRequest.create({ key: Buffer.of(0), countOnly: true });
+    const read = this.#channel(url).unary(KVService.range, request, this.options.dialTimeoutMs);
+    const result = await orError(read);
+    if (!(result instanceof RaftctlError) || !seemsDown(result)) return true;
+    return isEndedByElection(result);
+  }
+
+  close(): void {
+    for (const channel of this.#channels.values()) channel.close();
+    this.#channels.clear();
+  }
+
+  async #urlOf(to: Receiver): Promise<string> {
+    const known = this.#last && receiverIn(this.#last, to);
+    const member = known?.url === undefined ? receiverIn(await this.survey(), to) : known;
+    if (this.#last?.twoClustersError) throw this.#last.twoClustersError;
+    if (member?.url !== undefined) return member.url;
+    if (member !== undefined) throw unreachable(member);
+    if (typeof to === 'number') throw new RaftctlError('E_NOT_FOUND', `there is no member ${to}`);
+    throw new RaftctlError('E_NO_LEADER', 'there is no leader', { retryable: true, hint: 'raftctl doctor' });
+  }
+
+  #channel(url: string): Channel {
+    const channel = this.#channels.get(url) ?? new Channel(url, this.options);
+    this.#channels.set(url, channel);
+    return channel;
+  }
+
+  /** Logs in only if etcd asks for it, because a login needs a quorum. This also replaces an expired token. */
+  async #loggedIn<Result>(send: (token?: string) => Promise<Result>): Promise<Result> {
+    const { login } = this.options;
+    if (login === undefined) return send(this.options.token);
+    const token = this.#token;
+    const result = await orError(send(token));
+    if (!(result instanceof RaftctlError)) return result;
+    if (result.code !== 'E_PERMISSION') throw result;
+    if (token === this.#token) {
+      this.#login ??= this.#authenticate(login).finally(() => {
+        this.#login = undefined;
+      });
+      await this.#login;
+    }
+    return send(this.#token);
+  }
+
+  /** The password goes only to the endpoints, never to an advertised URL. */
+  async #authenticate(login: NonNullable<EtcdOptions['login']>, triesLeft = loginTries): Promise<void> {
+    const { endpoints, timeoutMs } = this.options;
+    const attempts = endpoints.map((url) =>
+      this.#channel(url)
+        .unary(AuthService.authenticate, login, timeoutMs / loginTries)
+        .catch((error: RaftctlError) => {
+          if (error.message.includes('authentication is not enabled')) return { token: undefined };
+          throw error;
+        }),
+    );
+    try {
+      this.#token = (await Promise.any(attempts)).token;
+    } catch (thrown) {
+      const errors: RaftctlError[] = (thrown as AggregateError).errors;
+      const facts = errors.map(({ message }) => message);
+      if (facts.every((fact) => fact.includes('for learner'))) {
+        throw new RaftctlError('E_REFUSED', 'an etcd learner cannot check passwords', {
+          hint: 'give the client URL of a voter',
+        });
+      }
+      const hint =
+        'a password needs a quorum, and a voter among the endpoints; a client certificate needs neither; only if most machines are destroyed: etcdutl snapshot restore --help';
+      const refusal = errors.find(({ code }) => code === 'E_PERMISSION');
+      if (refusal === undefined && triesLeft > 1) return this.#authenticate(login, triesLeft - 1);
+      throw (
+        refusal ?? new RaftctlError('E_NO_QUORUM', `cannot log in as ${login.name}`, { facts, hint, retryable: true })
+      );
+    }
+  }
+}
+
+function receiverIn({ members, leader }: Survey, to: Receiver): SurveyedMember | undefined {
+  if (typeof to === 'number') return members.find(({ id }) => id === to);
+  if (to === 'leader' || leader?.url !== undefined) return leader;
+  return members.find(({ status, isLearner }) => status !== undefined && status.leader !== '0' && !isLearner);
+}
+
+/** The error for a member that does not answer this client. */
+function unreachable({ id, name, error }: SurveyedMember): RaftctlError {
+  return new RaftctlError(error?.code ?? 'E_CONN_REFUSED', `${name || id} does not answer this client`, {
+    facts: error === undefined ? [] : [error.message],
+    retryable: true,
+    hint: 'if it runs, add a URL that reaches it to the endpoints',
+  });
+}

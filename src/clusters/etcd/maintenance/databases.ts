@@ -1,0 +1,63 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RaftctlError } from '../../../base/errors.js';
+import { AlarmAction, AlarmType, KVService, MaintenanceService } from '../../../gen/etcdserverpb/etcd.js';
+import type { EtcdConnection } from '../connection.js';
+import { orError } from '../errors.js';
+import { alarmsUnlessCorrupt, isCompacted, readBarrier } from './state.js';
+
+const pollMs = 200;
+
+/** The calls of `cluster maintain`. The interface `Databases` of the command line describes them. */
+export class EtcdDatabases {
+  constructor(private readonly connection: EtcdConnection) {}
+
+  async inspect() {
+    const { revision } = await readBarrier(this.connection, 'leader');
+    await this.#requireAdmin();
+    return { revision, isFull: (await this.#spaceAlarms()).length > 0 };
+  }
+
+  async compact(id: number, revision: number, timeoutMs: number): Promise<void> {
+    // The first call compacts all members. Later ones are refused, but only after their receiver has finished.
+    const result = await orError(
+      this.connection.change(id, KVService.compact, { revision: String(revision), physical: true }, timeoutMs),
+    );
+    if (result instanceof RaftctlError && !isCompacted(result)) throw result;
+  }
+
+  async defragment(id: number, timeoutMs: number): Promise<void> {
+    await this.connection.change(id, MaintenanceService.defragment, {}, timeoutMs);
+  }
+
+  async awaitServing(id: number, timeoutMs: number): Promise<void> {
+    for (const deadlineMs = performance.now() + timeoutMs; ; await sleep(pollMs)) {
+      const result = await orError(readBarrier(this.connection, id));
+      if (!(result instanceof RaftctlError)) return;
+      const isBusy = ['E_CONN_TIMEOUT', 'E_NO_LEADER', 'E_OVERLOADED'].includes(result.code);
+      if (!isBusy || performance.now() >= deadlineMs) throw result;
+    }
+  }
+
+  async clearSpaceAlarms(): Promise<void> {
+    for (const alarm of await this.#spaceAlarms()) {
+      await this.connection.change('voter', MaintenanceService.alarm, { ...alarm, action: AlarmAction.DEACTIVATE });
+    }
+  }
+
+  /**
+   * etcd lets more users compact than defragment, and a compaction cannot be undone. A hash needs the same role as a
+   * defragmentation, and costs nothing for a future revision. It must run as the same user as the changes.
+   */
+  async #requireAdmin(): Promise<void> {
+    const request = { revision: String(Number.MAX_SAFE_INTEGER) };
+    const result = await orError(this.connection.change('leader', MaintenanceService.hashKv, request));
+    if (result instanceof RaftctlError && result.code === 'E_PERMISSION') throw result;
+  }
+
+  /** Includes the alarms of members that have been removed. They still stop all writes. */
+  async #spaceAlarms() {
+    // Maintenance would rewrite the evidence of a corruption, and could make the damaged member the leader.
+    const alarms = await alarmsUnlessCorrupt(this.connection, 'raftctl doctor');
+    return alarms.filter(({ alarm }) => alarm === AlarmType.NOSPACE);
+  }
+}

@@ -1,0 +1,110 @@
+import { formatBytes, formatDuration } from '../base/words.js';
+import { shellWord } from '../cli/terminal/shell.js';
+import { formatTime, orUnknown } from '../cli/terminal/units.js';
+import type { ClusterView, NodeStatus } from '../client/index.js';
+import { spaceNames } from '../client/wire-names.js';
+import { statusesOf } from './cluster-data.js';
+import type { Rules } from './finding.js';
+
+/** The free space that the disk of a node should have. */
+export const diskFreeBytesMin = 1024 ** 3;
+
+/** With less free space, a node gets a warning before it reaches its reserve. */
+export function diskFreeBytesWanted(status: NodeStatus | undefined): number {
+  return Math.max(diskFreeBytesMin, 2 * (status?.space?.reserveBytes ?? 0));
+}
+
+/** The free space of a node's disk, including the pages that its database can reuse. */
+export function usableBytesOf(status: NodeStatus | undefined): number | undefined {
+  const freeBytes = status?.storage?.diskFreeBytes;
+  return freeBytes === undefined ? undefined : freeBytes + (status?.space?.reusableBytes ?? 0);
+}
+
+/** Findings about disk space. */
+export const diskRules = {
+  /** The node decides that its disk is low or full (W_NO_SPACE). W_DISK only warns before that. */
+  *diskSpace({ view, members, now }) {
+    for (const { id, name, space, spaceSince } of members) {
+      const status = view.nodes.find((node) => node.id === id)?.status;
+      if (status === undefined) continue;
+      const usableBytes = usableBytesOf(status);
+      const free = `the disk of ${name} has ${orUnknown(status.storage?.diskFreeBytes ?? null, formatBytes)} free`;
+      const history = historyOf(view, status);
+      const finding = { id: 'disk', nodes: [id], evidence: [...useOf(status), ...history.evidence] };
+      const next = [
+        `free some space in ${status.storage?.dataDir} on ${name}`,
+        ...history.next,
+        ...shrinkAdvice(status),
+      ];
+      if (space === 'low' || space === 'full') {
+        const effect = space === 'low' ? 'takes no writes as a leader' : 'acknowledges no more entries';
+        yield {
+          ...finding,
+          code: 'W_NO_SPACE',
+          severity: 'acts-now',
+          what: `${free}: it ${effect}${spaceSince === null ? '' : ` (since ${formatTime(spaceSince)})`}`,
+          next: next.with(0, `${next[0]}: the node resumes automatically`),
+          explains: space === 'full' ? ['W_LAG'] : [],
+          checks: { storage: 'fail', ...(space === 'full' && { replication: 'fail' }) },
+          forMs: spaceSince === null ? null : now.getTime() - Date.parse(spaceSince),
+        };
+      } else if (usableBytes !== undefined && usableBytes < diskFreeBytesWanted(status)) {
+        yield { ...finding, code: 'W_DISK', severity: 'warning', what: free, next, checks: { storage: 'warn' } };
+      }
+    }
+  },
+} satisfies Rules;
+
+function freePageBytes(storage: NodeStatus['storage']): number {
+  return Math.max(0, (storage?.dbBytes ?? 0) - (storage?.dbUsedBytes ?? Number.POSITIVE_INFINITY));
+}
+
+/** Many free pages do not help a node if they are scattered, or if its journal lacks the space. */
+function shrinkAdvice({ name, storage, space }: NodeStatus): string[] {
+  if (storage === undefined || space === undefined || spaceNames[space.level] === 'ample') return [];
+  if (freePageBytes(storage) - (space.pinnedBytes ?? 0) <= space.appendReserveBytes) return [];
+  const command = `raftctl offline compact --data-dir ${shellWord(storage.dataDir)} --backup-dir DIR`;
+  return [`or stop ${name}, and shrink its file with a DIR on another disk: ${command}`];
+}
+
+/** What takes the space of a node. */
+function useOf({ storage, space, log, snapshots }: NodeStatus): string[] {
+  const { stateBytes, reusableBytes = 0, pinnedBytes = 0 } = space ?? {};
+  const database = `the database takes ${orUnknown(storage?.dbBytes ?? null, formatBytes)}`;
+  if (stateBytes === undefined) return [database];
+  const freeBytes = freePageBytes(storage);
+  const fileBytes = snapshots.reduce((sum, { bytes }) => sum + bytes, 0);
+  const parts = `state ${formatBytes(stateBytes)}, log ${formatBytes(log?.bytes ?? 0)}, free pages ${formatBytes(freeBytes)}`;
+  return [
+    `${database}: ${parts}`,
+    ...(reusableBytes > 0 ? [`${formatBytes(reusableBytes)} of the free pages count as free space`] : []),
+    ...(pinnedBytes > 0 ? [`a running backup or check holds ${formatBytes(pinnedBytes)} of them`] : []),
+    ...(fileBytes > 0 ? [`snapshot files take ${formatBytes(fileBytes)}`] : []),
+  ];
+}
+
+/** The share of old revisions, and how to free them. The leader measures them, and its `--history` counts. */
+function historyOf(view: ClusterView, short: NodeStatus): { evidence: string[]; next: string[] } {
+  const leader = statusesOf(view).find(({ id, leader }) => id === leader);
+  if (leader?.stateMachine !== 'kv' || leader.space?.stateBytes === undefined) return { evidence: [], next: [] };
+  const { stateBytes, historyBytes, historyMs } = leader.space;
+  const oldBytes = Math.min(stateBytes, historyBytes ?? 0);
+  const split = `the store has ${formatBytes(stateBytes - oldBytes)} of live keys and ${formatBytes(oldBytes)} of old revisions`;
+  const evidence = historyBytes === undefined ? [] : [split];
+  if (historyMs === undefined) return { evidence, next: deletionAdvice(short, leader) };
+  const kept =
+    historyMs === 0
+      ? '--history 0 keeps all old revisions'
+      : `--history keeps old revisions for ${formatDuration(historyMs)}`;
+  return {
+    evidence: [...evidence, `${kept}, deleted keys too`],
+    next: ['or restart the nodes without --history: old revisions then give way to writes'],
+  };
+}
+
+/** A full follower applies no deletion. It takes only a snapshot that fits. */
+function deletionAdvice({ id, space }: NodeStatus, leader: NodeStatus): string[] {
+  if (space === undefined || spaceNames[space.level] !== 'full' || id === leader.id)
+    return ['or delete keys: old revisions give way by themselves'];
+  return space.snapshotBytesMax ? [`or delete keys until less than ${formatBytes(space.snapshotBytesMax)} remain`] : [];
+}

@@ -1,0 +1,201 @@
+import { keyProblem } from '../../base/kv-limits.js';
+import { type RequestOp, TxnRequest } from '../../gen/etcdserverpb/etcd.js';
+import { KvAnswer, KvCommand, type KvExpectation, KvRefusal, KvResult } from '../../gen/raftctl/v1/kv.js';
+import type { KvVersion } from '../../gen/raftctl/v1/store.js';
+import type { AppliedCommand, StateMachine, StateTxn, StateView } from '../../node/ports.js';
+import { describeBytes, oneLine, quoted } from '../../state-machine/describe-bytes.js';
+import { decode, encode, SharingReader, tryDecode } from '../../wire/index.js';
+import { compact, sweep } from './compaction.js';
+import { answerQuery, readPair, withoutValue } from './pairs.js';
+import { NO_BYTES, NO_LEASE, readChange, readVersion } from './records.js';
+import { KvError } from './refusals.js';
+import { checkTxn, hasOperation } from './requests.js';
+import { retain } from './retention.js';
+import { TxnPlan } from './txn.js';
+import { Writer } from './writer.js';
+
+type Operation = KvCommand['op'];
+type KeyOperation = Extract<Operation, { $case: 'put' | 'delete' | 'compareAndSet' }>;
+
+/**
+ * A key-value store with etcd's data model: revisions, history, leases and transactions. It has no clock: expiries and
+ * compactions are commands.
+ *
+ * Commands are `KvCommand`, results `KvResult`, queries `KvQuery`, answers `KvAnswer`. Raw proposals have no effect.
+ */
+export class KvMachine implements StateMachine {
+  readonly name = 'kv';
+
+  apply(txn: StateTxn, { kind, payload, index, resultBytesMax }: AppliedCommand): Uint8Array {
+    if (kind === 'raw') return NO_BYTES;
+    const writer = new Writer(txn, index);
+    try {
+      const result = run(writer, new SharingReader(payload), resultBytesMax);
+      writer.finish();
+      return encode(KvResult, result);
+    } catch (thrown) {
+      if (!(thrown instanceof KvError)) throw thrown;
+      return encode(KvResult, { applied: false, version: 0, refusal: thrown.refusal });
+    }
+  }
+
+  freesSpace(payload: Uint8Array): boolean {
+    const op = tryDecode(KvCommand, payload)?.op;
+    if (op?.$case !== 'txn') return ['delete', 'revoke', 'compact', 'retain', 'sweep'].includes(op?.$case ?? '');
+    const request = validTxn(op.value);
+    return request !== undefined && !hasOperation(request, 'requestPut');
+  }
+
+  shorten(result: Uint8Array): Uint8Array {
+    const { prev, ...outcome } = decode(KvResult, result);
+    return encode(KvResult, { ...outcome, prev: prev && withoutValue(prev) });
+  }
+
+  read(view: StateView, query: Uint8Array): Uint8Array {
+    return encode(KvAnswer, answerQuery(view, query));
+  }
+
+  describe(kind: 'machine' | 'raw', payload: Uint8Array): string {
+    if (kind === 'raw') return `raw ${describeBytes(payload)}`;
+    return describeCommand(tryDecode(KvCommand, payload)?.op) ?? `unknown kv command, ${describeBytes(payload)}`;
+  }
+}
+
+function run(writer: Writer, command: SharingReader, resultBytesMax: number): KvResult {
+  const op = tryDecode(KvCommand, command)?.op;
+  if (op === undefined) throw new KvError(KvRefusal.MALFORMED);
+  switch (op.$case) {
+    case 'txn':
+      return runTxn(writer, op.value);
+    case 'grant':
+      writer.grant(op.value);
+      break;
+    case 'revoke':
+      writer.revoke(op.value);
+      break;
+    case 'compact':
+      compact(writer.txn, op.value);
+      break;
+    case 'retain':
+      retain(writer.txn, op.value);
+      break;
+    case 'sweep':
+      sweep(writer.txn, op.value);
+      break;
+    default:
+      return runOnKey(writer, op, command, resultBytesMax);
+  }
+  return { applied: true, version: 0, revision: writer.revision };
+}
+
+function runTxn(writer: Writer, bytes: Uint8Array): KvResult {
+  const request = validTxn(bytes);
+  if (request === undefined) throw new KvError(KvRefusal.MALFORMED);
+  const plan = new TxnPlan(writer.txn, writer.before, request);
+  plan.run(writer);
+  return { applied: true, version: 0, revision: writer.revision, txn: plan.outcome };
+}
+
+/** All faults count alike, because a very deep request may overflow the decoder's stack on only some replicas. */
+function validTxn(bytes: Uint8Array): TxnRequest | undefined {
+  try {
+    const request = decode(TxnRequest, bytes);
+    checkTxn(request);
+    return request;
+  } catch {
+    return undefined;
+  }
+}
+
+function runOnKey(writer: Writer, op: KeyOperation, command: SharingReader, resultBytesMax: number): KvResult {
+  if (keyProblem(op.value.key) !== undefined) throw new KvError(KvRefusal.MALFORMED);
+  const key = Buffer.from(op.value.key);
+  const at = readVersion(writer.txn, key);
+  const omitsPrev = op.$case === 'put' && op.value.omitPrev;
+  const prev = at === undefined || omitsPrev ? undefined : readPair(writer.txn, { key, at }, resultBytesMax);
+  if (op.$case === 'delete') {
+    if (at !== undefined) writer.delete(key, at);
+    return { applied: at !== undefined, prev, version: 0 };
+  }
+  if (op.$case === 'compareAndSet' && !matches(writer.txn, op.value.expect, at)) {
+    return { applied: false, prev, version: at?.revision ?? 0 };
+  }
+  const { value, rawValue, ttlSeconds } = op.value;
+  writer.put(key, rawValue ?? command.bytesOf(value), ttlSeconds ? writer.grantUnused(ttlSeconds) : NO_LEASE, at);
+  return { applied: true, prev, version: writer.revision };
+}
+
+function matches(view: StateView, expect: KvExpectation | undefined, at: KvVersion | undefined): boolean {
+  const condition = expect?.condition;
+  switch (condition?.$case) {
+    case 'absent':
+      return condition.value === (at === undefined);
+    case 'version':
+      return condition.value === (at?.revision ?? 0);
+    case 'value': {
+      const wanted = Buffer.from(condition.value);
+      return at?.valueBytes === wanted.length && wanted.equals(readChange(view, at).value);
+    }
+    case undefined:
+      return false;
+  }
+}
+
+function describeCommand(op: Operation): string | undefined {
+  switch (op?.$case) {
+    case 'put':
+      return `put ${quoted(op.value.key)} = ${describeValue(op.value)}`;
+    case 'delete':
+      return `delete ${quoted(op.value.key)}`;
+    case 'compareAndSet':
+      return `cas ${quoted(op.value.key)} ${describeExpectation(op.value.expect)} -> ${describeValue(op.value)}`;
+    case 'txn': {
+      const request = validTxn(op.value);
+      return request && describeTxn(request);
+    }
+    case 'grant':
+      return `grant lease ${op.value.id} for ${op.value.ttlSeconds}s`;
+    case 'revoke':
+      return `${op.value.serial === 0 ? 'revoke' : 'expire'} lease ${op.value.id}`;
+    case 'retain':
+      return `keep ${op.value.historyMs / 1000}s of history`;
+    case 'compact':
+    case 'sweep':
+      return `${op.$case} below revision ${op.value}`;
+    case undefined:
+      return undefined;
+  }
+}
+
+function describeValue({ value, rawValue }: { value: string; rawValue?: Uint8Array | undefined }): string {
+  return rawValue === undefined ? oneLine(value) : describeBytes(rawValue);
+}
+
+function describeTxn({ compare, success, failure }: TxnRequest): string {
+  const first = describeOperation(success[0] ?? failure[0]);
+  if (compare.length + failure.length === 0 && success.length === 1) return first;
+  return `txn (${compare.length} if, ${success.length} then, ${failure.length} else): ${first}`;
+}
+
+function describeOperation({ request }: RequestOp = {}): string {
+  if (request === undefined) return 'nothing';
+  if (request.$case === 'requestTxn') return 'txn';
+  const key = quoted(Buffer.from(request.value.key).toString());
+  if (request.$case === 'requestPut') return `put ${key} = ${describeBytes(request.value.value)}`;
+  const verb = request.$case === 'requestRange' ? 'get' : 'delete';
+  return request.value.rangeEnd.length === 0 ? `${verb} ${key}` : `${verb} a range from ${key}`;
+}
+
+function describeExpectation(expect: KvExpectation | undefined): string {
+  const condition = expect?.condition;
+  switch (condition?.$case) {
+    case 'absent':
+      return condition.value ? 'if absent' : 'if present';
+    case 'version':
+      return `if version ${condition.value}`;
+    case 'value':
+      return `if ${oneLine(condition.value)}`;
+    case undefined:
+      return 'on a condition that never holds';
+  }
+}

@@ -1,0 +1,139 @@
+import { createHash } from 'node:crypto';
+import type { FileHandle } from 'node:fs/promises';
+import { RaftctlError } from '../base/errors.js';
+import { DATA_FORMAT } from '../base/peer-facts.js';
+import { ConfState } from '../gen/raft/v1/raft.js';
+import type { BootstrapSpec } from '../gen/raftctl/v1/cluster.js';
+import { openStoredSnapshot, withSha256 } from '../input/snapshot-input.js';
+import { readRevisions, Table } from '../kv/machine/records.js';
+import type { PlanOrigin, StateRecord, StateTxn } from '../node/ports.js';
+import { KeyspacePrefix, scopedTxn } from '../node/state/keyspace.js';
+import { decodeStoredRecord, restoreRecords } from '../node/state/offline-records.js';
+import {
+  laterRevision,
+  type NamedNode,
+  type Plan,
+  type RestorePlan,
+  replacesCluster,
+  type SnapshotFacts,
+} from '../planning/recovery/index.js';
+import { skipKvRevisions } from '../state-machine/index.js';
+import {
+  readSnapshotFile,
+  rewrittenChunks,
+  type SnapshotOrPath,
+  verifySnapshotFile,
+} from '../storage/offline/snapshot-file.js';
+import { SnapshotDecoder, writeSnapshot } from '../storage/snapshots/snapshot-file.js';
+import { namedNode } from './collect.js';
+
+/** A restore changes only these two ranges. The data and the sessions lie between them. */
+const KV_REVISIONS = {
+  start: Uint8Array.of(KeyspacePrefix.machine, Table.revisions),
+  end: Uint8Array.of(KeyspacePrefix.machine, Table.revisions + 1),
+};
+const CLUSTER_RECORDS = { start: Uint8Array.of(KeyspacePrefix.members) };
+
+/** Like `readSnapshotFile`, but the records of an old file come in the current format. Only that loads LMDB. */
+export async function* readUpgraded(
+  source: SnapshotOrPath,
+  decoder = new SnapshotDecoder(),
+): AsyncGenerator<StateRecord[]> {
+  const chunks = readSnapshotFile(source, decoder);
+  const first = await chunks.next();
+  const all = async function* () {
+    if (!first.done) yield first.value;
+    yield* chunks;
+  };
+  try {
+    if (decoder.header.formatVersion === DATA_FORMAT) return yield* all();
+    const { upgradeSnapshot } = await import('./upgrade/convert.js');
+    yield* upgradeSnapshot(all(), decoder.header);
+  } finally {
+    await chunks.return(undefined);
+  }
+}
+
+/** Verifies a snapshot file and returns the facts that a restore needs. @throws RaftctlError as `readSnapshotFile` */
+export async function readRestorable(path: string): Promise<SnapshotFacts> {
+  const members: NamedNode[] = [];
+  let preferredZone: string | undefined;
+  const input = withSha256(await openStoredSnapshot(path));
+  const { header, info } = await verifySnapshotFile(input, (record) => {
+    if (record.key[0] !== KeyspacePrefix.members && record.key[0] !== KeyspacePrefix.leaderPreference) return;
+    const stored = decodeStoredRecord(record);
+    if (stored.type === 'leader-preference') {
+      preferredZone = stored.zone;
+      return;
+    }
+    if (stored.type !== 'member')
+      throw new RaftctlError('E_CORRUPT', `${path} has an invalid record about its members`);
+    members.push(namedNode(stored.member));
+  });
+  const { index, term, clusterId, stateMachine, confState = ConfState.create() } = header;
+  return {
+    ...{ sha256: input.sha256(), bytes: info.bytes, index, term, clusterId, stateMachine },
+    createdAt: new Date(header.createdMs).toISOString(),
+    clusterName: header.bootstrap?.name ?? '',
+    incarnation: header.incarnation || null,
+    configuration: { index: header.configIndex, confState },
+    members,
+    preferredZone,
+  };
+}
+
+/**
+ * Computes the snapshot file that every restored node starts from, and returns its SHA-256 in hex. It has the data and
+ * sessions of the file at `path`, and the members of the plan.
+ * @param output receives the file, if given
+ * @throws RaftctlError as `readSnapshotFile`
+ */
+export async function restoredSha256(path: string, plan: RestorePlan, output?: FileHandle): Promise<string> {
+  const { bootstrap } = (await verifySnapshotFile(path)).header;
+  const { clusterId, clusterName, lastConfiguration, start, members, by, reason, incarnation, snapshot } = plan;
+  const header = firstHeader(plan, bootstrap && { ...bootstrap, clusterId, name: clusterName });
+  const { index: configIndex, confState } = lastConfiguration;
+  const before = { index: snapshot.index, term: snapshot.term, confState, configIndex };
+  const became = replacesCluster(plan)
+    ? `incarnation ${incarnation.before} -> ${incarnation.after}`
+    : `a new cluster, copied from ${snapshot.clusterId}`;
+  const text = `restored from a snapshot of index ${snapshot.index}, taken ${snapshot.createdAt}: ${became}, voters ${start.confState.voters.join(',')}`;
+  const event = {
+    atMs: header.createdMs,
+    text,
+    by,
+    reason,
+    members,
+    laterRevision: (last: number) => laterRevision(last, plan),
+  };
+  const skip = (txn: StateTxn) => continueKvRevisions(txn, plan);
+  const read = readUpgraded(path);
+  const skipped = plan.stateMachine === 'kv' ? rewrittenChunks(read, KV_REVISIONS, skip) : read;
+  const chunks = rewrittenChunks(skipped, CLUSTER_RECORDS, (txn) => restoreRecords(txn, before, header, event));
+  const hash = createHash('sha256');
+  const appendFile = async (bytes: Uint8Array) => {
+    hash.update(bytes);
+    await output?.appendFile(bytes);
+  };
+  await writeSnapshot({ appendFile }, header, chunks);
+  return hash.digest('hex');
+}
+
+/** Moves the key-value store to the revision at which it continues after the plan. */
+export function continueKvRevisions(txn: StateTxn, plan: Plan): void {
+  const store = scopedTxn(txn, KeyspacePrefix.machine);
+  const { revision } = readRevisions(store);
+  skipKvRevisions(store, laterRevision(revision, plan) - revision);
+}
+
+/** The record of a plan in a data directory that has not run yet. */
+export function originOf({ start, incarnation }: Plan, planId: string): PlanOrigin {
+  return { planId, index: start.index, previousIncarnation: incarnation.before, met: [] };
+}
+
+/** Header of the snapshot that a recovered or restored cluster starts from. */
+export function firstHeader(plan: Plan, bootstrap: BootstrapSpec | undefined) {
+  const { clusterId, stateMachine, start } = plan;
+  const [incarnation, createdMs] = [plan.incarnation.after, Date.parse(plan.createdAt)];
+  return { ...start, configIndex: start.index, clusterId, stateMachine, incarnation, createdMs, bootstrap };
+}

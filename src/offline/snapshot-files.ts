@@ -1,0 +1,213 @@
+import { isUtf8 } from 'node:buffer';
+import { isDeepStrictEqual } from 'node:util';
+import type { SnapshotFileHeader } from '../gen/raftctl/v1/storage.js';
+import { openSnapshot, openSnapshotTwice, type SnapshotInput, withSha256 } from '../input/snapshot-input.js';
+import type { Change } from '../kv/machine/records.js';
+import type { StateRecord } from '../node/ports.js';
+import { decodeStoredRecord, type StoredRecord } from '../node/state/offline-records.js';
+import { decodeMachineRecord, type MachineRecord } from '../state-machine/index.js';
+import { verifySnapshotFile } from '../storage/offline/snapshot-file.js';
+import { SnapshotDecoder, type SnapshotSummary } from '../storage/snapshots/snapshot-file.js';
+import { readUpgraded } from './restored-snapshot.js';
+
+// Work on snapshot files outside a data directory. This entry point loads neither LMDB nor gRPC. All functions throw
+// RaftctlError E_USAGE if a file is unreadable or has another format, and E_CORRUPT if it is damaged.
+export { verifySnapshotFile } from '../storage/offline/snapshot-file.js';
+export { SnapshotDecoder } from '../storage/snapshots/snapshot-file.js';
+export { readRestorable, restoredSha256 } from './restored-snapshot.js';
+
+/** Keys with further prefixes are counted in one group. */
+const PREFIXES_MAX = 1000;
+
+interface KeyGroup {
+  readonly type: string;
+  /** For example `app/`. Empty for keys without a slash and for types other than `kv`. Null past `PREFIXES_MAX`. */
+  readonly prefix: string | null;
+  readonly keys: number;
+  /** Size of keys and values. */
+  readonly bytes: number;
+}
+
+/** The result of `inspectSnapshot`. */
+export type InspectedSnapshot = SnapshotSummary & { readonly groups: readonly KeyGroup[]; readonly sha256: string };
+
+/**
+ * Verifies a snapshot file and counts its records. Groups are sorted by type, then by size.
+ * @param depth how many slash-separated parts of a `kv` key form its prefix
+ */
+export async function inspectSnapshot(path: string, depth: number): Promise<InspectedSnapshot> {
+  const groups = new Map<string, KeyGroup>();
+  const prefixes = new Set<string>();
+  const groupKey = (type: string, prefix: string | null) => JSON.stringify([type, prefix]);
+  const markCurrent = currentPairs();
+  const decoder = new SnapshotDecoder();
+  const input = withSha256(await openSnapshot(path, 'status'));
+  for await (const record of recordsOf(input, decoder)) {
+    const { name, bytes, content } = markCurrent(readableRecord(decoder.header, record));
+    const { type } = content;
+    const named = type === 'kv' ? prefixOf(name, depth) : '';
+    if (named !== '' && prefixes.size < PREFIXES_MAX) prefixes.add(named);
+    const prefix = named === '' || prefixes.has(named) ? named : null;
+    const group = groups.get(groupKey(type, prefix)) ?? { type, prefix, keys: 0, bytes: 0 };
+    groups.set(groupKey(type, prefix), { ...group, keys: group.keys + 1, bytes: group.bytes + bytes });
+  }
+  const sorted = [...groups.values()].sort((a, b) => a.type.localeCompare(b.type, 'en') || b.bytes - a.bytes);
+  return { ...decoder.summary, groups: sorted, sha256: input.sha256() };
+}
+
+/** The prefix of `a/b/c` is `a/` at depth 1, and `a/b/` at any greater depth. */
+function prefixOf(key: string, depth: number): string {
+  const parts = key.split('/').slice(0, -1).slice(0, depth);
+  return parts.length === 0 ? '' : `${parts.join('/')}/`;
+}
+
+/** Yields the decoded records of a snapshot file, without indexes. Yields nothing from a damaged file. */
+export async function* decodeSnapshot(path: string): AsyncGenerator<ReadableRecord> {
+  const { first, second, close } = await openSnapshotTwice(path);
+  try {
+    const { header } = await verifySnapshotFile(first);
+    const markCurrent = currentPairs();
+    for await (const stored of recordsOf(await second())) {
+      const record = markCurrent(readableRecord(header, stored));
+      if (record.content.type !== 'kv-index') yield record;
+    }
+  } finally {
+    await close();
+  }
+}
+
+/**
+ * Returns a function for the records of one file, in order. It gives the type `kv` to the changes that hold the current
+ * values. The keys come earlier in the file, and name the positions of those changes.
+ */
+function currentPairs(): (record: ReadableRecord) => ReadableRecord {
+  const positions = new Set<string>();
+  return (record) => {
+    const { content } = record;
+    if (content.type !== 'kv-key' && content.type !== 'kv-change') return record;
+    const position = `${content.at.revision}.${content.at.sub}`;
+    if (content.type === 'kv-change') {
+      return positions.delete(position) ? { ...record, content: { ...content, type: 'kv' } } : record;
+    }
+    positions.add(position);
+    return { ...record, content: { type: 'kv-index' } };
+  };
+}
+
+/** A key in which two snapshots differ. */
+export interface KeyDifference {
+  readonly change: 'added' | 'removed' | 'changed';
+  readonly type: string;
+  readonly name: string;
+  /** Present if the key is not UTF-8. The name is then `0x` and its bytes. */
+  readonly nameEncoding?: 'hex';
+  /** Size of key and value. Null on the side that lacks the key. */
+  readonly bytesBefore: number | null;
+  readonly bytesAfter: number | null;
+}
+
+/**
+ * Yields the keys in which two snapshot files differ, in key order, and returns the summaries of both. It holds one
+ * chunk of each file at a time, so it may find damage after it has yielded differences.
+ */
+export async function* diffSnapshots(
+  pathBefore: string,
+  pathAfter: string,
+): AsyncGenerator<KeyDifference, Record<'before' | 'after', SnapshotSummary>> {
+  const [before, after] = [new SnapshotDecoder(), new SnapshotDecoder()];
+  const [lefts, rights] = [recordsAt(pathBefore, before), recordsAt(pathAfter, after)];
+  try {
+    let [left, right] = [(await lefts.next()).value, (await rights.next()).value];
+    while (left !== undefined || right !== undefined) {
+      const order = left === undefined ? 1 : right === undefined ? -1 : Buffer.compare(left.key, right.key);
+      const [old, now] = [order <= 0 ? left : undefined, order >= 0 ? right : undefined];
+      if (old === undefined || now === undefined || Buffer.compare(old.value, now.value) !== 0) {
+        yield* differenceOf(old && readableRecord(before.header, old), now && readableRecord(after.header, now));
+      }
+      if (order <= 0) left = (await lefts.next()).value;
+      if (order >= 0) right = (await rights.next()).value;
+    }
+    return { before: before.summary, after: after.summary };
+  } finally {
+    await Promise.all([lefts.return(undefined), rights.return(undefined)]);
+  }
+}
+
+/** Of the key-value store it lists keys and leases, but not the history or its indexes. */
+function differenceOf(before: ReadableRecord | undefined, after: ReadableRecord | undefined): KeyDifference[] {
+  const record = after ?? before;
+  if (record === undefined || record.content.type === 'kv-index') return [];
+  const { content, name } = record;
+  if (content.type === 'kv-change') {
+    // Two clusters may hold different values under the same version. The records of their keys do not show that.
+    const [old, now] = [before, after].map((side) => ({ ...side?.content, value: undefined }));
+    if (!isDeepStrictEqual(old, now)) return [];
+  }
+  const change = after === undefined ? 'removed' : before === undefined ? 'added' : 'changed';
+  const type = 'at' in content ? 'kv' : content.type;
+  const encoding = 'key' in content && !isUtf8(content.key) ? ({ nameEncoding: 'hex' } as const) : {};
+  return [{ change, type, name, ...encoding, bytesBefore: sizeOf(before), bytesAfter: sizeOf(after) }];
+}
+
+function sizeOf(record: ReadableRecord | undefined): number | null {
+  if (record === undefined) return null;
+  return 'at' in record.content ? record.content.key.length + record.content.at.valueBytes : record.bytes;
+}
+
+async function* recordsOf(input: SnapshotInput, decoder?: SnapshotDecoder): AsyncGenerator<StateRecord, undefined> {
+  for await (const records of readUpgraded(input, decoder)) yield* records;
+}
+
+async function* recordsAt(path: string, decoder: SnapshotDecoder): AsyncGenerator<StateRecord, undefined> {
+  return yield* recordsOf(await openSnapshot(path, 'status'), decoder);
+}
+
+/** A decoded record of a snapshot. */
+export interface ReadableRecord {
+  /** Identifies the record among those of its type. */
+  readonly name: string;
+  /** Size of key and value. */
+  readonly bytes: number;
+  readonly content:
+    | MachineRecord
+    | ({ readonly type: 'kv' } & Change)
+    | Exclude<StoredRecord, { readonly type: 'machine' }>;
+}
+
+function readableRecord({ stateMachine }: SnapshotFileHeader, { key, value }: StateRecord): ReadableRecord {
+  const stored = decodeStoredRecord({ key, value });
+  const content = stored.type === 'machine' ? decodeMachineRecord(stateMachine, stored) : stored;
+  return { name: nameOf(content), bytes: key.length + value.length, content };
+}
+
+function nameOf(content: ReadableRecord['content']): string {
+  switch (content.type) {
+    case 'kv-lease':
+      return content.id;
+    case 'kv':
+    case 'kv-key':
+    case 'kv-change':
+    case 'machine':
+    case 'unknown':
+      return isUtf8(content.key)
+        ? Buffer.from(content.key).toString()
+        : `0x${Buffer.from(content.key).toString('hex')}`;
+    case 'session':
+      return content.clientId;
+    case 'session-use':
+      return `${content.clientId} ${content.lastUsed}`;
+    case 'session-result':
+    case 'session-batch':
+      return `${content.clientId} ${content.sequence}`;
+    case 'member':
+      return String(content.member.id);
+    case 'change':
+      return content.change.id;
+    case 'tombstone':
+      return String(content.tombstone.member?.id ?? 0);
+    case 'event':
+      return String(content.event.seq);
+    default:
+      return content.type;
+  }
+}

@@ -1,0 +1,270 @@
+import { once } from 'node:events';
+import { hostOf } from '../../base/address.js';
+import { RaftctlError } from '../../base/errors.js';
+import { KV_ANSWER_BYTES_MAX } from '../../base/kv-limits.js';
+import {
+  type Event,
+  Event_EventType,
+  WatchCreateRequest_FilterType as Filter,
+  type WatchCreateRequest,
+  WatchRequest,
+  WatchResponse,
+  WatchService,
+} from '../../gen/etcdserverpb/etcd.js';
+import { eventBytes, fragmentsOf, keyText, type SharedEvent } from '../../kv/watches/events.js';
+import type { Subscriber, Watch, WatchHub } from '../../kv/watches/watch-hub.js';
+import { contains, type KeySpan } from '../../kv/watches/watch-index.js';
+import type { Call } from '../calls/call.js';
+import { callerError } from '../calls/error-status.js';
+import { type Handlers, watch } from '../calls/handler.js';
+import { serveRequests } from '../calls/request-stream.js';
+import { pooledCodecs } from '../raftctl/kv-service.js';
+import type { EtcdContext } from './context.js';
+
+/** A response takes no further revision after this many bytes. It is also the size of a fragment. */
+const responseBytes = 1024 * 1024;
+/** The memory of a waiting response, without its events. */
+const responseOverheadBytes = 512;
+/** Interval of the progress notices for idle watches, and of the check for a stalled client. */
+const tickMs = 5000;
+/** The watch id of a refusal, and of a response for all watches of a stream. */
+const noWatch = '-1';
+const emptyResponse = WatchResponse.create();
+
+type Context = Pick<EtcdContext, 'header' | 'logger'> & {
+  readonly node: Pick<EtcdContext['node'], 'requireBootstrapped'>;
+  readonly store: Pick<EtcdContext['store'], 'catchUp'>;
+};
+
+export const watchDefinition: WatchService = {
+  watch: { ...WatchService.watch, ...pooledCodecs(WatchRequest, WatchResponse) },
+};
+
+/** etcd's Watch service. Each node serves it from its own store. It needs a leader only once after its start. */
+export function watchService(context: Context, hub: WatchHub): Handlers<WatchService> {
+  return { watch: watch((_, call) => new WatchStream(context, hub, call).run()) };
+}
+
+/** The watches of one call. Responses leave in the order in which they are made, so none overtakes an event. */
+class WatchStream implements Subscriber {
+  readonly owner: string;
+  readonly #watches = new Map<string, KeyWatch>();
+  #nextId = 0;
+  #unsentBytes = 0;
+  #isBlocked = false;
+  /** No response has left since the last tick, although one was waiting. */
+  #isStalled = false;
+  #owesProgress = false;
+
+  constructor(
+    private readonly context: Context,
+    readonly hub: WatchHub,
+    private readonly call: Call<WatchResponse>,
+  ) {
+    this.owner = `${call.caller.name} ${hostOf(call.caller.from)}`;
+  }
+
+  get isBlocked(): boolean {
+    return this.#isBlocked || this.hub.isFull;
+  }
+
+  async run(): Promise<void> {
+    const { call, hub } = this;
+    // The watch would otherwise continue in whichever cluster this node joins.
+    this.context.node.requireBootstrapped();
+    hub.open(this);
+    const timer = setInterval(() => this.#onTick(), tickMs).unref();
+    try {
+      call.stream.pause();
+      await this.context.store.catchUp(call);
+      call.stream.resume();
+      await serveRequests(call, WatchRequest.decode, (request) => this.#answer(request));
+      // Watches continue after the client has closed its half. An empty stream must end: jetcd never ends it.
+      if (this.#watches.size > 0 && !call.signal.aborted) await once(call.signal, 'abort');
+    } finally {
+      clearInterval(timer);
+      for (const one of this.#watches.values()) hub.remove(one);
+      hub.close(this);
+    }
+  }
+
+  abort(error: RaftctlError): void {
+    this.call.abort(error);
+  }
+
+  onCaughtUp(): void {
+    if (this.#owesProgress) void this.#reportProgress();
+  }
+
+  /** Resolves when the response has left, or the call has ended. */
+  respond(fields: Partial<WatchResponse>, revision = this.hub.revision): Promise<void> {
+    const response = { ...emptyResponse, header: this.context.header(revision), ...fields };
+    const bytes = response.events.reduce((sum, event) => sum + eventBytes(event), responseOverheadBytes);
+    const release = () => {
+      this.#isStalled = false;
+      this.#addUnsent(-bytes);
+    };
+    this.hub.counts.events += response.events.length;
+    this.#addUnsent(bytes);
+    return this.call.send(response).then(release, release);
+  }
+
+  /** Like etcd, it does not answer for an unknown id. */
+  cancel(watchId: string, why?: Partial<WatchResponse>): Promise<void> | undefined {
+    const found = this.#watches.get(watchId);
+    if (found === undefined) return undefined;
+    this.#watches.delete(watchId);
+    this.hub.remove(found);
+    return this.respond({ watchId, canceled: true, ...why });
+  }
+
+  #addUnsent(bytes: number): void {
+    const { streamUnsentBytesMax, unsentBytesMax } = this.hub.limits;
+    // One revision can exceed the limit for all streams. Its reader alone must not block the others.
+    const counted = () => Math.min(this.#unsentBytes, unsentBytesMax / 2);
+    const before = counted();
+    this.#unsentBytes += bytes;
+    // A blocked stream waits until half of its room is free, so that one read of the history yields many responses.
+    this.#isBlocked = this.#unsentBytes >= streamUnsentBytesMax / (this.#isBlocked ? 2 : 1);
+    this.hub.addUnsent(counted() - before);
+  }
+
+  #answer({ requestUnion: request }: WatchRequest): Promise<void> | undefined {
+    this.hub.advance();
+    if (request?.$case === 'createRequest') return this.#create(request.value);
+    if (request?.$case === 'cancelRequest') return this.cancel(request.value.watchId);
+    return request && this.#reportProgress();
+  }
+
+  #create(request: WatchCreateRequest): Promise<void> {
+    const cancelReason = this.#refusalOf(request);
+    if (cancelReason) return this.respond({ watchId: noWatch, created: true, canceled: true, cancelReason });
+    const watchId = request.watchId === '0' ? this.#freeId() : request.watchId;
+    const created = new KeyWatch(this, watchId, request);
+    this.#watches.set(watchId, created);
+    this.hub.add(created);
+    return this.respond({ watchId, created: true });
+  }
+
+  #refusalOf(request: WatchCreateRequest): string | undefined {
+    const { startRevision, watchId } = request;
+    const { start, end } = spanOf(request);
+    if (Number(startRevision) < 0) return 'etcdserver: mvcc: required revision has been compacted';
+    if (end !== undefined && start >= end) return 'mvcc: watcher range is empty';
+    if (watchId !== '0' && this.#watches.has(watchId)) return 'mvcc: duplicate watch ID provided on the WatchStream';
+    const overLimit = this.hub.watches.refusalOf(this);
+    return overLimit && `raftctl: ${overLimit}`;
+  }
+
+  #freeId(): string {
+    while (this.#watches.has(String(this.#nextId))) this.#nextId++;
+    return String(this.#nextId++);
+  }
+
+  /** The notice speaks for all watches of the stream, so it waits for those that lag. */
+  #reportProgress(): Promise<void> | undefined {
+    this.#owesProgress = this.hub.isLagging(this);
+    if (this.#owesProgress || this.#watches.size === 0) return undefined;
+    for (const one of this.#watches.values()) if (one.startsLater) return undefined;
+    return this.respond({ watchId: noWatch });
+  }
+
+  #onTick(): void {
+    const { hub } = this;
+    try {
+      if (this.#isStalled && hub.isFull) {
+        throw new RaftctlError('E_CONN_TIMEOUT', 'the caller reads nothing, and other watches need the memory');
+      }
+      this.#isStalled = this.#unsentBytes > 0;
+      hub.advance();
+      if (this.isBlocked || hub.isLagging(this)) return;
+      for (const one of this.#watches.values()) one.notifyIfIdle();
+    } catch (thrown) {
+      this.abort(callerError(thrown, this.context.logger));
+    }
+  }
+}
+
+/** An empty key means the smallest one. An empty end means one key, and a zero byte means no end. */
+function spanOf({ key, rangeEnd }: WatchCreateRequest): KeySpan {
+  const start = keyText(key) || '\0';
+  const end = keyText(rangeEnd) || `${start}\0`;
+  return { start, end: end === '\0' ? undefined : end };
+}
+
+/** One watch with its options. It keeps no bytes of the request, which may be large. */
+class KeyWatch implements Watch {
+  readonly start: string;
+  readonly end: string | undefined;
+  next: number;
+  readonly #wants: Record<'puts' | 'deletes' | 'prevKv' | 'fragment' | 'progressNotify', boolean>;
+  #isIdle = true;
+
+  constructor(
+    readonly stream: WatchStream,
+    private readonly watchId: string,
+    request: WatchCreateRequest,
+  ) {
+    const { startRevision, filters, prevKv, fragment, progressNotify } = request;
+    ({ start: this.start, end: this.end } = spanOf(request));
+    this.next = Number(startRevision) || stream.hub.revision + 1;
+    const [puts, deletes] = [!filters.includes(Filter.NOPUT), !filters.includes(Filter.NODELETE)];
+    this.#wants = { puts, deletes, prevKv, fragment, progressNotify };
+  }
+
+  /** Such a watch gets no progress notice. Its client would resume from there, and get events before its start. */
+  get startsLater(): boolean {
+    return this.next > this.stream.hub.revision + 1;
+  }
+
+  send(candidates: readonly SharedEvent[], upTo: number): number | undefined {
+    const events: Event[] = [];
+    let bytes = 0;
+    for (const candidate of candidates) {
+      if (!this.#accepts(candidate)) continue;
+      const { revision, event: plain } = candidate.stored;
+      if (bytes >= responseBytes && revision !== events.at(-1)?.kv?.modRevision) {
+        this.#respond(events, revision - 1);
+        return revision;
+      }
+      const event = this.#wants.prevKv ? candidate.withPrev : plain;
+      events.push(event);
+      bytes += eventBytes(event);
+      if (bytes <= KV_ANSWER_BYTES_MAX) continue;
+      const earlier = events.filter(({ kv }) => kv?.modRevision !== revision);
+      this.#respond(earlier, revision - 1);
+      const cancelReason = `raftctl: the events of revision ${revision} are too large (hint: watch without prev_kv)`;
+      void this.stream.cancel(this.watchId, { cancelReason });
+      return undefined;
+    }
+    this.#respond(events, upTo);
+    return undefined;
+  }
+
+  onCompacted(compactRevision: number): void {
+    this.stream.hub.counts.compacted++;
+    void this.stream.cancel(this.watchId, { compactRevision });
+  }
+
+  /** The watch must be live. */
+  notifyIfIdle(): void {
+    const { stream, watchId } = this;
+    if (this.#wants.progressNotify && this.#isIdle && !this.startsLater) void stream.respond({ watchId });
+    this.#isIdle = true;
+  }
+
+  #accepts({ key, stored: { revision, event } }: SharedEvent): boolean {
+    const { puts, deletes } = this.#wants;
+    return revision >= this.next && contains(this, key) && (event.type === Event_EventType.PUT ? puts : deletes);
+  }
+
+  /** The header names the revision up to which the watch is complete, because some clients resume after that one. */
+  #respond(all: Event[], upTo: number): void {
+    if (all.length === 0) return;
+    this.#isIdle = false;
+    const parts = this.#wants.fragment ? fragmentsOf(all, responseBytes) : [all];
+    for (const events of parts) {
+      void this.stream.respond({ watchId: this.watchId, events, fragment: events !== parts.at(-1) }, upTo);
+    }
+  }
+}

@@ -1,0 +1,38 @@
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { LatencyHistogram } from '../../../src/cli/load/index.js';
+
+const histogramOf = (latenciesMs: readonly number[]) => {
+  const histogram = new LatencyHistogram();
+  for (const latencyMs of latenciesMs) histogram.record(latencyMs);
+  return histogram;
+};
+const latencies = fc.array(fc.double({ min: 0.001, max: 1e6, noNaN: true }), { minLength: 1, maxLength: 200 });
+
+test('every percentile is within 1 % of what sorting would give', async () => {
+  await fc.assert(
+    fc.property(latencies, fc.double({ min: 0, max: 1, noNaN: true }), (latenciesMs, share) => {
+      const sorted = [...latenciesMs].sort((a, b) => a - b);
+      const exact = sorted[Math.max(1, Math.ceil(share * sorted.length)) - 1] ?? 0;
+      // The resolution is one microsecond.
+      expect(Math.abs(histogramOf(latenciesMs).percentile(share) - exact)).toBeLessThanOrEqual(exact * 0.01 + 0.0005);
+    }),
+  );
+});
+
+test('merging and a JSON round trip lose nothing', async () => {
+  await fc.assert(
+    fc.property(latencies, latencies, (first, second) => {
+      const merged = histogramOf(first);
+      merged.merge(LatencyHistogram.fromJSON(JSON.parse(JSON.stringify(histogramOf(second)))));
+      const { mean, ...rest } = merged.summary();
+      const { mean: wholeMean, ...whole } = histogramOf([...first, ...second]).summary();
+      expect(rest).toEqual(whole);
+      expect(mean).toBeCloseTo(wholeMean, 3);
+    }),
+  );
+});
+
+test('an empty histogram reports zeros', () => {
+  expect(new LatencyHistogram().summary()).toEqual({ count: 0, mean: 0, p50: 0, p90: 0, p99: 0, p999: 0, max: 0 });
+});

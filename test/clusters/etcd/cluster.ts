@@ -1,0 +1,276 @@
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { describe } from 'vitest';
+import { CertificateAuthority } from '../../../src/credentials/index.js';
+import { afterThisTest } from '../../clean-up.js';
+import type { CommandRun } from '../../cli/run-command.js';
+import { binary, ending, killAtExit, temporaryFolder } from '../../end-to-end/binary.js';
+import { freePorts } from '../../end-to-end/ports.js';
+import { type CommandResult, toResult } from '../../end-to-end/raftctl.js';
+import { waitUntil } from '../../wait-until.js';
+
+/** Like `describe`, but skipped without etcd and etcdctl on the path. Nothing is skipped if REQUIRE_PROGRAMS is set. */
+export function describeWithEtcd(name: string, tests: () => void): void {
+  const isInstalled = spawnSync('sh', ['-c', 'command -v etcd && command -v etcdctl']).status === 0;
+  if (isInstalled || process.env['REQUIRE_PROGRAMS']) describe(name, tests);
+  else describe.skip(`${name} (needs etcd and etcdctl on the path)`, tests);
+}
+
+interface EtcdOptions {
+  /** The members are named infra1, infra2 and so on. Default: 3. */
+  readonly members?: number;
+  readonly quotaBytes?: number;
+  /** Clients need TLS and a certificate. */
+  readonly tls?: boolean;
+  /** Enables authentication, with this password for the user root. */
+  readonly password?: string;
+  /** More flags for each etcd. */
+  readonly flags?: readonly string[];
+}
+
+interface EtcdMember {
+  readonly name: string;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+  readonly dataDir: string;
+}
+
+/** Starts a healthy cluster of the etcd on the path. @param cleanUp `afterThisFile` to share it between tests */
+export async function startEtcd(options: EtcdOptions = {}, cleanUp = afterThisTest): Promise<EtcdCluster> {
+  const cluster = new EtcdCluster(options);
+  cleanUp(() => cluster.stop());
+  await cluster.bootstrap();
+  return cluster;
+}
+
+/** Real etcd processes on loopback. Only etcdctl observes them, so raftctl is never its own witness. */
+export class EtcdCluster {
+  readonly #folder = temporaryFolder();
+  readonly #members = new Map<string, EtcdMember>();
+  readonly #running = new Map<string, ChildProcess>();
+  readonly #children = new Map<ChildProcess, Promise<unknown>>();
+  /** The working directory of all commands. With `tls`, it has ca.crt, client.crt and client.key. */
+  readonly home = this.#folder.path;
+  /** The ETCDCTL_* variables of all commands. The endpoints are those of the first members. */
+  readonly env: Record<string, string> = {};
+
+  constructor(private readonly options: EtcdOptions) {}
+
+  async bootstrap(): Promise<void> {
+    const { members: count = 3, tls, password } = this.options;
+    if (tls) Object.assign(this.env, writeCertificates(this.home));
+    for (let at = 1; at <= count; at++) await this.reserve(`infra${at}`);
+    const members = [...this.#members.values()];
+    this.env['ETCDCTL_ENDPOINTS'] = members.map(({ clientUrl }) => clientUrl).join(',');
+    const initial = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
+    await Promise.all(members.map(({ name }) => this.#start(name, ['--initial-cluster', initial])));
+    if (password === undefined) return;
+    await this.etcdctl(['user', 'add', `root:${password}`]);
+    await this.etcdctl(['auth', 'enable']);
+    this.env['ETCDCTL_USER'] = `root:${password}`;
+  }
+
+  /** Chooses the URLs of a future member. It is neither added nor started. */
+  async reserve(name: string): Promise<EtcdMember> {
+    const [client, peer] = await freePorts(2);
+    const clientUrl = `${this.options.tls ? 'https' : 'http'}://127.0.0.1:${client}`;
+    this.#members.set(name, { name, clientUrl, peerUrl: `http://127.0.0.1:${peer}`, dataDir: join(this.home, name) });
+    return this.member(name);
+  }
+
+  member(name: string): EtcdMember {
+    const member = this.#members.get(name);
+    if (member === undefined) throw new Error(`${name} is not reserved`);
+    return member;
+  }
+
+  /** Waits until the cluster lists a reserved member as not started. Then starts it with an empty data directory. */
+  async join(name: string): Promise<void> {
+    const { peerUrl, dataDir } = this.member(name);
+    const listed = await poll(async () => {
+      const members = await this.memberList().catch(() => []);
+      return members.some((member) => member.peerUrl === peerUrl && !member.isStarted) && members;
+    });
+    const initial = listed.map((member) => `${member.peerUrl === peerUrl ? name : member.id}=${member.peerUrl}`);
+    rmSync(dataDir, { recursive: true, force: true });
+    await this.#start(name, ['--initial-cluster', initial.join(','), '--initial-cluster-state', 'existing']);
+  }
+
+  /** Starts a member on its old data. Resolves when it serves, which needs a quorum. */
+  async restart(name: string, flags: readonly string[] = []): Promise<void> {
+    await this.kill(name);
+    await this.#start(name, flags);
+  }
+
+  /** Replaces the cluster with one whose members start from these snapshot files, one for each member. */
+  async restore(files: readonly string[]): Promise<void> {
+    const members = [...this.#members.values()];
+    const initial = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
+    for (const [at, { name, peerUrl }] of members.entries()) {
+      await this.kill(name);
+      const { exitCode, stderr } = await this.shell(`rm -r ${name}
+        "$(command -v etcdutl || echo etcdctl)" snapshot restore ${files[at]} --name ${name} --data-dir ${name} \\
+          --initial-cluster ${initial} --initial-advertise-peer-urls ${peerUrl} --initial-cluster-token restored`);
+      if (exitCode !== 0) throw new Error(`${name} is not restored: ${stderr}`);
+    }
+    await Promise.all(members.map(({ name }) => this.#start(name, [])));
+  }
+
+  async kill(name: string): Promise<void> {
+    const child = this.#running.get(name);
+    child?.kill('SIGKILL');
+    if (child !== undefined) await this.#children.get(child);
+  }
+
+  /** Stops a member without closing its connections. */
+  freeze(name: string): void {
+    this.#running.get(name)?.kill('SIGSTOP');
+  }
+
+  /** The rows of `etcdctl member list`. Ids are hexadecimal. */
+  async memberList() {
+    return rows(await this.etcdctl(['member', 'list'])).map(
+      ([id = '', status, name = '', peerUrl = '', , learner]) => ({
+        id,
+        name,
+        peerUrl,
+        isStarted: status === 'started',
+        isLearner: learner === 'true',
+      }),
+    );
+  }
+
+  /** Waits until a running member leads, and returns its name. */
+  leader(): Promise<string> {
+    return poll(async () => {
+      const statuses = rows((await this.#etcdctlOn([...this.#running.keys()], ['endpoint', 'status'])).stdout);
+      const url = statuses.find((row) => row.find((cell) => cell === 'true' || cell === 'false') === 'true')?.[0];
+      return [...this.#members.values()].find(({ clientUrl }) => clientUrl === url)?.name;
+    });
+  }
+
+  /** The names of the running members that do not lead. */
+  async followers(): Promise<string[]> {
+    const leader = await this.leader();
+    return [...this.#running.keys()].filter((name) => name !== leader);
+  }
+
+  /** Writes values of 1 MB until NOSPACE. By default they have one key, so that a compaction frees their space. */
+  async fill(key: (count: number) => string = () => 'filler'): Promise<void> {
+    try {
+      for (let count = 0; ; count++) await this.etcdctl(['put', key(count)], 'x'.repeat(1_000_000));
+    } catch (error) {
+      if (!String(error).includes('database space exceeded')) throw error;
+    }
+    await poll(async () => (await this.etcdctl(['alarm', 'list'])).includes('NOSPACE'));
+  }
+
+  /** Runs etcdctl on the first running voter, and returns its stdout. @throws Error if it fails */
+  async etcdctl(args: readonly string[], input = ''): Promise<string> {
+    let failure = 'no member is running';
+    for (const name of this.#running.keys()) {
+      const { stdout, stderr, exitCode } = await this.#etcdctlOn([name], args, input);
+      if (exitCode === 0) return stdout;
+      failure = stderr;
+      // A learner refuses most calls, and a removed member exits.
+      if (!/for learner|server stopped/.test(stderr) && this.#running.has(name)) break;
+    }
+    throw new Error(`etcdctl ${args.join(' ')}: ${failure}`);
+  }
+
+  #etcdctlOn(names: readonly string[], args: readonly string[], input = ''): Promise<CommandRun> {
+    const env = { ETCDCTL_ENDPOINTS: names.map((name) => this.member(name).clientUrl).join(',') };
+    return finish(this.#spawn('etcdctl', ['--dial-timeout=10s', '--command-timeout=10s', ...args], env), input);
+  }
+
+  /** Runs the built raftctl with only `this.env` and `env` set. An undefined value unsets a variable. */
+  async raftctl<Data>(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<CommandResult<Data>> {
+    return toResult(args, await finish(this.startRaftctl(args, env)));
+  }
+
+  /** Like `raftctl`, for a test that follows or kills the command. */
+  startRaftctl(args: readonly string[], env: NodeJS.ProcessEnv = {}): ChildProcess {
+    return this.#spawn(process.execPath, [binary, ...args], env);
+  }
+
+  /** Runs a bash script, such as a hint, in which `raftctl` and `etcdctl` reach this cluster. */
+  shell(script: string): Promise<CommandRun> {
+    const raftctl = `raftctl() { '${process.execPath}' '${binary}' "$@"; }`;
+    return finish(this.#spawn('bash', ['--norc', '-c', `${raftctl}\n${script}`]));
+  }
+
+  async stop(): Promise<void> {
+    for (const child of this.#children.keys()) child.kill('SIGKILL');
+    await Promise.all(this.#children.values());
+    this.#folder.remove();
+  }
+
+  async #start(name: string, flags: readonly string[]): Promise<void> {
+    const { clientUrl, peerUrl, dataDir } = this.member(name);
+    const { quotaBytes = 0, tls, flags: shared = [] } = this.options;
+    const args = [
+      ...['--name', name, '--data-dir', dataDir, `--quota-backend-bytes=${quotaBytes}`, '--bcrypt-cost=4'],
+      ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
+      ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
+      ...(tls ? tlsFlags : []),
+    ];
+    const log = openSync(`${dataDir}.log`, 'w');
+    const child = this.#spawn('etcd', [...args, ...shared, ...flags], {}, log);
+    closeSync(log);
+    this.#running.set(name, child);
+    void this.#children.get(child)?.then(() => this.#running.delete(name));
+    await poll(() => {
+      const output = readFileSync(`${dataDir}.log`, 'utf8');
+      if (child.pid === undefined) throw new Error('etcd is not on the path');
+      if (!this.#running.has(name)) throw new Error(`etcd ${name} exited:\n${output.slice(-2000)}`);
+      return output.includes('ready to serve client requests');
+    });
+  }
+
+  #spawn(program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}, output: number | 'pipe' = 'pipe') {
+    const child = spawn(program, args, {
+      cwd: this.home,
+      env: { PATH: process.env['PATH'], HOME: this.home, ...this.env, ...env },
+      stdio: ['pipe', output, output],
+    });
+    killAtExit(child);
+    this.#children.set(child, new Promise((resolve) => child.once('exit', resolve).once('error', resolve)));
+    return child;
+  }
+}
+
+const poll = <T>(condition: () => T | Promise<T>) => waitUntil(condition, { interval: 100 });
+const rows = (output: string) => output.split('\n').flatMap((line) => (line === '' ? [] : [line.split(', ')]));
+
+async function finish(child: ChildProcess, input = ''): Promise<CommandRun> {
+  // A command may exit without reading its input.
+  child.stdin?.on('error', () => {}).end(input);
+  const [stdout, stderr, { exitCode }] = await Promise.all([
+    child.stdout ? text(child.stdout) : '',
+    child.stderr ? text(child.stderr) : '',
+    ending(child),
+  ]);
+  return { stdout, stderr, exitCode: exitCode ?? -1 };
+}
+
+const tlsFlags = ['--cert-file=server.crt', '--key-file=server.key', '--trusted-ca-file=ca.crt', '--client-cert-auth'];
+
+/** Returns the variables that a client needs. */
+function writeCertificates(home: string): Record<string, string> {
+  const dayMs = 86_400_000;
+  const period = { notBefore: new Date(Date.now() - dayMs), notAfter: new Date(Date.now() + 365 * dayMs) };
+  const authority = CertificateAuthority.create({ name: 'etcd', ...period });
+  writeFileSync(join(home, 'ca.crt'), authority.cert);
+  for (const name of ['server', 'client']) {
+    const { cert, key } = authority.issue({ name, hosts: name === 'server' ? ['127.0.0.1'] : [], ...period });
+    writeFileSync(join(home, `${name}.crt`), cert);
+    writeFileSync(join(home, `${name}.key`), key, { mode: 0o600 });
+  }
+  return {
+    ETCDCTL_CACERT: join(home, 'ca.crt'),
+    ETCDCTL_CERT: join(home, 'client.crt'),
+    ETCDCTL_KEY: join(home, 'client.key'),
+  };
+}

@@ -1,0 +1,48 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { describeWithEtcd } from '../clusters/etcd/cluster.js';
+import { checkout } from '../tidy/source-tree.js';
+import { settings } from './settings.js';
+import { examplesIn, stepsOf } from './shell-examples.js';
+import { typeSteps } from './site.js';
+
+const names = readdirSync(join(checkout, 'docs')).filter((name) => name.endsWith('.md'));
+const pages = ['README.md', ...names.map((name) => `docs/${name}`)];
+
+function testExamples(some: readonly string[]): void {
+  // Much of a page's time is spent waiting for elections, so two run at once.
+  test.concurrent.each(some.filter((page) => stepsOf(page).length > 0))('the examples of %s work', async (page) => {
+    await typeSteps(stepsOf(page));
+  });
+}
+
+testExamples(pages.filter((page) => !settings[page]?.needsEtcd));
+describeWithEtcd('on etcd', () => testExamples(pages.filter((page) => settings[page]?.needsEtcd)));
+
+test('the README links to every page, and every setting has a page', () => {
+  const index = readFileSync(join(checkout, 'README.md'), 'utf8');
+  expect(names.filter((name) => !index.includes(`(docs/${name})`))).toEqual([]);
+  expect(pages).toEqual(expect.arrayContaining(Object.keys(settings)));
+});
+
+describe('planted mistakes', () => {
+  test.each([
+    ['sh', 'true\nraftctl status --no-such-flag\ntrue'],
+    ['sh', 'false && true\ntrue'],
+    ['sh', 'false | cat'],
+    ['sh', 'for step in false true; do\n  ssh desk $step\ndone'],
+    ['sh', 'true # (exit 4)'],
+    ['console', '$ true\n$ false\nok'],
+  ])('a %s block with %j fails', async (language, body) => {
+    await expect(typeSteps(examplesIn(`\`\`\`${language}\n${body}\n\`\`\``))).rejects.toThrow('last command failed');
+  });
+
+  test.each(['    raftctl status', '```\nraftctl status\n```'])('the unmarked example %j is refused', (text) => {
+    expect(() => examplesIn(text)).toThrow('sh or console block');
+  });
+
+  test('an excuse without an example is refused', () => {
+    expect(() => stepsOf('README.md', { excused: { 'make coffee': 'too slow' } })).toThrow('has no example');
+  });
+});
