@@ -1,6 +1,6 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../src/cli/command/base-command.js';
-import { loadingLine, shells, writeFunctions } from '../src/cli/terminal/shell.js';
+import { loadingLine, shells, writeFunctions } from '../src/cli/terminal/completion.js';
 
 export default class Completion extends BaseCommand<typeof Completion> {
   static override summary = 'set up shell completion';

@@ -2,9 +2,10 @@ import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { fileFlag, overwriteFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
 import { withCredentials } from '../src/cli/command/hints.js';
 import { refuseToOverwrite } from '../src/cli/files/write-file.js';
-import { clocksText, diagnose, doctorError, doctorText, examine } from '../src/cli/health/doctor.js';
+import { clocksText, doctorText, examine } from '../src/cli/health/doctor.js';
 import { bundleText, writeBundle } from '../src/cli/health/support-bundle.js';
 import { usualWidth } from '../src/cli/terminal/table.js';
+import { diagnose, doctorError } from '../src/diagnosis/assess.js';
 
 export default class Doctor extends ClusterCommand<typeof Doctor> {
   static override summary = 'find what is wrong, why, and what to do next';

@@ -2,8 +2,9 @@ import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { idSetFlag, inputFlag, numberFlag, partitionFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
 import { readPlanDocument, toSavedPlan } from '../src/cli/health/saved-plan.js';
-import { toWhatIfData, whatIfError, whatIfText } from '../src/cli/health/what-if.js';
+import { whatIfText } from '../src/cli/health/what-if.js';
 import { ofOneCluster } from '../src/diagnosis/cluster-data.js';
+import { toWhatIfData, whatIfError } from '../src/diagnosis/what-if.js';
 
 export default class WhatIf extends ClusterCommand<typeof WhatIf> {
   static override summary = 'simulate failures: would writes continue?';

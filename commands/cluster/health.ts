@@ -1,9 +1,10 @@
 import { MAX_LAG_DEFAULT } from '../../src/base/limits.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { healthError, healthText, toHealthData } from '../../src/cli/health/health.js';
+import { healthText } from '../../src/cli/health/health.js';
 import { assess, outageOf } from '../../src/diagnosis/assess.js';
 import { ofOneCluster } from '../../src/diagnosis/cluster-data.js';
+import { healthError, toHealthData } from '../../src/diagnosis/health.js';
 
 export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> {
   static override summary = 'check the cluster, with the verdict as exit code';

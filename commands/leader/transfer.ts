@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
+import { withNames } from '../../src/base/node-names.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
-import { withNames } from '../../src/cli/command/node-names.js';
 import { alreadyMoved, sessionOf, transferOutput } from '../../src/cli/node/leading.js';
 import { confirm } from '../../src/cli/terminal/confirm.js';
 import { assess } from '../../src/diagnosis/assess.js';

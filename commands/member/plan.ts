@@ -1,5 +1,6 @@
 import { Flags } from '@oclif/core';
 import { RaftctlError } from '../../src/base/errors.js';
+import { shellWord } from '../../src/base/shell-word.js';
 import { fileFlag, overwriteFlag } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, writeDocumentFile } from '../../src/cli/files/write-file.js';
 import { checkWarnings, planRefusal } from '../../src/cli/member/change-data.js';
@@ -8,7 +9,6 @@ import { makePlan } from '../../src/cli/member/plan.js';
 import { planText } from '../../src/cli/member/plan-text.js';
 import { MemberCommand } from '../../src/cli/member/single-steps/member-command.js';
 import { plannedTarget, plannedVerb, targetFlags } from '../../src/cli/member/target.js';
-import { shellWord } from '../../src/cli/terminal/shell.js';
 
 export default class MemberPlan extends MemberCommand<typeof MemberPlan> {
   static override summary = 'plan a membership change, and save the plan';

@@ -1,8 +1,9 @@
 import { RaftctlError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { confirmedView, toOkToStopData } from '../../src/cli/health/what-if.js';
+import { confirmedView } from '../../src/cli/health/what-if.js';
 import { ofOneCluster } from '../../src/diagnosis/cluster-data.js';
+import { toOkToStopData } from '../../src/diagnosis/what-if.js';
 
 export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
   static override summary = 'check that writes would continue without these nodes';

@@ -1,4 +1,5 @@
 import { Args, Flags } from '@oclif/core';
+import { shellWord } from '../../src/base/shell-word.js';
 import { localUser } from '../../src/cli/command/connection.js';
 import { idFlag, idSetFlag, riskFlag } from '../../src/cli/command/flags.js';
 import {
@@ -10,7 +11,6 @@ import {
 } from '../../src/cli/recovery/old-members.js';
 import { once, PlanCommand, planFileFlags, readSealed } from '../../src/cli/recovery/plan-command.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
-import { shellWord } from '../../src/cli/terminal/shell.js';
 import { planRecovery, sealDocument } from '../../src/planning/recovery/index.js';
 
 export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {

@@ -162,3 +162,6 @@ export function twoClusters(endpoints: readonly EndpointCluster[]): RaftctlError
   const hint = 'give only the endpoints of the cluster that you mean';
   return new RaftctlError('E_WRONG_CLUSTER', 'the endpoints belong to two clusters', { facts, hint });
 }
+
+/** The error for a call that is over a limit. */
+export const overloaded = (reason: string) => new RaftctlError('E_OVERLOADED', reason, { retryable: true });

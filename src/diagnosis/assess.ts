@@ -1,3 +1,5 @@
+import { compareClocks } from './clocks.js';
+import { nameOf, statusesOf } from './cluster-data.js';
 /**
  * The one list of findings. `status` and `top` show it as warnings, `doctor` adds evidence and advice,
  * `cluster health` sorts it into checks, and `wait` and `check perf` act on it.
@@ -8,7 +10,7 @@
 
 import { RaftctlError } from '../base/errors.js';
 import { MAX_LAG_DEFAULT } from '../base/limits.js';
-import { withNames } from '../cli/command/node-names.js';
+import { withNames } from '../base/node-names.js';
 import type { ClusterView } from '../client/index.js';
 import { clusterTime } from './clocks.js';
 import { toStatusData } from './cluster-data.js';
@@ -96,4 +98,32 @@ function healthOf(findings: readonly Finding[], { data: { quorum } }: Facts): As
 export function degrades({ id, checks = {} }: Finding): boolean {
   if (id === 'alarm') return true;
   return id !== 'lag' && (checks.leader ?? checks.quorum ?? checks.members ?? checks.replication) !== undefined;
+}
+
+/** `data` of `doctor`. */
+export type DoctorData = ReturnType<typeof diagnose>;
+
+/** Ranks the findings that are causes. */
+export function diagnose({ view, data, causes, extra }: Assessment) {
+  return {
+    looked: {
+      nodes: data.nodes.length,
+      reachable: statusesOf(view).length,
+      leader: data.leader?.id ?? null,
+      leaderName: data.leader && nameOf(data.leader.id, view),
+    },
+    findings: causes
+      .filter(({ severity }) => severity !== 'note')
+      .map(({ id, severity, what, evidence = [], next = [], nodes = [] }, at) => {
+        return { rank: at + 1, id, severity, what, evidence, next, nodes };
+      }),
+    ...compareClocks(view, extra?.earlier),
+  };
+}
+
+/** The error to exit with, if a finding is critical. */
+export function doctorError({ findings }: DoctorData): RaftctlError | undefined {
+  const facts = findings.filter(({ severity }) => severity === 'acts-now').map(({ what }) => what);
+  if (facts.length === 0) return undefined;
+  return new RaftctlError('E_UNHEALTHY', `${facts.length} of ${findings.length} findings are critical`, { facts });
 }

@@ -1,5 +1,5 @@
+import { isoTime } from '../base/units.js';
 import { nameIn } from '../base/words.js';
-import { isoTime } from '../cli/terminal/units.js';
 import type { ChangeRecord, ClusterView, LogStatus, NodeStatus, NodeView, PeerProgress } from '../client/index.js';
 import { phaseNames, progressNames, roleName, spaceNames } from '../client/wire-names.js';
 import { isActive, type SetName, setOf, toConfigData, toQuorumData } from './configuration.js';

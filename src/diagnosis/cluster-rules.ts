@@ -6,8 +6,8 @@ import {
   startAdvice,
 } from '../base/lost-quorum.js';
 import { notSecured, repeatBootstrapHint, sameReleaseHint } from '../base/peer-facts.js';
+import { formatIds } from '../base/units.js';
 import { counted, formatDuration, quorumShortage } from '../base/words.js';
-import { formatIds } from '../cli/terminal/units.js';
 import type { GetChangeResponse } from '../client/index.js';
 import { joinHint, movedNodes, movedText } from '../client/routing/moved-nodes.js';
 import { isCertificateExpired } from '../client/routing/status-error.js';

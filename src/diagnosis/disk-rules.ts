@@ -1,6 +1,6 @@
+import { shellWord } from '../base/shell-word.js';
+import { formatTime, orUnknown } from '../base/units.js';
 import { formatBytes, formatDuration } from '../base/words.js';
-import { shellWord } from '../cli/terminal/shell.js';
-import { formatTime, orUnknown } from '../cli/terminal/units.js';
 import type { ClusterView, NodeStatus } from '../client/index.js';
 import { spaceNames } from '../client/wire-names.js';
 import { statusesOf } from './cluster-data.js';

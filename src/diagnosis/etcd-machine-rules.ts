@@ -1,5 +1,5 @@
+import { formatShare, orUnknown } from '../base/units.js';
 import { formatBytes, formatDuration } from '../base/words.js';
-import { formatShare, orUnknown } from '../cli/terminal/units.js';
 import type { NodeView } from '../client/index.js';
 import { certificateNoticeMs } from './credential-rules.js';
 import type { Rules } from './finding.js';

@@ -1,7 +1,7 @@
 import { cutHint, mayBeCutOff, startOrReconnect } from '../base/lost-quorum.js';
 import { majority } from '../base/majority.js';
+import { shellWord } from '../base/shell-word.js';
 import { quorumShortage } from '../base/words.js';
-import { shellWord } from '../cli/terminal/shell.js';
 import type { ClusterView, NodeStatus } from '../client/index.js';
 import { evenVotersWarning } from '../planning/members/tolerance.js';
 import { type NodeData, nameOf, statusesOf } from './cluster-data.js';

@@ -1,8 +1,8 @@
 import { type ClockReading, describeSkew, trustedClock, ZERO_CLOCK } from '../base/clock-skew.js';
 import { PING_INTERVAL_MS, STEADY_LINK_MS } from '../base/limits.js';
 import { notSecured } from '../base/peer-facts.js';
+import { shellWord } from '../base/shell-word.js';
 import { formatDuration } from '../base/words.js';
-import { shellWord } from '../cli/terminal/shell.js';
 import type { ClusterView, NodeStatus } from '../client/index.js';
 import { movedNodes, movedText } from '../client/routing/moved-nodes.js';
 import { isUndialable } from '../planning/members/placement/distances.js';

@@ -1,8 +1,8 @@
 import { hears, MISSED_PING_MS, SNAPSHOT_STILL_MS_MAX } from '../base/limits.js';
 import { startOrReconnect } from '../base/lost-quorum.js';
+import { shellWord } from '../base/shell-word.js';
+import { orUnknown } from '../base/units.js';
 import { counted, formatBytes, formatDuration } from '../base/words.js';
-import { shellWord } from '../cli/terminal/shell.js';
-import { orUnknown } from '../cli/terminal/units.js';
 import type { ClusterView, NodeStatus } from '../client/index.js';
 import { isCertificateExpired, mayDistrust } from '../client/routing/status-error.js';
 import { forbidsTransfer } from '../planning/members/promotion.js';

@@ -1,5 +1,5 @@
+import { shellWord } from '../base/shell-word.js';
 import { formatDuration } from '../base/words.js';
-import { shellWord } from '../cli/terminal/shell.js';
 import type { ClusterView, NodeStatus } from '../client/index.js';
 import { isTooFar } from '../planning/members/placement/distances.js';
 import { roundTripLimits, tickAdvice } from '../planning/members/placement/election-timeout.js';

@@ -8,7 +8,7 @@ import type { KvLease } from '../gen/raftctl/v1/store.js';
 import type { CallOptions } from '../node/api.js';
 import type { MonotonicClock, StateView } from '../node/ports.js';
 import type { RaftNode } from '../node/raft-node.js';
-import { isOrphaned, readLease, readLeases, readRevisions } from '../state-machine/index.js';
+import { isOrphaned, readLease, readLeases, readRevisions } from './machine/index.js';
 
 /** A lease expires up to two ticks late. */
 const tickMs = 100;

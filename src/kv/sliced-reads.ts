@@ -1,9 +1,9 @@
 import { setImmediate } from 'node:timers/promises';
 import { RaftctlError } from '../base/errors.js';
 import type { DeleteRangeResponse, PutResponse, RangeResponse, TxnResponse } from '../gen/etcdserverpb/etcd.js';
+import type { ReadPermits } from '../node/api.js';
 import { type CallOptions, turnOf } from '../node/api.js';
-import type { CallPermits } from '../server/calls/call.js';
-import type { Sliced } from '../state-machine/index.js';
+import type { Sliced } from './machine/index.js';
 
 /** `from` identifies the connection. */
 export type ReadCall = CallOptions & { readonly caller?: { readonly from: string }; readonly permits?: CallPermits };
@@ -154,4 +154,10 @@ function bytesOf({ kvs, prevKv, prevKvs, responses = [], keys = [], leases = [] 
   for (const { key, value } of kvs ?? prevKvs ?? (prevKv ? [prevKv] : [])) bytes += key.length + value.length;
   for (const { response } of responses) bytes += response ? bytesOf(response.value) : 0;
   return bytes;
+}
+
+/** The permits of a call, which also limit reads that take several slices. */
+export interface CallPermits extends ReadPermits {
+  /** Returns undefined if an unfinished response of this size may grow now, or else a promise to wait for. */
+  untilRoom(bytes: number): Promise<void> | undefined;
 }

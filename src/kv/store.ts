@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.js';
-import { RaftctlError } from '../base/errors.js';
+import { overloaded, RaftctlError } from '../base/errors.js';
 import {
   type DeleteRangeRequest,
   type DeleteRangeResponse,
@@ -15,7 +15,7 @@ import { KvCommand, KvQuery, KvResult, type KvTxnOutcome } from '../gen/raftctl/
 import { Consistency } from '../gen/raftctl/v1/proposal.js';
 import { type NodeApi, type ProposalResult, turnOf } from '../node/api.js';
 import type { StateView } from '../node/ports.js';
-import { overloaded } from '../server/calls/error-status.js';
+import { decode, encode } from '../wire/index.js';
 import {
   answerLeaseKeys,
   answerLeases,
@@ -30,8 +30,7 @@ import {
   headerOf,
   KvError,
   type Sliced,
-} from '../state-machine/index.js';
-import { decode, encode } from '../wire/index.js';
+} from './machine/index.js';
 import { type ReadCall, readIfSmall, SlicedReads } from './sliced-reads.js';
 
 /** `timeoutMs` is for the route. */

@@ -5,8 +5,8 @@ import { QuietLog } from '../base/quiet-log.js';
 import { KvCommand } from '../gen/raftctl/v1/kv.js';
 import { CommandKind } from '../gen/raftctl/v1/proposal.js';
 import type { NodeApi } from '../node/api.js';
-import { HistoryMeter, isRetainDue, isSwept, MARKS_PER_HISTORY, readRevisions } from '../state-machine/index.js';
 import { encode } from '../wire/index.js';
+import { HistoryMeter, isRetainDue, isSwept, MARKS_PER_HISTORY, readRevisions } from './machine/index.js';
 
 type Node = Pick<NodeApi, 'isLeader' | 'machineView' | 'propose'>;
 

@@ -5,6 +5,7 @@ import { DATA_FORMAT } from '../base/peer-facts.js';
 import { ConfState } from '../gen/raft/v1/raft.js';
 import type { BootstrapSpec } from '../gen/raftctl/v1/cluster.js';
 import { openStoredSnapshot, withSha256 } from '../input/snapshot-input.js';
+import { skipKvRevisions } from '../kv/machine/index.js';
 import { readRevisions, Table } from '../kv/machine/records.js';
 import type { PlanOrigin, StateRecord, StateTxn } from '../node/ports.js';
 import { KeyspacePrefix, scopedTxn } from '../node/state/keyspace.js';
@@ -17,7 +18,6 @@ import {
   replacesCluster,
   type SnapshotFacts,
 } from '../planning/recovery/index.js';
-import { skipKvRevisions } from '../state-machine/index.js';
 import {
   readSnapshotFile,
   rewrittenChunks,

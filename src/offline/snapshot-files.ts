@@ -5,9 +5,9 @@ import { openSnapshot, openSnapshotTwice, type SnapshotInput, withSha256 } from 
 import type { Change } from '../kv/machine/records.js';
 import type { StateRecord } from '../node/ports.js';
 import { decodeStoredRecord, type StoredRecord } from '../node/state/offline-records.js';
-import { decodeMachineRecord, type MachineRecord } from '../state-machine/index.js';
 import { verifySnapshotFile } from '../storage/offline/snapshot-file.js';
 import { SnapshotDecoder, type SnapshotSummary } from '../storage/snapshots/snapshot-file.js';
+import { decodeMachineRecord, type MachineRecord } from './machine-records.js';
 import { readUpgraded } from './restored-snapshot.js';
 
 // Work on snapshot files outside a data directory. This entry point loads neither LMDB nor gRPC. All functions throw

@@ -9,7 +9,7 @@
  *                   └─► new state: all of it is in the keyspace, none in the machine
  * ```
  *
- * - `kv`: keys with revisions, history, leases and transactions (kv/machine.ts; its layout is in kv/records.ts)
+ * - `kv`: keys with revisions, history, leases and transactions (in src/kv/machine)
  * - `register`: one buffer; read it first when you write a machine of your own (register-machine.ts)
  * - custom machines: the interface for users, and its adapter (custom-machine.ts)
  *
@@ -19,26 +19,5 @@
  * Read next: `StateMachine` in src/node/ports.ts, and src/node/state/sessions.ts, which filters out retries.
  */
 
-export {
-  answerLeaseKeys,
-  answerLeases,
-  answerRange,
-  answerReadOnlyTxn,
-  answerTxn,
-  hashPairs,
-  headerOf,
-  type Sliced,
-} from '../kv/machine/answers.js';
-export { isSwept, skipKvRevisions } from '../kv/machine/compaction.js';
-export { readEvents, type StoredEvent } from '../kv/machine/history.js';
-export { HistoryMeter } from '../kv/machine/history-meter.js';
-export { KvMachine } from '../kv/machine/machine.js';
-export { readLease, readLeases, readRevisions } from '../kv/machine/records.js';
-export { KvError } from '../kv/machine/refusals.js';
-export { checkRange, checkTxn, hasOperation } from '../kv/machine/requests.js';
-export { isRetainDue, MARKS_PER_HISTORY } from '../kv/machine/retention.js';
-export { isOrphaned } from '../kv/machine/ttl-leases.js';
-export { copiedBytes } from '../kv/machine/txn.js';
 export { CustomMachine, codecOf } from './custom-machine.js';
-export { decodeMachineRecord, type MachineRecord } from './machine-records.js';
 export { RegisterMachine } from './register-machine.js';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { type DoctorData, diagnose, doctorError, doctorText } from '../../src/cli/health/doctor.js';
-import { toHealthData } from '../../src/cli/health/health.js';
+import { doctorText } from '../../src/cli/health/doctor.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ClusterView } from '../../src/client/index.js';
-import { assess } from '../../src/diagnosis/assess.js';
+import { assess, type DoctorData, diagnose, doctorError } from '../../src/diagnosis/assess.js';
+import { toHealthData } from '../../src/diagnosis/health.js';
 import { type NodeStatus, ProgressState, SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { ChangePhase, ChangeRecord, GetChangeResponse, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';

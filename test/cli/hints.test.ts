@@ -4,9 +4,9 @@ import { Parser } from '@oclif/core';
 import ts from 'typescript';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { messageOf } from '../../src/base/errors.js';
+import { shellWord } from '../../src/base/shell-word.js';
 import { withConnection } from '../../src/cli/command/hints.js';
 import type { Context } from '../../src/cli/files/contexts.js';
-import { shellWord } from '../../src/cli/terminal/shell.js';
 import { commandPattern, fitSentence } from '../../src/cli/terminal/table.js';
 import { allCommands } from './all-commands.js';
 

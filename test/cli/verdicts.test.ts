@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { toHealthData } from '../../src/cli/health/health.js';
-import { toOkToStopData, toWhatIfData } from '../../src/cli/health/what-if.js';
 import { toCheckNetData } from '../../src/cli/measure/net-check.js';
 import type { ClusterView, NodeStatus } from '../../src/client/index.js';
 import { assess } from '../../src/diagnosis/assess.js';
+import { toHealthData } from '../../src/diagnosis/health.js';
+import { toOkToStopData, toWhatIfData } from '../../src/diagnosis/what-if.js';
 import { PeerLink, SpaceStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import { link, steady } from './views.js';

@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { standInFor } from '../../src/base/wide-ids.js';
-import type { Assumption } from '../../src/cli/health/assumption.js';
 import { toSavedPlan } from '../../src/cli/health/saved-plan.js';
-import { toOkToStopData, toWhatIfData, whatIfError, whatIfText } from '../../src/cli/health/what-if.js';
+import { whatIfText } from '../../src/cli/health/what-if.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
+import type { Assumption } from '../../src/diagnosis/assumption.js';
+import { toOkToStopData, toWhatIfData, whatIfError } from '../../src/diagnosis/what-if.js';
 import { joint, leaderless, oneDown, steady } from './views.js';
 
 const suppose = (assumption: Assumption, view = steady(), options = {}) => toWhatIfData(view, assumption, options);

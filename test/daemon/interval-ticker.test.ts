@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { IntervalTicker, ticksAtOnceMax } from '../../src/daemon/host.js';
+import { IntervalTicker, ticksAtOnceMax } from '../../src/daemon/interval-ticker.js';
 
 beforeEach(() => {
   vi.useFakeTimers();

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { toOkToStopData } from '../../src/cli/health/what-if.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { assess } from '../../src/diagnosis/assess.js';
+import { toOkToStopData } from '../../src/diagnosis/what-if.js';
 import type { CredentialsSummary } from '../../src/gen/raftctl/v1/cluster.js';
 import { leaderless, link, saying, steady } from '../cli/views.js';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { whyNotReady } from '../../src/base/readiness.js';
-import { toOkToStopData } from '../../src/cli/health/what-if.js';
 import { assess } from '../../src/diagnosis/assess.js';
+import { toOkToStopData } from '../../src/diagnosis/what-if.js';
 import { type NodeStatus, SpaceStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import { saying, steady } from '../cli/views.js';

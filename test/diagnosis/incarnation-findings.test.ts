@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { diagnose } from '../../src/cli/health/doctor.js';
 import type { ClusterView } from '../../src/client/index.js';
-import { assess } from '../../src/diagnosis/assess.js';
+import { assess, diagnose } from '../../src/diagnosis/assess.js';
 import { Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { leaderless, link, oneDown, saying, steady } from '../cli/views.js';
 

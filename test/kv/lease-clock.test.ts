@@ -6,8 +6,8 @@ import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { KvCommand } from '../../src/gen/raftctl/v1/kv.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { LeaseClock } from '../../src/kv/lease-clock.js';
+import { readLeases, readRevisions } from '../../src/kv/machine/index.js';
 import { KvStore } from '../../src/kv/store.js';
-import { readLeases, readRevisions } from '../../src/state-machine/index.js';
 import { afterThisTest } from '../clean-up.js';
 import { MemoryCluster } from '../node/memory-cluster.js';
 

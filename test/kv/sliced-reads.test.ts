@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { Sliced } from '../../src/kv/machine/index.js';
 import { type ReadCall, SlicedReads } from '../../src/kv/sliced-reads.js';
-import type { Sliced } from '../../src/state-machine/index.js';
 
 const MIB = 1024 * 1024;
 

@@ -1,12 +1,12 @@
 import { afterEach, expect, test } from 'vitest';
+import { overloaded } from '../../src/base/errors.js';
 import { silentLogger } from '../../src/base/logger.js';
 import { TxnRequest } from '../../src/gen/etcdserverpb/etcd.js';
 import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
+import { readRevisions } from '../../src/kv/machine/index.js';
 import { KvStore } from '../../src/kv/store.js';
 import { KvSweeper } from '../../src/kv/sweeper.js';
-import { overloaded } from '../../src/server/calls/error-status.js';
-import { readRevisions } from '../../src/state-machine/index.js';
 import { MemoryCluster } from '../node/memory-cluster.js';
 import { bytes, everything, put, range, remove } from './machine/kv-requests.js';
 

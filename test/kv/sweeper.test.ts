@@ -4,8 +4,8 @@ import { StateHashPhase } from '../../src/gen/raftctl/v1/cluster.js';
 import { KvCommand } from '../../src/gen/raftctl/v1/kv.js';
 import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import { CommandKind, Consistency } from '../../src/gen/raftctl/v1/proposal.js';
+import { readRevisions } from '../../src/kv/machine/index.js';
 import { KvSweeper } from '../../src/kv/sweeper.js';
-import { readRevisions } from '../../src/state-machine/index.js';
 import { get, put } from '../node/calls.js';
 import { MemoryCluster, type TestNode } from '../node/memory-cluster.js';
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
 import { Command, CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
-import { KvMachine } from '../../src/state-machine/index.js';
+import { KvMachine } from '../../src/kv/machine/index.js';
 import { put } from './calls.js';
 import { MemoryCluster, type TestNode } from './memory-cluster.js';
 

@@ -10,11 +10,12 @@ import { KvCommand, type KvExpectation } from '../../src/gen/raftctl/v1/kv.js';
 import { ChangePhase, ChangeResult, MembershipContext, PromoteWhen } from '../../src/gen/raftctl/v1/member.js';
 import { Command, CommandBatch, CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { RegisterCommand } from '../../src/gen/raftctl/v1/register.js';
+import { KvMachine } from '../../src/kv/machine/index.js';
 import { applyWholeLog } from '../../src/node/loop/applier.js';
 import type { StateMachine } from '../../src/node/ports.js';
 import { memberRecords, TOMBSTONES_MAX } from '../../src/node/state/member-records.js';
 import { SESSIONS_MAX } from '../../src/node/state/sessions.js';
-import { CustomMachine, KvMachine, RegisterMachine } from '../../src/state-machine/index.js';
+import { CustomMachine, RegisterMachine } from '../../src/state-machine/index.js';
 import * as etcd from '../kv/machine/kv-requests.js';
 import { bytes, clusterSpec, openTestStore, temporaryFolder } from '../storage/store-fixture.js';
 

@@ -2,11 +2,11 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { KvCommand, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
+import { KvMachine } from '../../src/kv/machine/index.js';
 import { encodeCommands } from '../../src/node/loop/proposals.js';
 import { KeyspacePrefix } from '../../src/node/state/keyspace.js';
 import { ReplicatedState } from '../../src/node/state/replicated-state.js';
 import { SESSION_RESULTS_MAX, type SessionOutcome } from '../../src/node/state/sessions.js';
-import { KvMachine } from '../../src/state-machine/index.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 
 const large = JSON.stringify('x'.repeat(400 * 1024));

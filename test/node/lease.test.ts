@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { IntervalTicker } from '../../src/daemon/host.js';
+import { IntervalTicker } from '../../src/daemon/interval-ticker.js';
 import { leaseMs } from '../../src/node/calls/reading.js';
 
 const tickMs = 100;

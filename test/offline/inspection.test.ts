@@ -2,6 +2,7 @@ import { readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promis
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
+import { KvMachine } from '../../src/kv/machine/index.js';
 import { applyWholeLog } from '../../src/node/loop/applier.js';
 import {
   offlineCheck,
@@ -11,7 +12,6 @@ import {
   offlineHash,
   offlineInfo,
 } from '../../src/offline/index.js';
-import { KvMachine } from '../../src/state-machine/index.js';
 import { DirectoryLock } from '../../src/storage/directory/lock.js';
 import { openStore } from '../../src/storage/index.js';
 import { put, stoppedNode, temporaryFolder } from './offline-fixture.js';

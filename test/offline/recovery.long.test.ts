@@ -6,6 +6,7 @@ import { silentLogger } from '../../src/base/logger.js';
 import { EventType } from '../../src/gen/raftctl/v1/history.js';
 import { KvAnswer, KvQuery, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { Command } from '../../src/gen/raftctl/v1/proposal.js';
+import { KvMachine } from '../../src/kv/machine/index.js';
 import { controlProposal } from '../../src/node/state/control-commands.js';
 import { eventsAfter } from '../../src/node/state/history-records.js';
 import { readMembers, readTombstones } from '../../src/node/state/member-records.js';
@@ -13,7 +14,6 @@ import { ReplicatedState } from '../../src/node/state/replicated-state.js';
 import { SESSIONS_MAX } from '../../src/node/state/sessions.js';
 import { applyRecovery, collectNode, type RecoveryStep } from '../../src/offline/index.js';
 import { planRecovery, type RecoveryPlan } from '../../src/planning/recovery/index.js';
-import { KvMachine } from '../../src/state-machine/index.js';
 import { openStore } from '../../src/storage/index.js';
 import { crashed, put, removeNode, stoppedNode, temporaryFolder } from './offline-fixture.js';
 

@@ -1,9 +1,9 @@
 import { Flags, type Interfaces } from '@oclif/core';
 import { unverifiedName } from '../../base/permissions.js';
+import { formatTime } from '../../base/units.js';
 import type { HistoryEvent } from '../../client/index.js';
 import { nameFlag } from '../command/flags.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
-import { formatTime } from '../terminal/units.js';
 
 type AuditData = NonNullable<ReturnType<typeof toAuditData>>;
 

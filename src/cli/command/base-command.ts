@@ -1,6 +1,7 @@
 import type { Interfaces } from '@oclif/core';
 import { Command } from '@oclif/core/command';
 import { type RaftctlError, usageError } from '../../base/errors.js';
+import { isNodeName } from '../../base/node-names.js';
 import { isWideId, withShownIds } from '../../base/wide-ids.js';
 import type { Context } from '../files/contexts.js';
 import { writtenFiles } from '../files/write-file.js';
@@ -23,7 +24,7 @@ import { errorText, toRaftctlError } from './errors.js';
 import { type IdOf, parseId } from './flag-values.js';
 import { clusterVariables, type OutputFormat, outputFlags, outputVariable } from './flags.js';
 import { lacksConnection, withConnection } from './hints.js';
-import { isNodeName, type KnownNodes, resolveNode } from './node-names.js';
+import { type KnownNodes, resolveNode } from './node-names.js';
 
 /** The result of a command, in every output format. */
 export interface Output {

@@ -5,7 +5,6 @@ import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import type { ClientOptions } from '../../client/index.js';
 import type { EtcdOptions } from '../../clusters/etcd/index.js';
 import {
-  askPassword,
   endpointVariable,
   etcdctlEndpoints,
   etcdctlFiles,
@@ -15,7 +14,15 @@ import {
   refuseEtcdOnlyVariables,
 } from '../../clusters/etcd/variables.js';
 import { type ConfigFiles, type Context, configFiles, findContext } from '../files/contexts.js';
-import { type Credentials, readOpenSecret, readSecret, readTls, readToken, tokenPattern } from './credential-files.js';
+import {
+  askPassword,
+  type Credentials,
+  readOpenSecret,
+  readSecret,
+  readTls,
+  readToken,
+  tokenPattern,
+} from './credential-files.js';
 import { parseDuration, parseEndpointList, parseWholeNumber } from './flag-values.js';
 import { clusterVariables, credentialFlags, tlsFlags } from './flags.js';
 

@@ -115,3 +115,11 @@ export function watchTlsFiles(
   const timer = setInterval(() => poll().catch(() => {}), pollMs).unref();
   return () => clearInterval(timer);
 }
+
+/** Asks for the password of ETCDCTL_USER without showing it. @throws RaftctlError E_USAGE without a terminal or an answer */
+export async function askPassword(): Promise<string> {
+  const { promptSecret } = await import('../terminal/confirm.js');
+  const password = await promptSecret('Password: ');
+  if (password !== '') return password;
+  throw usageError('ETCDCTL_USER has no password', 'set ETCDCTL_PASSWORD, or ETCDCTL_USER=NAME:PASSWORD');
+}

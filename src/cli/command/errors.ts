@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Command } from '@oclif/core';
 import { codeOf, isDiskFault, messageOf, RaftctlError, reasonOf } from '../../base/errors.js';
-import { shellWord } from '../terminal/shell.js';
+import { shellWord } from '../../base/shell-word.js';
 import { escapeControl, loadStyle, type Style, wantsColor } from '../terminal/style.js';
 import { fitMessage } from '../terminal/table.js';
 import { colorChoiceOf, documentText, guessOutputFlags, isDocument, outputFormatOf, toEnvelope } from './documents.js';

@@ -1,7 +1,7 @@
 import type { Interfaces } from '@oclif/core';
 import { normalizeAddress } from '../../base/address.js';
+import { shellWord } from '../../base/shell-word.js';
 import type { Context } from '../files/contexts.js';
-import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
 import { commandPattern, quotedPattern } from '../terminal/table.js';
 import { clusterVariables, credentialFlags } from './flags.js';

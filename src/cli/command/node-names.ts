@@ -1,23 +1,13 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { isNodeName, type NamedNode } from '../../base/node-names.js';
 import { shownId } from '../../base/wide-ids.js';
 import { nameOrDefault } from '../../base/words.js';
 import { parseId } from './flag-values.js';
-
-/** A node that the command line can refer to. A node with an empty name is called `n3`, after its id. */
-export interface NamedNode {
-  readonly id: number;
-  readonly name: string;
-}
 
 /** The nodes that a command knows. `others` have left, or are about to join. */
 export interface KnownNodes {
   readonly members: readonly NamedNode[];
   readonly others?: readonly NamedNode[];
-}
-
-/** Whether a word is a name. A number in any notation is an id, or a mistyped one. */
-export function isNodeName(word: string): boolean {
-  return /\p{L}/u.test(word) && Number.isNaN(Number(word));
 }
 
 const nameOf = ({ id, name }: NamedNode) => nameOrDefault(id, name);
@@ -43,12 +33,4 @@ export function resolveNode(word: string, { members, others = [] }: KnownNodes):
     facts: [...new Set(members.map((node) => `${node.id}  ${nameOf(node)}`))],
     hint: 'give one of these ids or names; a new node needs its id',
   });
-}
-
-/** Replaces wide ids, which are hard to read and to type, with names that a command line would accept for them. */
-export function withNames(text: string, nodes: readonly NamedNode[]): string {
-  return nodes
-    .filter(({ id, name }) => shownId(id) !== id && isNodeName(name) && /^\w[\w.-]*$/.test(name))
-    .filter(({ id, name }) => nodes.every((other) => other.id === id || other.name !== name))
-    .reduce((named, { id, name }) => named.replaceAll(String(id), name), text);
 }

@@ -1,5 +1,5 @@
 import { type RaftctlError, usageError } from '../../base/errors.js';
-import { shellWord } from '../terminal/shell.js';
+import { shellWord } from '../../base/shell-word.js';
 
 interface Replacement {
   readonly command: string;

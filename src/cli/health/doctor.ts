@@ -1,21 +1,17 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { optional, RaftctlError } from '../../base/errors.js';
+import { optional } from '../../base/errors.js';
+import { formatLatency, formatOffset, orUnknown } from '../../base/units.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import type { Adapter } from '../../clusters/adapter.js';
-import { type Assessment, assess } from '../../diagnosis/assess.js';
-import { compareClocks } from '../../diagnosis/clocks.js';
-import { nameOf, statusesOf, toStatusData } from '../../diagnosis/cluster-data.js';
+import { type Assessment, assess, type DoctorData } from '../../diagnosis/assess.js';
+import { statusesOf, toStatusData } from '../../diagnosis/cluster-data.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
-import { formatLatency, formatOffset, orUnknown } from '../terminal/units.js';
 
 /** The time that a lagging node gets to show progress. */
 const progressMs = 1500;
 const eventsMax = 200;
-
-/** `data` of `doctor`. */
-export type DoctorData = ReturnType<typeof diagnose>;
 
 /**
  * Assesses the cluster with more facts than `status` has: a second view, the history, and the running change.
@@ -47,31 +43,6 @@ async function findMisplaced(client: Adapter, nodes: readonly NodeStatus[]): Pro
   const silent = nodes.filter(({ id }, at) => answers[at]?.id !== id);
   // If no listed address answers, this client is outside the network of the cluster.
   return silent.length < nodes.length ? silent : silent.filter(({ saysAddress }) => saysAddress !== undefined);
-}
-
-/** Ranks the findings that are causes. */
-export function diagnose({ view, data, causes, extra }: Assessment) {
-  return {
-    looked: {
-      nodes: data.nodes.length,
-      reachable: statusesOf(view).length,
-      leader: data.leader?.id ?? null,
-      leaderName: data.leader && nameOf(data.leader.id, view),
-    },
-    findings: causes
-      .filter(({ severity }) => severity !== 'note')
-      .map(({ id, severity, what, evidence = [], next = [], nodes = [] }, at) => {
-        return { rank: at + 1, id, severity, what, evidence, next, nodes };
-      }),
-    ...compareClocks(view, extra?.earlier),
-  };
-}
-
-/** The error to exit with, if a finding is critical. */
-export function doctorError({ findings }: DoctorData): RaftctlError | undefined {
-  const facts = findings.filter(({ severity }) => severity === 'acts-now').map(({ what }) => what);
-  if (facts.length === 0) return undefined;
-  return new RaftctlError('E_UNHEALTHY', `${facts.length} of ${findings.length} findings are critical`, { facts });
 }
 
 /** Each finding with its evidence and next steps. */

@@ -1,11 +1,11 @@
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
+import { orUnknown } from '../../base/units.js';
 import { formatBytes } from '../../base/words.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
 import type { Adapter, Databases } from '../../clusters/adapter.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage, renderTable, type TableOptions } from '../terminal/table.js';
-import { orUnknown } from '../terminal/units.js';
 
 /** A member has room if the largest request fits. By default that has 1.5 MiB. */
 const roomBytesMin = 2 * 1024 * 1024;

@@ -1,6 +1,7 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { isWideId, standInFor, standInForName } from '../../base/wide-ids.js';
 import type { ClusterView } from '../../client/index.js';
+import { type Phase, type SavedPlan } from '../../diagnosis/assumption.js';
 import { documents } from '../../input/formats.js';
 import { inputName } from '../../input/read-input.js';
 import { ascending } from '../../planning/members/target.js';
@@ -8,20 +9,6 @@ import { type VoterSets, voterSets } from '../../planning/members/tolerance.js';
 import { parseJson, readDocument } from '../files/read-file.js';
 import { isMapping } from '../files/yaml-file.js';
 import { escapeControl } from '../terminal/style.js';
-
-/** The rest of a saved membership change, for `what-if --during`. */
-export interface SavedPlan {
-  /** The first one has the present voters. */
-  readonly phases: readonly Phase[];
-  /** The members to which the plan gives a zone. */
-  readonly members: readonly { readonly id: number; readonly zone: string }[];
-}
-
-/** A part of a change during which the same voters decide. */
-export interface Phase {
-  readonly name: string;
-  readonly sets: VoterSets;
-}
 
 type Fields = Readonly<Record<string, unknown>>;
 

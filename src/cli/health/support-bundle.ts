@@ -6,6 +6,7 @@ import { counted, formatBytes } from '../../base/words.js';
 import type { EventType, NodeView } from '../../client/index.js';
 import type { Adapter } from '../../clusters/adapter.js';
 import type { Assessment } from '../../diagnosis/assess.js';
+import { diagnose } from '../../diagnosis/assess.js';
 import { toAuditData } from '../access/audit.js';
 import { documentText } from '../command/documents.js';
 import { writeWholeFile } from '../files/write-file.js';
@@ -13,7 +14,7 @@ import { parseEventTypes, toHistory } from '../status/events.js';
 import { statusScreen } from '../status/screen.js';
 import { escapeControl, plainStyle } from '../terminal/style.js';
 import { fitSentence, usualWidth } from '../terminal/table.js';
-import { diagnose, doctorText } from './doctor.js';
+import { doctorText } from './doctor.js';
 
 /** Contents by file name. An object is written as JSON. */
 type Files = Record<string, string | object>;

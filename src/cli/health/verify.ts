@@ -1,11 +1,11 @@
 import { RaftctlError } from '../../base/errors.js';
+import { orUnknown } from '../../base/units.js';
 import { formatBytes } from '../../base/words.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
 import { hashPhaseNames } from '../../client/wire-names.js';
 import type { Adapter, StateHash } from '../../clusters/adapter.js';
 import { assess } from '../../diagnosis/assess.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
-import { orUnknown } from '../terminal/units.js';
 
 /** `data` of `cluster verify`. `ok` and `hash` are null for a node that was not compared. */
 export type VerifyData = ReturnType<typeof toVerifyData>;

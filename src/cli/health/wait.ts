@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { isNodeName } from '../../base/node-names.js';
 import { whyNotReady } from '../../base/readiness.js';
 import { isWideId, shownId } from '../../base/wide-ids.js';
 import { formatDuration } from '../../base/words.js';
@@ -8,7 +9,7 @@ import { type Assessment, assess, degrades } from '../../diagnosis/assess.js';
 import type { NodeData } from '../../diagnosis/cluster-data.js';
 import { phaseText } from '../../diagnosis/configuration.js';
 import { parseId } from '../command/flag-values.js';
-import { isNodeName, resolveNode } from '../command/node-names.js';
+import { resolveNode } from '../command/node-names.js';
 import { escapeControl } from '../terminal/style.js';
 
 /** The state of a condition. It is `impossible` if waiting cannot help any more. */

@@ -1,9 +1,9 @@
 import type { Command } from '@oclif/core';
 import { type RaftctlError, usageError } from '../../base/errors.js';
+import { shellWord } from '../../base/shell-word.js';
 import { endpointVariable } from '../../clusters/etcd/variables.js';
 import { closest } from '../command/errors.js';
 import { renamedCommandError } from '../command/renamed-commands.js';
-import { shellWord } from '../terminal/shell.js';
 import { helpTopics } from './topics.js';
 
 /** Our commands, and their names in etcdctl, consul, vault, kubectl and everyday speech. */

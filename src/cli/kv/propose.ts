@@ -1,9 +1,9 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { shellWord } from '../../base/shell-word.js';
 import { counted } from '../../base/words.js';
 import type { BatchItem, BatchOutcome, Client, ProposeResponse } from '../../client/index.js';
 import type { Output } from '../command/base-command.js';
 import { isJson } from '../files/read-file.js';
-import { shellWord } from '../terminal/shell.js';
 import { APPLIED_BEFORE } from './kv.js';
 import { encodeBytes, type Proposals } from './payload.js';
 

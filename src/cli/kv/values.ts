@@ -3,6 +3,7 @@ import * as Args from '@oclif/core/args';
 import * as Flags from '@oclif/core/flags';
 import { usageError } from '../../base/errors.js';
 import { KV_LIST_LIMIT_MAX } from '../../base/kv-limits.js';
+import { shellWord } from '../../base/shell-word.js';
 import type { Client, PlainPair } from '../../client/index.js';
 import { inputName } from '../../input/read-input.js';
 import { RawJson } from '../command/documents.js';
@@ -10,7 +11,6 @@ import { parseDuration } from '../command/flag-values.js';
 import { flagType } from '../command/flags.js';
 import { isJson } from '../files/read-file.js';
 import { isDeeperThan } from '../files/yaml-file.js';
-import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 import { readPayload } from './payload.js';
@@ -81,7 +81,10 @@ type Kv = Client['kv'];
 export async function keyNames(kv: Kv, query: Parameters<Kv['list']>[0], limit = Infinity): Promise<string[]> {
   const names: string[] = [];
   for (let page = query; ;) {
-    const { pairs, more, revision } = await kv.list({ ...page, limit: Math.min(limit - names.length, KV_LIST_LIMIT_MAX) });
+    const { pairs, more, revision } = await kv.list({
+      ...page,
+      limit: Math.min(limit - names.length, KV_LIST_LIMIT_MAX),
+    });
     names.push(...pairs.map((pair) => `key/${keyText(pair)}`));
     const last = pairs.at(-1);
     if (!more || last === undefined || names.length >= limit) return names;

@@ -1,6 +1,7 @@
 import { access, constants } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { formatLatency, formatShare } from '../../base/units.js';
 import { counted, formatBytes } from '../../base/words.js';
 import { documents } from '../../input/formats.js';
 import { parseJson, readDocument } from '../files/read-file.js';
@@ -9,7 +10,6 @@ import { isMapping } from '../files/yaml-file.js';
 import type { LoadReport } from '../load/index.js';
 import { factsText } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
-import { formatLatency, formatShare } from '../terminal/units.js';
 import { toThousandths } from './checks.js';
 import type { LoadSettings } from './load.js';
 

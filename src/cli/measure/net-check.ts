@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { RaftctlError } from '../../base/errors.js';
+import { formatLatency, orUnknown } from '../../base/units.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
 import { membersIn } from '../../diagnosis/configuration.js';
@@ -8,7 +9,6 @@ import { flappingLinks, flapsText, linkProblem } from '../../diagnosis/network-r
 import { compareTimeouts, judgeTimeout } from '../../diagnosis/region-rules.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
-import { formatLatency, orUnknown } from '../terminal/units.js';
 import { type CheckResult, checkError, judge, judgeWord, toThousandths } from './checks.js';
 
 /** `data` of `check net`. */

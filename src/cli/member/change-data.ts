@@ -1,4 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
+import { quotedWord, shellWord } from '../../base/shell-word.js';
+import { isoTime } from '../../base/units.js';
 import type {
   CatchUp,
   ChangeMembersRequest,
@@ -10,8 +12,6 @@ import type {
 import { checkNames, phaseNames, promoteWhenNames, resultNames } from '../../client/wire-names.js';
 import { settledSets } from '../../planning/members/index.js';
 import { nodeName } from '../../planning/members/words.js';
-import { quotedWord, shellWord } from '../terminal/shell.js';
-import { isoTime } from '../terminal/units.js';
 
 /** `data` of the commands that plan or run a change. */
 export type ChangeData = ReturnType<typeof toChangeData>;

@@ -1,4 +1,5 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { isoTime } from '../../base/units.js';
 import { nameOrDefault } from '../../base/words.js';
 import type {
   Client,
@@ -16,7 +17,6 @@ import type { Output } from '../command/base-command.js';
 import type { Warning } from '../command/documents.js';
 import { escapeControl, factsText } from '../terminal/style.js';
 import { type Columns, renderColumns, renderTable, type TableOptions } from '../terminal/table.js';
-import { isoTime } from '../terminal/units.js';
 
 /** `data` of `member list`. */
 export type MemberListData = ReturnType<typeof toMemberListData>;

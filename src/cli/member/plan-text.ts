@@ -1,10 +1,10 @@
 import { DISTANT_RTT_MS } from '../../base/limits.js';
+import { formatIds, orUnknown } from '../../base/units.js';
 import { counted, nameIn } from '../../base/words.js';
 import type { TargetSets } from '../../planning/members/index.js';
 import { describeCuts } from '../../planning/members/words.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
-import { formatIds, orUnknown } from '../terminal/units.js';
 import type { ChangeData } from './change-data.js';
 import { setsText } from './change-progress.js';
 

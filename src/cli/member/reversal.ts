@@ -1,9 +1,9 @@
 import { RaftctlError } from '../../base/errors.js';
+import { shellWord } from '../../base/shell-word.js';
 import { nodeList } from '../../base/words.js';
 import type { ChangeRecord, Client, ListMembersResponse } from '../../client/index.js';
 import { resultNames } from '../../client/wire-names.js';
 import { memberIds, sameSets, settledSets, type TargetSets } from '../../planning/members/index.js';
-import { shellWord } from '../terminal/shell.js';
 import type { ChangeTarget } from './change-flags.js';
 import { setsText } from './change-progress.js';
 import { asFlags } from './target.js';

@@ -16,10 +16,10 @@ import { homedir, tmpdir } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { Config } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
+import { shellWord } from '../../base/shell-word.js';
 import { openClient } from '../command/cluster-command.js';
 import { clusterVariables, outputVariable } from '../command/flags.js';
 import { canAsk } from '../terminal/confirm.js';
-import { shellWord } from '../terminal/shell.js';
 import { withoutNodeVariables } from './start-flags.js';
 
 /** The folder of the playground. The default is in the user's state directory. */

@@ -1,14 +1,14 @@
 import { RaftctlError } from '../../base/errors.js';
+import { shellWord } from '../../base/shell-word.js';
+import { formatIds } from '../../base/units.js';
 import { counted, nodeList } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { isMember } from '../../diagnosis/configuration.js';
 import { unseenOldNodes } from '../../diagnosis/identity-rules.js';
 import type { RecoveredNode } from '../../offline/recover.js';
 import type { CollectedNode, EntryRange, PlannedSurvivor, RecoveryPlan } from '../../planning/recovery/index.js';
-import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, type TableOptions, usualWidth } from '../terminal/table.js';
-import { formatIds } from '../terminal/units.js';
 import { type Probed, unknownAddresses } from './old-members.js';
 import { incarnationText, preferenceText, resumesText } from './restore.js';
 

@@ -1,12 +1,12 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { mayBeOutdated } from '../../base/lost-quorum.js';
 import { replaceCommand } from '../../base/peer-facts.js';
+import { shellWord } from '../../base/shell-word.js';
 import type { ClusterView } from '../../client/index.js';
 import { statusesOf } from '../../diagnosis/cluster-data.js';
 import { configText, isMember, toConfigData } from '../../diagnosis/configuration.js';
 import type { ResetFacts, ResetNode } from '../../offline/reset.js';
 import { type FencedNode, isRivalIncarnation } from '../../planning/recovery/index.js';
-import { shellWord } from '../terminal/shell.js';
 import type { Answering } from './old-members.js';
 
 const STILL_MEMBER = 'still-member';

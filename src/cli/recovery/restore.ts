@@ -1,4 +1,6 @@
 import { hostOf } from '../../base/address.js';
+import { shellWord } from '../../base/shell-word.js';
+import { formatIds } from '../../base/units.js';
 import { nameOrDefault } from '../../base/words.js';
 import { fatalZone } from '../../planning/members/placement/distances.js';
 import {
@@ -9,10 +11,8 @@ import {
   replacesCluster,
   type SnapshotFacts,
 } from '../../planning/recovery/index.js';
-import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
-import { formatIds } from '../terminal/units.js';
 
 /** `data` of `snapshot restore apply`. */
 export interface RestoredData extends RestoredNode {

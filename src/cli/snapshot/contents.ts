@@ -1,3 +1,4 @@
+import { isoTime, orUnknown } from '../../base/units.js';
 import { formatBytes } from '../../base/words.js';
 import type { Member } from '../../client/index.js';
 import { configText, toConfigData } from '../../diagnosis/configuration.js';
@@ -9,7 +10,6 @@ import { toRecordData } from '../member/change-data.js';
 import { toEventData } from '../status/events.js';
 import { factsText } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
-import { isoTime, orUnknown } from '../terminal/units.js';
 
 /** Output of `snapshot inspect`. Old files have no incarnation. */
 export function inspectionOutput(path: string, file: InspectedSnapshot, options: TableOptions): Output {

@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
+import { formatTime, isoTime, orUnknown } from '../../base/units.js';
 import type { EventType, HistoryEvent } from '../../client/index.js';
 import { eventTypeNames } from '../../client/wire-names.js';
 import { toConfigData } from '../../diagnosis/configuration.js';
 import { closest } from '../command/errors.js';
 import { flagType } from '../command/flags.js';
 import { escapeControl } from '../terminal/style.js';
-import { formatTime, isoTime, orUnknown } from '../terminal/units.js';
 
 /** An event in `history` and `watch`. Fields that are unknown or do not apply are null. */
 export type EventData = ReturnType<typeof toEventData>;

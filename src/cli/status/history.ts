@@ -1,4 +1,5 @@
 import type { Command, Interfaces } from '@oclif/core';
+import { formatIds, formatTime, orUnknown } from '../../base/units.js';
 import { counted, formatDuration } from '../../base/words.js';
 import type { EventType } from '../../client/index.js';
 import { auditFilterFlags, matchesFilter } from '../access/audit.js';
@@ -6,7 +7,6 @@ import { ClusterCommand } from '../command/cluster-command.js';
 import { numberFlag } from '../command/flags.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitParts, renderTable, type TableOptions } from '../terminal/table.js';
-import { formatIds, formatTime, orUnknown } from '../terminal/units.js';
 import { detailOf, type EventData, type toHistory } from './events.js';
 import { sinceFlag, untilFlag, withinPeriod } from './period.js';
 

@@ -1,5 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { describeLoss, lossHint } from '../../base/peer-facts.js';
+import { formatOffset, formatShare, orUnknown } from '../../base/units.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
 import type { Client, ClusterView, GetLogInfoResponse, NodeStatus, SnapshotInfo } from '../../client/index.js';
 import { roleName } from '../../client/wire-names.js';
@@ -10,7 +11,6 @@ import type { Output } from '../command/base-command.js';
 import { closest } from '../command/errors.js';
 import { factsText } from '../terminal/style.js';
 import { type Columns, renderColumns, renderTable, type TableOptions } from '../terminal/table.js';
-import { formatOffset, formatShare, orUnknown } from '../terminal/units.js';
 
 /** The output of `node show`: one node's own view. */
 export async function nodeOutput(status: NodeStatus, client: Client, options: TableOptions): Promise<Output> {

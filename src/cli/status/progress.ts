@@ -1,9 +1,9 @@
+import { orUnknown } from '../../base/units.js';
 import { formatBytes, formatDuration, nameIn } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { type NodeData, toLogData, toProgressData, toStatusData } from '../../diagnosis/cluster-data.js';
 import { setOf, toConfigData } from '../../diagnosis/configuration.js';
 import { type Columns, renderColumns, type TableOptions } from '../terminal/table.js';
-import { orUnknown } from '../terminal/units.js';
 import { nodeListText } from './nodes.js';
 
 /** `data` of `progress`: the leader's trackers in `peers` or, without a leader, the nodes' own views in `nodes`. */

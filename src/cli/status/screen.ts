@@ -1,3 +1,4 @@
+import { orUnknown } from '../../base/units.js';
 import { counted, formatBytes, formatDuration } from '../../base/words.js';
 import type { Assessment } from '../../diagnosis/assess.js';
 import { type ClusterStatusData, type NodeData, nameOf } from '../../diagnosis/cluster-data.js';
@@ -6,7 +7,6 @@ import type { Finding } from '../../diagnosis/finding.js';
 import { describeCuts } from '../../planning/members/words.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { type Columns, fitParts, fitSentence, renderColumns, type TableOptions } from '../terminal/table.js';
-import { orUnknown } from '../terminal/units.js';
 import { logText } from './nodes.js';
 
 interface ScreenOptions extends TableOptions {

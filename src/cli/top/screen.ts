@@ -1,16 +1,16 @@
+import { withNames } from '../../base/node-names.js';
+import { formatShare, orUnknown } from '../../base/units.js';
 import { shownId, withShownIds } from '../../base/wide-ids.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
 import type { Assessment } from '../../diagnosis/assess.js';
 import { type NodeData, nameOf, serviceText } from '../../diagnosis/cluster-data.js';
 import { configText, phaseText } from '../../diagnosis/configuration.js';
+import { toWhatIfData, verdictText } from '../../diagnosis/what-if.js';
 import { describeCuts } from '../../planning/members/words.js';
-import { withNames } from '../command/node-names.js';
-import { toWhatIfData, verdictText } from '../health/what-if.js';
 import { eventLine } from '../status/events.js';
 import { loadText, logText } from '../status/nodes.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { type Columns, fitParts, fitSentence } from '../terminal/table.js';
-import { formatShare, orUnknown } from '../terminal/units.js';
 import { commitRate, flagsOf, selectedNode, shownNodes, type TopState } from './state.js';
 
 interface Terminal {

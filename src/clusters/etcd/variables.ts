@@ -91,14 +91,6 @@ export function refuseEtcdOnlyVariables(env: Env, hasAuthority: boolean): void {
   throw usageError(message, 'name their authority: ETCDCTL_CACERT=FILE');
 }
 
-/** Asks for the password of ETCDCTL_USER without showing it. @throws RaftctlError E_USAGE without a terminal or an answer */
-export async function askPassword(): Promise<string> {
-  const { promptSecret } = await import('../../cli/terminal/confirm.js');
-  const password = await promptSecret('Password: ');
-  if (password !== '') return password;
-  throw usageError('ETCDCTL_USER has no password', 'set ETCDCTL_PASSWORD, or ETCDCTL_USER=NAME:PASSWORD');
-}
-
 function parseBoolean(text: string): boolean {
   if (!/^(?:[01tf]|true|false)$/i.test(text)) throw usageError(`"${text}" is neither true nor false`);
   return /^[1t]/i.test(text);

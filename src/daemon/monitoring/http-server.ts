@@ -7,7 +7,7 @@ import { QuietLog } from '../../base/quiet-log.js';
 import { type ConnectionLimits, ConnectionTable } from '../../server/connections/connection-table.js';
 import { HttpConnections } from '../../server/connections/http-connections.js';
 import { ReadPacer } from '../../server/connections/read-pacer.js';
-import { monotonicClock } from '../host.js';
+import { monotonicClock } from '../../server/host.js';
 
 /** Idle connections are evicted for new ones. */
 const connectionLimits: ConnectionLimits = {

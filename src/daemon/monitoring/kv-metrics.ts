@@ -1,7 +1,7 @@
 import { Counter, Gauge, type Registry } from '@prometheus-io/client';
+import { readRevisions } from '../../kv/machine/index.js';
 import type { NodeApi } from '../../node/api.js';
 import type { EtcdServices } from '../../server/etcd/index.js';
-import { readRevisions } from '../../state-machine/index.js';
 
 /** Adds the metrics of the key-value store. They are read at each scrape, so they cost a write nothing. */
 export function addKvMetrics(registry: Registry, node: NodeApi, { watches: hub, leases }: EtcdServices): void {

@@ -1,7 +1,7 @@
 import { KV_KEY_BYTES_MAX } from '../../base/kv-limits.js';
 import type { Event, KeyValue } from '../../gen/etcdserverpb/etcd.js';
 import type { StateView } from '../../node/ports.js';
-import { readEvents, type StoredEvent } from '../../state-machine/index.js';
+import { readEvents, type StoredEvent } from '../machine/index.js';
 
 /** More than the numbers and tags of an encoded pair take. */
 const pairOverheadBytes = 64;

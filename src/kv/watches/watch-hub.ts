@@ -1,8 +1,7 @@
 import type { RaftctlError } from '../../base/errors.js';
-import type { Logger } from '../../base/logger.js';
+import { overloaded } from '../../base/errors.js';
 import type { NodeApi } from '../../node/api.js';
-import { callerError, overloaded } from '../../server/calls/error-status.js';
-import { readRevisions } from '../../state-machine/index.js';
+import { readRevisions } from '../machine/index.js';
 import { type Batch, readBatch, type SharedEvent } from './events.js';
 import { type KeySpan, WatchIndex } from './watch-index.js';
 
@@ -68,7 +67,8 @@ export class WatchHub {
 
   constructor(
     private readonly node: Pick<NodeApi, 'machineView' | 'onApplied'>,
-    private readonly logger: Logger,
+    /** The error that the watchers get if a read of the events fails. */
+    private readonly errorOf: (thrown: unknown) => RaftctlError,
     readonly limits = defaultWatchLimits,
   ) {
     this.watches = new Quota('watches', limits.watches);
@@ -162,7 +162,7 @@ export class WatchHub {
         this.advance();
         this.#serveLagging();
       } catch (thrown) {
-        const error = callerError(thrown, this.logger);
+        const error = this.errorOf(thrown);
         for (const { stream } of this.#live.all()) stream.abort(error);
         for (const stream of this.#laggingByStream.keys()) stream.abort(error);
       }

@@ -1,9 +1,10 @@
 import { keyProblem } from '../../base/kv-limits.js';
 import { KvCommand, type KvExpectation, type KvRecord, KvResult } from '../../gen/raftctl/v1/kv.js';
 import { RegisterValue } from '../../gen/raftctl/v1/register.js';
+import { KvMachine } from '../../kv/machine/index.js';
 import { NO_BYTES } from '../../kv/machine/records.js';
 import type { AppliedCommand, StateTxn } from '../../node/ports.js';
-import { KvMachine, RegisterMachine } from '../../state-machine/index.js';
+import { RegisterMachine } from '../../state-machine/index.js';
 import { decode, encode, tryDecode } from '../../wire/index.js';
 import { isJson, sameJson } from './old-json.js';
 import { OldKeys } from './old-keys.js';

@@ -1,13 +1,12 @@
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import { type Metadata, status } from '@grpc/grpc-js';
 import { hostOf } from '../../base/address.js';
-import { RaftctlError } from '../../base/errors.js';
+import { overloaded, RaftctlError } from '../../base/errors.js';
 import { FairShare } from '../../base/fair-share.js';
 import { permissionOf } from '../../base/permissions.js';
 import { RenewedMap } from '../../base/renewed-map.js';
 import type { Caller, Callers } from '../callers/callers.js';
 import type { Call, Rank } from './call.js';
-import { overloaded } from './error-status.js';
 import { LargeResponses } from './large-responses.js';
 
 export const defaultAdmissionLimits = {

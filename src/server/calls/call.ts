@@ -3,7 +3,7 @@ import type { ServerDuplexStream, sendUnaryData } from '@grpc/grpc-js';
 import type { ErrorCode } from '../../base/error-codes.js';
 import { type Changed, RaftctlError } from '../../base/errors.js';
 import { TIMEOUT_MS_MAX } from '../../base/limits.js';
-import type { ReadPermits } from '../../node/api.js';
+import { type CallPermits } from '../../kv/sliced-reads.js';
 import type { Caller, IncomingCall } from '../callers/callers.js';
 import type { Status } from './error-status.js';
 
@@ -36,12 +36,6 @@ export type CallObserver = (result: 'OK' | 'CANCELLED' | ErrorCode, elapsedMs: n
 
 /** Converts the errors of a service to the form that its clients know. */
 export type StatusOf = (error: RaftctlError, caller: Caller) => Status;
-
-/** The permits of a call, which also limit reads that take several slices. */
-export interface CallPermits extends ReadPermits {
-  /** Returns undefined if an unfinished response of this size may grow now, or else a promise to wait for. */
-  untilRoom(bytes: number): Promise<void> | undefined;
-}
 
 /** The timer of grpc-js may fire this much before the deadline. */
 const timerSlackMs = 2;

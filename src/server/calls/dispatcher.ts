@@ -8,7 +8,7 @@ import {
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import { assert } from '../../base/assert.js';
-import { RaftctlError } from '../../base/errors.js';
+import { overloaded, RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { clusterIdKey, permissionOf } from '../../base/permissions.js';
 import { QuietLog } from '../../base/quiet-log.js';
@@ -17,7 +17,7 @@ import { authorize, type Denial, denialOf } from '../callers/authorization.js';
 import type { Callers } from '../callers/callers.js';
 import { type Admission, rankOf } from './admission.js';
 import { Call, type CallObserver, type CallStream, type StatusOf } from './call.js';
-import { callerError, overloaded, stopping, toStatus } from './error-status.js';
+import { callerError, stopping, toStatus } from './error-status.js';
 import type { Effect, Handler, Handlers } from './handler.js';
 import { ReadTurns } from './read-turns.js';
 import { decodeRequest } from './request-checks.js';

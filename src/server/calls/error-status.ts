@@ -141,8 +141,5 @@ export function toStatus(error: RaftctlError, code = statusOfCode[error.code], t
   return { code, details, metadata };
 }
 
-/** The error for a call that is over a limit. */
-export const overloaded = (reason: string) => new RaftctlError('E_OVERLOADED', reason, { retryable: true });
-
 /** The error for a stream that is open at shutdown. */
 export const stopping = () => new RaftctlError('E_STOPPED', 'the node is stopping', { retryable: true });

@@ -1,23 +1,20 @@
 import type { Http2Session } from 'node:http2';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
+import { type MethodDefinition, Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { hostOf, networkOf } from '../../base/address.js';
 import type { Logger } from '../../base/logger.js';
 import { QuietLog } from '../../base/quiet-log.js';
-import type { Credentials } from '../../daemon/credentials.js';
-import type { DaemonOptions } from '../../daemon/daemon-options.js';
-import { memoryUsage, monotonicClock, openFilesMax } from '../../daemon/host.js';
-import type { CallMetrics } from '../../daemon/monitoring/call-metrics.js';
 import { LeaseService, WatchService } from '../../gen/etcdserverpb/etcd.js';
 import { ProposalServiceService } from '../../gen/raftctl/v1/proposal.js';
 import { TransportServiceService } from '../../gen/raftctl/v1/transport.js';
 import { type FlowWindow, transportServerOptions, windowLimits } from '../../transport/index.js';
-import { Admission, Callers, Dispatcher, type Rank } from '../index.js';
+import { memoryUsage, monotonicClock, openFilesMax } from '../host.js';
+import { Admission, Callers, type CallObserver, Dispatcher, type Rank, type TokenTable } from '../index.js';
 import { fitToFiles } from './connection-table.js';
 import { HttpConnections, type HttpHandler } from './http-connections.js';
 import { superviseSessions } from './http2-sessions.js';
 import { http2ServersOf, superviseStreams } from './http2-streams.js';
-import { defaultListenerLimits, Listener } from './listener.js';
+import { defaultListenerLimits, Listener, type ListenerSecurity } from './listener.js';
 import { PartialMessages } from './partial-messages.js';
 import { nameOf, ReadPacer } from './read-pacer.js';
 import { ReceiveWindows, strangerStreamsMax } from './receive-window.js';
@@ -42,6 +39,23 @@ interface Membership {
   readonly clusterId: () => string;
 }
 
+/** The node's present certificates and tokens, which it may reload. */
+interface Credentials {
+  readonly tls: (ListenerSecurity['tls'] & { readonly identity: { readonly clusterId: string } }) | undefined;
+  readonly tokens: TokenTable | undefined;
+}
+
+interface AccessOptions {
+  readonly etcdRole?: 'viewer' | 'operator' | 'admin' | undefined;
+  readonly allowTls12?: boolean | undefined;
+}
+
+/** Counts calls, and refused connections by their error code. */
+interface CallMetrics {
+  observerOf(method: MethodDefinition<unknown, unknown>): CallObserver;
+  refused(code: string): void;
+}
+
 /** The one gRPC server of a node, for peers and clients, with the listener and the limits in front of it. */
 export class GrpcServer {
   readonly listener: Listener;
@@ -64,7 +78,7 @@ export class GrpcServer {
     logger: Logger,
     metrics: CallMetrics | undefined,
     { isMember, clusterId }: Membership,
-    { etcdRole, allowTls12 }: Pick<DaemonOptions, 'etcdRole' | 'allowTls12'>,
+    { etcdRole, allowTls12 }: AccessOptions,
   ) {
     for (const server of this.#http2Servers) {
       superviseSessions(server);

@@ -12,7 +12,7 @@ import { assert } from '../../base/assert.js';
 import { identityIn } from '../../base/certificate-identity.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { asTrustAnchors, certificatesIn, isCertifiedBy } from '../../credentials/index.js';
-import { monotonicClock } from '../../daemon/host.js';
+import { monotonicClock } from '../host.js';
 import { type ConnectionLimits, ConnectionTable } from './connection-table.js';
 import { nameOf } from './read-pacer.js';
 

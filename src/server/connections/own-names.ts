@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseAddress } from '../../base/address.js';
 import { RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
-import { monotonicClock } from '../../daemon/host.js';
+import { monotonicClock } from '../host.js';
 
 /** Twice the time for which the DNS of Kubernetes caches an answer. */
 const waitMsMax = 60_000;

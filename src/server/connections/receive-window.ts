@@ -1,6 +1,6 @@
 import type { Http2Server, ServerHttp2Session } from 'node:http2';
-import { monotonicClock } from '../../daemon/host.js';
 import { FlowWindow, type WindowLimits, windowSampleMs } from '../../transport/index.js';
+import { monotonicClock } from '../host.js';
 import { nameOf } from './read-pacer.js';
 
 /** Open calls on a new connection. HTTP/2 refuses further ones before they cost anything. */

@@ -2,10 +2,10 @@ import type { LeaderHint } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { ResponseHeader } from '../../gen/etcdserverpb/etcd.js';
 import type { LeaseCheck, LeaseTime } from '../../gen/raftctl/v1/lease.js';
+import { readRevisions } from '../../kv/machine/index.js';
 import type { KvStore } from '../../kv/store.js';
 import type { NodeConfig } from '../../node/options.js';
 import type { RaftNode } from '../../node/raft-node.js';
-import { readRevisions } from '../../state-machine/index.js';
 import type { AuditTrail } from '../callers/audit-trail.js';
 
 /** A connection to the lease clock of one leader. It never retries. */

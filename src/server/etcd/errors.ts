@@ -1,8 +1,8 @@
 import { status } from '@grpc/grpc-js';
 import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
+import { KvError } from '../../kv/machine/index.js';
 import { isAbsentError } from '../../node/health/absence.js';
-import { KvError } from '../../state-machine/index.js';
 import type { Caller } from '../callers/callers.js';
 import { type Status, toStatus } from '../calls/error-status.js';
 

@@ -15,6 +15,7 @@ import { limitHistory } from '../../kv/sweeper.js';
 import { WatchHub } from '../../kv/watches/watch-hub.js';
 import { electionTimeoutMs } from '../../node/options.js';
 import type { Dispatcher } from '../calls/dispatcher.js';
+import { callerError } from '../calls/error-status.js';
 import type { Handler, Handlers } from '../calls/handler.js';
 import { authService, clusterService, maintenanceService } from './admin-services.js';
 import { Availability, type Need } from './availability.js';
@@ -59,7 +60,7 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): E
   add(MaintenanceService, maintenanceService(context));
   add(kvDefinition, kvService(context));
 
-  const watches = new WatchHub(context.node, context.logger);
+  const watches = new WatchHub(context.node, (thrown) => callerError(thrown, context.logger));
   const leases = new LeaseClock(context.node, context.logger, electionTimeoutMs(context.config));
   const router = new LeaseRouter(context, leases);
   add(watchDefinition, watchService(context, watches));

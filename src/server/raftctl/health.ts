@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { hostOf } from '../../base/address.js';
-import { RaftctlError } from '../../base/errors.js';
+import { overloaded, RaftctlError } from '../../base/errors.js';
 import { FairShare } from '../../base/fair-share.js';
 import {
   type HealthCheckResponse,
@@ -9,7 +9,7 @@ import {
 } from '../../gen/grpc/health/v1/health.js';
 import type { NodeApi } from '../../node/api.js';
 import type { Call } from '../calls/call.js';
-import { overloaded, stopping } from '../calls/error-status.js';
+import { stopping } from '../calls/error-status.js';
 import { type Handlers, unary, watch } from '../calls/handler.js';
 
 /** Changes within this time are reported once. */

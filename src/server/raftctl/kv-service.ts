@@ -22,9 +22,9 @@ import {
   type RegisterServiceService,
   RegisterValue,
 } from '../../gen/raftctl/v1/register.js';
+import { KvError } from '../../kv/machine/index.js';
 import { KvStore } from '../../kv/store.js';
 import type { NodeApi } from '../../node/api.js';
-import { KvError } from '../../state-machine/index.js';
 import { decode, encode, type MessageCodec, type MessageInput } from '../../wire/index.js';
 import type { Call } from '../calls/call.js';
 import { type Handlers, unary } from '../calls/handler.js';

@@ -1,4 +1,4 @@
-import { RaftctlError } from '../../base/errors.js';
+import { overloaded, RaftctlError } from '../../base/errors.js';
 import {
   type ChangeMembersRequest,
   type ChangeMembersResponse,
@@ -12,7 +12,6 @@ import type { NodeApi } from '../../node/api.js';
 import { type AuditTrail, authorOf } from '../callers/audit-trail.js';
 import { auditedChange, describeChange, describeUpdate } from '../callers/member-audit.js';
 import type { Call } from '../calls/call.js';
-import { overloaded } from '../calls/error-status.js';
 import { type Handlers, read, stream, unary, watch } from '../calls/handler.js';
 import {
   badField,

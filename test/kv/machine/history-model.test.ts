@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { KeyValue, ResponseOp } from '../../../src/gen/etcdserverpb/etcd.js';
+import { readEvents } from '../../../src/kv/machine/index.js';
 import { leaseKeys } from '../../../src/kv/machine/records.js';
-import { readEvents } from '../../../src/state-machine/index.js';
 import { bytes, put, Replica, range, remove, text } from './kv-requests.js';
 
 type Pair = Omit<KeyValue, 'key' | 'value'> & { key: string; value: string };

@@ -6,9 +6,9 @@ import {
   KvQuery,
   KvResult,
 } from '../../../src/gen/raftctl/v1/kv.js';
+import { KvMachine } from '../../../src/kv/machine/index.js';
 import type { StateRecord } from '../../../src/node/ports.js';
 import { KeyspacePrefix, prefixed } from '../../../src/node/state/keyspace.js';
-import { KvMachine } from '../../../src/state-machine/index.js';
 import { MemoryKeyspace } from '../../state-machine/memory-keyspace.js';
 
 /** One replica of the kv machine, called through its encoded commands. */

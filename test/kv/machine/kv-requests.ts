@@ -14,7 +14,7 @@ import {
   KvError,
   readRevisions,
   type Sliced,
-} from '../../../src/state-machine/index.js';
+} from '../../../src/kv/machine/index.js';
 import { Kv } from './kv-client.js';
 
 /** Each character is one byte, so texts sort like keys. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { KvCommand } from '../../../src/gen/raftctl/v1/kv.js';
-import { isRetainDue, readRevisions } from '../../../src/state-machine/index.js';
+import { isRetainDue, readRevisions } from '../../../src/kv/machine/index.js';
 import { Kv } from './kv-client.js';
 
 /** Does what a leader does each minute, with an hour of history. Returns whether it took a log entry. */

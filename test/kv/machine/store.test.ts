@@ -9,7 +9,6 @@ import {
   Compare_CompareTarget as Target,
 } from '../../../src/gen/etcdserverpb/etcd.js';
 import { KvCommand } from '../../../src/gen/raftctl/v1/kv.js';
-import { writeLease } from '../../../src/kv/machine/records.js';
 import {
   answerRange,
   answerReadOnlyTxn,
@@ -17,7 +16,8 @@ import {
   readLease,
   readLeases,
   skipKvRevisions,
-} from '../../../src/state-machine/index.js';
+} from '../../../src/kv/machine/index.js';
+import { writeLease } from '../../../src/kv/machine/records.js';
 import { bytes, everything, finish, nested, put, Replica, range, remove, text, txnCommand } from './kv-requests.js';
 
 let kv: Replica;

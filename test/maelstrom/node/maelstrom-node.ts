@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import type { Logger } from '../../../src/base/logger.js';
 import { programVersion } from '../../../src/daemon/daemon-options.js';
-import { IntervalTicker } from '../../../src/daemon/host.js';
+import { IntervalTicker } from '../../../src/daemon/interval-ticker.js';
 import type { BootstrapSpec } from '../../../src/gen/raftctl/v1/cluster.js';
+import { KvMachine } from '../../../src/kv/machine/index.js';
 import { defaultNodeConfig, type LogStore, RaftNode } from '../../../src/node/index.js';
 import { noMetrics } from '../../../src/node/options.js';
-import { KvMachine } from '../../../src/state-machine/index.js';
 import { openStore } from '../../../src/storage/index.js';
 import { MaelstromTransport, type MaelstromTransportOptions } from './maelstrom-transport.js';
 

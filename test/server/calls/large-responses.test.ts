@@ -1,9 +1,9 @@
 import { EventEmitter } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import type { Sliced } from '../../../src/kv/machine/index.js';
 import { SlicedReads } from '../../../src/kv/sliced-reads.js';
 import { LargeResponses } from '../../../src/server/calls/large-responses.js';
-import type { Sliced } from '../../../src/state-machine/index.js';
 
 const MIB = 1024 * 1024;
 

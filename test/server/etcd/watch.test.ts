@@ -15,13 +15,14 @@ import {
 } from '../../../src/gen/etcdserverpb/etcd.js';
 import { KvCommand } from '../../../src/gen/raftctl/v1/kv.js';
 import { inRange } from '../../../src/kv/machine/history.js';
+import { readEvents } from '../../../src/kv/machine/index.js';
 import { defaultWatchLimits, WatchHub } from '../../../src/kv/watches/watch-hub.js';
 import { WatchIndex } from '../../../src/kv/watches/watch-index.js';
 import type { Caller } from '../../../src/server/callers/callers.js';
 import { Call, type CallStream } from '../../../src/server/calls/call.js';
+import { callerError } from '../../../src/server/calls/error-status.js';
 import { toEtcdStatus } from '../../../src/server/etcd/errors.js';
 import { watchService } from '../../../src/server/etcd/watch-service.js';
-import { readEvents } from '../../../src/state-machine/index.js';
 import { afterThisTest } from '../../clean-up.js';
 import { bytes, put, Replica, remove, text, txnCommand } from '../../kv/machine/kv-requests.js';
 
@@ -37,7 +38,11 @@ class Store {
       return () => {};
     };
     const node = { machineView: () => this.replica.keyspace, onApplied };
-    this.hub = new WatchHub(node, silentLogger, { ...defaultWatchLimits, sliceMs: Infinity, ...limits });
+    this.hub = new WatchHub(node, (thrown) => callerError(thrown, silentLogger), {
+      ...defaultWatchLimits,
+      sliceMs: Infinity,
+      ...limits,
+    });
   }
 
   apply(op: KvCommand['op']): void {

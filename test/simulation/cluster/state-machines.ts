@@ -1,7 +1,8 @@
 import { KvAnswer, KvCommand, type KvPair, KvQuery, KvResult } from '../../../src/gen/raftctl/v1/kv.js';
 import { RegisterCommand, RegisterResult, RegisterValue } from '../../../src/gen/raftctl/v1/register.js';
+import { KvMachine } from '../../../src/kv/machine/index.js';
 import type { AppliedCommand, StateMachine, StateTxn, StateView } from '../../../src/node/ports.js';
-import { KvMachine, RegisterMachine } from '../../../src/state-machine/index.js';
+import { RegisterMachine } from '../../../src/state-machine/index.js';
 import type { Answer, Call } from '../../linearizability/history.js';
 import { hold } from '../ledger.js';
 

@@ -1,5 +1,5 @@
+import { shellWord } from '../../../base/shell-word.js';
 import type { StepPlan } from '../../../planning/members/single-steps/plan.js';
-import { shellWord } from '../../terminal/shell.js';
 import { escapeControl, type Style } from '../../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../../terminal/table.js';
 import { changeName, checkLines, memberColumns, safetyTable } from '../plan-text.js';

@@ -1,13 +1,12 @@
-import { RaftctlError } from '../../base/errors.js';
-import { mayBeOutdated } from '../../base/lost-quorum.js';
-import { standInForName } from '../../base/wide-ids.js';
-import { counted } from '../../base/words.js';
-import type { ClusterView } from '../../client/index.js';
-import { nameOf } from '../../diagnosis/cluster-data.js';
-import { writeSituationOf } from '../../diagnosis/configuration.js';
-import { type VoterSets, voterSets } from '../../planning/members/tolerance.js';
-import { type Situation, without } from '../../planning/members/what-if.js';
-import type { Phase, SavedPlan } from './saved-plan.js';
+import { RaftctlError } from '../base/errors.js';
+import { mayBeOutdated } from '../base/lost-quorum.js';
+import { standInForName } from '../base/wide-ids.js';
+import { counted } from '../base/words.js';
+import type { ClusterView } from '../client/index.js';
+import { type VoterSets, voterSets } from '../planning/members/tolerance.js';
+import { type Situation, without } from '../planning/members/what-if.js';
+import { nameOf } from './cluster-data.js';
+import { writeSituationOf } from './configuration.js';
 
 /** The failures that `what-if` assumes. Everything else stays as it is now. */
 export interface Assumption {
@@ -121,4 +120,18 @@ export function* describeAssumption(view: ClusterView, assumption: Assumption): 
   const unchecked = uncheckedVoters(view);
   if (unchecked.length > 0) yield `${unchecked.join(', ')} caught up (not checked: the leader does not answer)`;
   if (during) yield 'during the planned change, with its new members caught up';
+}
+
+/** The rest of a saved membership change, for `what-if --during`. */
+export interface SavedPlan {
+  /** The first one has the present voters. */
+  readonly phases: readonly Phase[];
+  /** The members to which the plan gives a zone. */
+  readonly members: readonly { readonly id: number; readonly zone: string }[];
+}
+
+/** A part of a change during which the same voters decide. */
+export interface Phase {
+  readonly name: string;
+  readonly sets: VoterSets;
 }

@@ -2,9 +2,7 @@ import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Interfaces } from '@oclif/core';
 import { Config } from '@oclif/core/config';
-import { quotedWord, shellWord } from '../../base/shell-word.js';
-
-export { quotedWord, shellWord };
+import { shellWord } from '../../base/shell-word.js';
 
 /** The generated script that each shell loads. */
 const scripts = {

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { sendBufferBytes } from '../../src/daemon/host.js';
+import { sendBufferBytes } from '../../src/server/host.js';
 
-const host = new URL('../../dist/src/daemon/host.js', import.meta.url);
+const host = new URL('../../dist/src/server/host.js', import.meta.url);
 
 test.runIf(process.platform === 'linux')(
   'a process knows its limit of open files, and its memory at that limit',

@@ -1,4 +1,4 @@
-import { formatDuration } from '../../base/words.js';
+import { formatDuration } from './words.js';
 
 /** `0.4ms`, `3.1ms`, `41ms`. */
 export function formatLatency(ms: number): string {
