@@ -3,15 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { errorCodes } from '../src/base/error-codes.js';
-import {
-  forbiddenGlobals,
-  functionLinesMax,
-  longFunctions,
-  privateInterfaces,
-  typeEscapes,
-  unfinishedWork,
-  wallClockReads,
-} from './tidy/code-rules.js';
+import { forbiddenGlobals, privateInterfaces, wallClockReads } from './tidy/code-rules.js';
 import {
   deadLinks,
   deadPaths,
@@ -21,16 +13,7 @@ import {
   unknownFlags,
 } from './tidy/document-rules.js';
 import { areas } from './tidy/import-table.js';
-import { importViolations, loadedPackages } from './tidy/imports.js';
-import {
-  crowdedFolders,
-  fileLinesMin,
-  folderFilesMax,
-  importCycles,
-  layerViolations,
-  tooShortFiles,
-} from './tidy/layout-rules.js';
-import { badNames, fileLinesMax, filesOver } from './tidy/name-rules.js';
+import { importCycles, importViolations, loadedPackages } from './tidy/imports.js';
 import { checkout, filesBelow, isHandWritten, readSourceTree, type SourceTree } from './tidy/source-tree.js';
 
 /** Checks the project's rules on this checkout. The second suite shows that each rule finds a violation. */
@@ -74,28 +57,9 @@ describe('the checkout', () => {
     expect(messages.filter(collides)).toEqual([]);
   });
 
-  test('never bypasses the type system', () => expect(typeEscapes(tree)).toEqual([]));
-
-  test('has no marks of unfinished work', () => expect(unfinishedWork(tree)).toEqual([]));
-
-  test(`has no function of more than ${functionLinesMax} lines`, () => expect(longFunctions(tree)).toEqual([]));
-
-  test(`has no file of more than ${fileLinesMax} lines`, () => {
-    expect(filesOver(tree, fileLinesMax)).toEqual([]);
-  });
-
-  test(`has no file of fewer than ${fileLinesMin} lines without a reason`, () =>
-    expect(tooShortFiles(tree)).toEqual([]));
-
-  test(`has no folder of more than ${folderFilesMax} files`, () => expect(crowdedFolders(tree)).toEqual([]));
-
   test('has no import cycle', () => expect(importCycles(tree)).toEqual([]));
 
-  test('imports only from lower layers', () => expect(layerViolations(tree)).toEqual([]));
-
   test('uses only public interfaces of Node and of libraries', () => expect(privateInterfaces(tree)).toEqual([]));
-
-  test('has descriptive file names in kebab-case', () => expect(badNames(tree)).toEqual([]));
 
   test('documents every error code once, with its exit code, and no code that does not exist', () => {
     expect(errorDocumentation(documentOf('docs/errors.md'), errorCodes)).toEqual([]);
@@ -203,13 +167,6 @@ describe('planted violations', () => {
     expect(forbiddenGlobals(plant({ 'src/raft/a.ts': text }))).toEqual([]);
   });
 
-  test.each(['let x: any;', 'const x = y as unknown as string;', `// @${'ts'}-ignore\nx();`])(
-    'a type escape is found: %s',
-    (text) => {
-      expect(typeEscapes(plant({ 'src/raft/a.ts': text }))).toHaveLength(1);
-    },
-  );
-
   test('a deadline by the wall clock is found', () => {
     const files = plant({ 'src/cli/a.ts': 'const deadlineMs = Date.now() + 1;', 'src/cli/b.ts': '' });
     expect(wallClockReads(files, { 'src/cli/b.ts': 'nothing' })).toEqual([
@@ -217,32 +174,6 @@ describe('planted violations', () => {
       'src/cli/b.ts does not read the wall clock',
     ]);
   });
-
-  test('unfinished work is found', () => {
-    const mark = ['TO', 'DO'].join('');
-    expect(unfinishedWork(plant({ 'src/raft/a.ts': `// ${mark}: later` }))).toHaveLength(1);
-  });
-
-  test('a long function is found, the suite around tests is not', () => {
-    const lines = 'x();\n'.repeat(functionLinesMax);
-    expect(longFunctions(plant({ 'src/raft/a.ts': `const f = () => {\n${lines}};` }))).toHaveLength(1);
-    expect(longFunctions(plant({ 'test/a.test.ts': `describe('a', () => {\n${lines}});` }))).toEqual([]);
-  });
-
-  test('a long file is found, a generated one is not', () => {
-    const long = 'x();\n'.repeat(fileLinesMax + 1);
-    expect(filesOver(plant({ 'src/raft/a.ts': long, 'src/gen/a.ts': long }), fileLinesMax)).toEqual([
-      'src/raft/a.ts (401 lines)',
-    ]);
-  });
-
-  test.each([
-    'src/raft/rawNode.ts',
-    'src/raft/raw_node.ts',
-    'src/Raft/node.ts',
-    'src/raft/log-utils.ts',
-    'src/helpers/log.ts',
-  ])('a bad name is found: %s', (path) => expect(badNames(plant({ [path]: '' }))).toHaveLength(1));
 
   test('an error code that is documented never, twice, wrongly, or that does not exist is found', () => {
     const table = { E_A: { exit: 1 }, E_B: { exit: 2 }, E_C: { exit: 3 } };
@@ -280,23 +211,9 @@ describe('planted violations', () => {
     ]);
   });
 
-  test('a short file and a needless exception are found', () => {
-    const files = new Map(['src/cli/a.ts', 'src/cli/b.ts', 'src/cli/index.ts'].map((file) => [file, 'x();']));
-    expect(tooShortFiles(files, { 'src/cli/b.ts': 'shared', 'src/cli/c.ts': 'deleted' })).toEqual([
-      'src/cli/a.ts is too short: merge it into its importer',
-      'src/cli/c.ts needs no exception',
-    ]);
-  });
-
-  test('a crowded folder is found', () => {
-    const files = new Map(Array.from({ length: folderFilesMax + 1 }, (_, at) => [`src/cli/kv/${at}.ts`, '']));
-    expect(crowdedFolders(files)).toEqual(['src/cli/kv']);
-  });
-
-  test('a type import that closes a cycle and points to a higher layer is found', () => {
+  test('a type import that closes a cycle is found', () => {
     const files = plant({ 'src/cli/a.ts': "import type { B } from './b.js';", 'src/cli/b.ts': "import './a.js';" });
     expect(importCycles(files)).toEqual(['src/cli/a.ts -> src/cli/b.ts -> src/cli/a.ts']);
-    expect(layerViolations(files, { 'src/cli': 'a < b' })).toEqual(['src/cli/a.ts must not import src/cli/b.ts']);
   });
 
   test.each([

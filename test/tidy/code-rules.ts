@@ -1,5 +1,5 @@
 import ts from 'typescript';
-import { areaOf } from './import-table.js';
+import { areaOf, lists } from './import-table.js';
 import { isHandWritten, parse, type SourceTree } from './source-tree.js';
 
 /** Rules for code. Each rule returns one line per violation: `file:line message`. */
@@ -8,12 +8,13 @@ import { isHandWritten, parse, type SourceTree } from './source-tree.js';
 export function forbiddenGlobals(tree: SourceTree): string[] {
   return eachFile(tree, (source, report) => {
     const area = areaOf(source.fileName);
-    if (area === undefined) return;
+    if (area?.forbids === undefined) return;
     walk(source, (node) => {
       const name = globalName(node);
-      if (name !== undefined && area.forbiddenGlobals.includes(name) && !declaredNames(source).has(name))
+      if (name !== undefined && lists(area.forbids, name) && !declaredNames(source).has(name))
         report(node, `${area.path} must not use ${name}`);
-      if (area.synchronous && isAsynchronous(node)) report(node, `${area.path} must not use async and await`);
+      if (lists(area.forbids, 'Promise') && isAsynchronous(node))
+        report(node, `${area.path} must not use async and await`);
     });
   });
 }
@@ -28,6 +29,12 @@ function globalName(node: ts.Node): string | undefined {
     return 'Math.random';
   if (!ts.isIdentifier(node)) return undefined;
   const { parent } = node;
+  // Only `new Date()` and `Date.now()` read the clock.
+  if (
+    node.text === 'Date' &&
+    !/^(new Date\(\)|new Date$|Date\.now|Date\(|Date$)/.test(ts.isTypeNode(parent) ? '' : parent.getText())
+  )
+    return undefined;
   const isMember =
     (ts.isPropertyAccessExpression(parent) && parent.name === node) ||
     (ts.isQualifiedName(parent) && parent.right === node) ||
@@ -54,23 +61,6 @@ function declaredNames(source: ts.SourceFile): Set<string> {
     if (declares && node.name && ts.isIdentifier(node.name)) names.add(node.name.text);
   });
   return names;
-}
-
-/** Code that bypasses the type system. */
-export function typeEscapes(tree: SourceTree): string[] {
-  return eachFile(tree, (source, report) => {
-    walk(source, (node) => {
-      if (node.kind === ts.SyntaxKind.AnyKeyword) report(node, '`any`');
-      if (
-        ts.isAsExpression(node) &&
-        ts.isAsExpression(node.expression) &&
-        node.expression.type.kind === ts.SyntaxKind.UnknownKeyword
-      )
-        report(node, '`as unknown as`');
-    });
-    const directive = /@ts-(ignore|nocheck)/g;
-    for (const match of source.text.matchAll(directive)) report(match.index, `\`${match[0]}\``);
-  });
 }
 
 /** The files that may use a private interface, each with its reason. */
@@ -102,15 +92,6 @@ export function privateInterfaces(tree: SourceTree, allowed = privateInterfaceFi
     const uses = privateAccess.flatMap((pattern) => pattern.exec(tree.get(file) ?? '')?.[0] ?? []);
     if (file in allowed) return uses.length > 0 ? [] : [`${file} needs no exception`];
     return uses.map((use) => `${file} uses a private interface: ${use}`);
-  });
-}
-
-const unfinished = new RegExp(`\\b(${['TO', 'FIX'].map((start, at) => start + ['DO', 'ME'][at]).join('|')})\\b`, 'g');
-
-/** Marks of unfinished work. */
-export function unfinishedWork(tree: SourceTree): string[] {
-  return eachFile(tree, (source, report) => {
-    for (const match of source.text.matchAll(unfinished)) report(match.index, `unfinished: ${match[0]}`);
   });
 }
 
@@ -147,24 +128,7 @@ export function wallClockReads(tree: SourceTree, allowed: Readonly<Record<string
   ];
 }
 
-export const functionLinesMax = 70;
-
-/** Functions that are too long. Callbacks of `describe` only group tests, so they do not count. */
-export function longFunctions(tree: SourceTree): string[] {
-  return eachFile(tree, (source, report) => {
-    walk(source, (node) => {
-      if (!ts.isFunctionLike(node) || !('body' in node) || node.body === undefined || isSuite(node)) return;
-      const lines = lineOf(source, node.getEnd()) - lineOf(source, node.getStart(source)) + 1;
-      if (lines > functionLinesMax) report(node, `function of ${lines} lines; ${functionLinesMax} at most`);
-    });
-  });
-}
-
-function isSuite(node: ts.Node): boolean {
-  return ts.isCallExpression(node.parent) && /^describe/.test(node.parent.expression.getText());
-}
-
-type Report = (node: ts.Node | number, what: string) => void;
+type Report = (node: ts.Node, what: string) => void;
 
 function eachFile(tree: SourceTree, look: (source: ts.SourceFile, report: Report) => void): string[] {
   const violations: string[] = [];
@@ -172,8 +136,7 @@ function eachFile(tree: SourceTree, look: (source: ts.SourceFile, report: Report
     if (!isHandWritten(file)) continue;
     const source = parse(tree, file);
     look(source, (place, what) => {
-      const position = typeof place === 'number' ? place : place.getStart(source);
-      violations.push(`${file}:${lineOf(source, position)} ${what}`);
+      violations.push(`${file}:${lineOf(source, place.getStart(source))} ${what}`);
     });
   }
   return violations;

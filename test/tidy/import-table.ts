@@ -1,362 +1,119 @@
 /** The import table: which area may import what. The tidy test checks every import against it. */
 
-/** How an area may import another. `types`: only by `import type`. `dynamic`: only by `await import()`. */
-export type ImportForm = 'any' | 'types' | 'dynamic';
-
-/** A part of the source tree, and what it may use. */
+/** A part of the source tree, and what it may use. An area may always import itself. */
 export interface Area {
   /** A folder or a file, relative to the checkout. */
   readonly path: string;
-  /** Other areas by their path. An area may always import itself. */
-  readonly areas: Readonly<Record<string, ImportForm>> | 'all';
-  /** Packages of package.json and built-in modules; `node:*` stands for all built-in ones, `*` for everything. */
-  readonly packages: readonly string[];
-  /** Globals that the area must not use. It gets clocks, timers and randomness as parameters. */
-  readonly forbiddenGlobals: readonly string[];
-  /** Whether the area must not use `async` and `await`. */
-  readonly synchronous?: true;
+  /** Folders of `src`, separated by spaces; `*` stands for everything. */
+  readonly imports: string;
+  /** Folders that it may name only in `import type`. */
+  readonly types?: string;
+  /** Folders that it may load only with `await import()`, so that other commands start without them. */
+  readonly onDemand?: string;
+  /** Packages and built-in modules; `node:*` stands for all built-in ones, and `*` for everything. */
+  readonly packages?: string;
+  /** Globals that it must not use. It gets clocks, timers and randomness as parameters. `Promise` includes `async`. */
+  readonly forbids?: string;
 }
 
-const any = 'any';
-const types = 'types';
+const outside = 'process console fetch globalThis';
+const clockAndChance = 'Date performance Math.random crypto setTimeout setInterval';
+const deterministic = `${outside} ${clockAndChance} setImmediate queueMicrotask`;
+const pure = `${deterministic} Promise`;
 
-const timers = ['setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask'];
-const outside = ['process', 'console', 'fetch', 'globalThis'];
-const timeAndChance = ['Date', 'performance', 'Math.random', 'crypto', ...timers];
+const protobuf = '@bufbuild/protobuf';
+const grpc = `@grpc/grpc-js ${protobuf} node:*`;
+const ofMachines = { types: 'node', packages: `${protobuf} node:buffer node:zlib`, forbids: pure };
+const ofCommands = 'base cli client clusters diagnosis input planning/recovery';
 
+/** From the bottom up: no area imports one that stands after it, except for types. */
 export const areas: readonly Area[] = [
-  { path: 'src/base', areas: {}, packages: [], forbiddenGlobals: [...timeAndChance, ...outside] },
-  {
-    path: 'src/gen',
-    areas: {},
-    packages: ['@bufbuild/protobuf', '@grpc/grpc-js'],
-    forbiddenGlobals: [],
-  },
-  {
-    path: 'src/raft',
-    areas: { 'src/base': any, 'src/gen': any },
-    packages: ['@bufbuild/protobuf'],
-    forbiddenGlobals: [...timeAndChance, ...outside, 'Buffer', 'Promise'],
-    synchronous: true,
-  },
-  {
-    path: 'src/planning/members',
-    areas: { 'src/base': any, 'src/gen': any, 'src/raft': types },
-    packages: [],
-    forbiddenGlobals: [...timeAndChance, ...outside, 'Buffer', 'Promise'],
-    synchronous: true,
-  },
-  {
-    path: 'src/node',
-    areas: { 'src/base': any, 'src/gen': any, 'src/raft': any, 'src/planning/members': any, 'src/wire': any },
-    // Built-in modules only for checksums.
-    packages: ['@bufbuild/protobuf', 'node:crypto', 'node:zlib'],
-    forbiddenGlobals: ['Date', 'performance', 'Math.random', 'crypto', 'setTimeout', 'setInterval', ...outside],
-  },
-  {
-    path: 'src/planning/recovery',
-    areas: { 'src/base': any, 'src/gen': any, 'src/raft': any },
-    // Only for checksums.
-    packages: ['node:crypto'],
-    // It parses the dates that it is given.
-    forbiddenGlobals: ['Date.now', 'performance', 'Math.random', 'crypto', ...timers, ...outside, 'Buffer', 'Promise'],
-    synchronous: true,
-  },
-  // Makes certificates and tokens. The commands write them to files.
+  { path: 'src/base', imports: '', forbids: deterministic },
+  { path: 'src/gen', imports: '', packages: grpc },
+  { path: 'src/wire', imports: 'gen', packages: `${protobuf} node:buffer node:zlib`, forbids: pure },
+  { path: 'src/input', imports: 'base', packages: 'node:*' },
   {
     path: 'src/credentials',
-    areas: { 'src/base': any },
-    packages: ['node:crypto', 'node:net'],
-    forbiddenGlobals: ['performance', 'Math.random', ...timers, ...outside, 'Promise'],
-    synchronous: true,
+    imports: 'base',
+    packages: 'node:crypto node:net',
+    // It takes dates as parameters, and makes keys.
+    forbids: pure.replace(/Date|crypto/g, ''),
   },
-  { path: 'src/input', areas: { 'src/base': any }, packages: ['node:*'], forbiddenGlobals: ['console'] },
+  { path: 'src/raft', imports: 'base gen', packages: protobuf, forbids: `${pure} Buffer` },
+  { path: 'src/planning/members', imports: 'base gen', types: 'raft', forbids: `${pure} Buffer` },
+  { path: 'src/planning/recovery', imports: 'base gen raft', packages: 'node:crypto', forbids: `${pure} Buffer` },
   {
-    path: 'src/wire',
-    areas: { 'src/gen': any },
-    packages: ['@bufbuild/protobuf', 'node:buffer', 'node:zlib'],
-    forbiddenGlobals: [...timeAndChance, ...outside, 'Promise'],
-    synchronous: true,
+    path: 'src/node',
+    imports: 'base gen planning/members raft wire',
+    packages: `${protobuf} node:crypto node:zlib`,
+    forbids: `${outside} ${clockAndChance}`,
   },
+  { path: 'src/storage', imports: 'base gen input raft wire', types: 'node', packages: `lmdb ${protobuf} node:*` },
+  { path: 'src/transport', imports: 'base gen wire', types: 'node', packages: grpc },
+  { path: 'src/state-machine', imports: 'base gen wire', ...ofMachines },
+  { path: 'src/kv/machine', imports: 'base gen state-machine wire', ...ofMachines },
+  { path: 'src/kv', imports: 'base gen kv/machine node wire', packages: `${protobuf} node:*` },
   {
-    path: 'src/storage',
-    areas: { 'src/base': any, 'src/gen': any, 'src/input': any, 'src/raft': any, 'src/node': types, 'src/wire': any },
-    packages: ['lmdb', '@bufbuild/protobuf', 'node:*'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'src/library/file-storage',
-    areas: { 'src/base': any, 'src/raft': any, 'src/storage': any },
-    packages: ['@bufbuild/protobuf', 'node:*'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'src/library/storage-tests',
-    areas: { 'src/raft': any },
-    packages: ['node:*'],
-    forbiddenGlobals: [...timeAndChance, ...outside],
-  },
-  {
-    path: 'src/transport',
-    areas: { 'src/base': any, 'src/gen': any, 'src/node': types, 'src/wire': any },
-    packages: ['@grpc/grpc-js', '@bufbuild/protobuf', 'node:*'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'src/state-machine',
-    areas: { 'src/kv/machine': any, 'src/base': any, 'src/gen': any, 'src/node': types, 'src/wire': any },
-    // Built-in modules only to check UTF-8, and for checksums.
-    packages: ['@bufbuild/protobuf', 'node:buffer', 'node:zlib'],
-    forbiddenGlobals: [...timeAndChance, ...outside, 'Promise'],
-    synchronous: true,
+    path: 'src/server',
+    imports: 'base credentials gen kv kv/machine node planning/members state-machine transport wire',
+    packages: `${grpc} @grpc/reflection @grpc/proto-loader protobufjs`,
   },
   {
     path: 'src/offline/upgrade',
-    areas: {
-      'src/kv/machine': any,
-      'src/base': any,
-      'src/gen': any,
-      'src/node': any,
-      'src/state-machine': any,
-      'src/storage': any,
-      'src/wire': any,
-    },
-    packages: ['node:*'],
-    forbiddenGlobals: [...timeAndChance, ...outside],
+    imports: 'base gen kv/machine node state-machine storage wire',
+    packages: 'node:*',
+    forbids: deterministic,
   },
   {
     path: 'src/daemon',
-    areas: {
-      'src/offline/upgrade': any,
-      'src/input': any,
-      'src/base': any,
-      'src/gen': any,
-      'src/raft': any,
-      'src/planning/members': any,
-      'src/planning/recovery': any,
-      'src/node': any,
-      'src/storage': any,
-      'src/transport': any,
-      'src/state-machine': any,
-      'src/credentials': any,
-      'src/server': any,
-      'src/kv': any,
-      'src/kv/machine': any,
-    },
-    packages: ['@grpc/grpc-js', 'pino', '@prometheus-io/client', 'yaml', 'node:*'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'src/library/node',
-    areas: { 'src/base': any, 'src/gen': any, 'src/node': types, 'src/state-machine': any, 'src/daemon': any },
-    packages: ['node:events', 'node:timers/promises'],
-    forbiddenGlobals: outside,
-  },
-  {
-    path: 'src/client',
-    areas: { 'src/base': any, 'src/gen': any, 'src/credentials': any },
-    packages: ['@grpc/grpc-js', '@bufbuild/protobuf', 'node:*'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'src/clusters/etcd',
-    areas: {
-      'src/cli': 'dynamic',
-      'src/clusters': any,
-      'src/base': any,
-      'src/gen': any,
-      'src/client': any,
-      'src/planning/members': any,
-    },
-    packages: ['@grpc/grpc-js', 'node:*'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'src/server',
-    areas: {
-      'src/base': any,
-      'src/credentials': any,
-      'src/daemon': any,
-      'src/gen': any,
-      'src/kv': any,
-      'src/kv/machine': any,
-      'src/node': any,
-      'src/planning/members': any,
-      'src/state-machine': any,
-      'src/transport': any,
-      'src/wire': any,
-    },
-    packages: ['@grpc/grpc-js', '@grpc/reflection', '@grpc/proto-loader', '@bufbuild/protobuf', 'protobufjs', 'node:*'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'src/kv',
-    areas: {
-      'src/base': any,
-      'src/gen': any,
-      'src/node': any,
-      'src/server': any,
-      'src/state-machine': any,
-      'src/kv/machine': any,
-      'src/wire': any,
-    },
-    packages: ['@grpc/grpc-js', '@bufbuild/protobuf', 'node:*'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'src/kv/machine',
-    areas: { 'src/base': any, 'src/gen': any, 'src/node': types, 'src/state-machine': any, 'src/wire': any },
-    packages: ['@bufbuild/protobuf', 'node:buffer', 'node:zlib'],
-    forbiddenGlobals: [...timeAndChance, ...outside, 'Promise'],
-    synchronous: true,
+    imports:
+      'base credentials gen input kv kv/machine node offline/upgrade raft server state-machine storage transport',
+    packages: `${grpc} pino @prometheus-io/client yaml`,
   },
   {
     path: 'src/offline',
-    areas: {
-      'src/kv/machine': any,
-      'src/base': any,
-      'src/daemon': any,
-      'src/gen': any,
-      'src/input': any,
-      'src/node': any,
-      'src/offline/upgrade': any,
-      'src/planning/members': any,
-      'src/planning/recovery': any,
-      'src/raft': any,
-      'src/state-machine': any,
-      'src/storage': any,
-    },
-    packages: ['node:*'],
-    forbiddenGlobals: ['console'],
+    imports:
+      'base daemon gen input kv/machine node offline/upgrade planning/members planning/recovery raft state-machine storage',
+    packages: 'node:*',
   },
+  { path: 'src/library/file-storage', imports: 'base raft storage', packages: `${protobuf} node:*` },
+  { path: 'src/library/storage-tests', imports: 'raft', packages: 'node:*', forbids: deterministic },
+  {
+    path: 'src/library/node',
+    imports: 'base daemon gen state-machine',
+    types: 'node',
+    packages: 'node:events node:timers/promises',
+    forbids: outside,
+  },
+  { path: 'src/client', imports: 'base credentials gen', packages: grpc },
+  { path: 'src/clusters', imports: 'base client gen planning/members', packages: grpc },
+  // `assess` reads the clock only if it is given no time.
   {
     path: 'src/diagnosis',
-    areas: {
-      'src/planning/recovery': any,
-      'src/base': any,
-      'src/cli': any,
-      'src/client': any,
-      'src/planning/members': any,
-    },
-    packages: ['node:*'],
-    forbiddenGlobals: ['console'],
+    imports: 'base client planning/members planning/recovery',
+    forbids: pure.replace('Date', ''),
   },
-  {
-    path: 'src/clusters',
-    areas: { 'src/base': any, 'src/client': any, 'src/planning/members': any },
-    packages: [],
-    forbiddenGlobals: ['console'],
-  },
-  { path: 'src/cli/load', areas: { 'src/base': any }, packages: [], forbiddenGlobals: ['console'] },
   {
     path: 'src/cli',
-    areas: {
-      'src/offline': types,
-      'src/daemon': types,
-      'src/diagnosis': any,
-      'src/clusters': any,
-      'src/clusters/etcd': any,
-      'src/input': any,
-      'src/base': any,
-      'src/client': any,
-      'src/cli/load': any,
-      'src/planning/members': any,
-      'src/planning/recovery': any,
-      'src/credentials': any,
-    },
-    packages: ['@oclif/core', 'chalk', 'cli-table3', 'modern-tar', 'yaml', 'node:*'],
-    forbiddenGlobals: ['console'],
+    imports: 'base client clusters credentials diagnosis input planning/members planning/recovery',
+    types: 'daemon offline',
+    packages: '@oclif/core chalk cli-table3 modern-tar yaml node:*',
   },
-  {
-    path: 'commands',
-    areas: { 'src/base': any, 'src/cli': any, 'src/client': any, 'src/diagnosis': any },
-    packages: ['@oclif/core'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'commands/node/start.ts',
-    areas: { 'src/base': any, 'src/cli': any, 'src/client': any, 'src/diagnosis': any, 'src/daemon': 'dynamic' },
-    packages: ['@oclif/core'],
-    forbiddenGlobals: ['console'],
-  },
-  // Commands that work on stopped nodes load LMDB only when they run.
-  {
-    path: 'commands/recover',
-    areas: {
-      'src/base': any,
-      'src/cli': any,
-      'src/client': any,
-      'src/diagnosis': any,
-      'src/planning/recovery': any,
-      'src/offline': 'dynamic',
-    },
-    packages: ['@oclif/core'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'commands/offline',
-    areas: { 'src/base': any, 'src/cli': any, 'src/client': any, 'src/diagnosis': any, 'src/offline': 'dynamic' },
-    packages: ['@oclif/core'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'commands/node/reset.ts',
-    areas: { 'src/base': any, 'src/cli': any, 'src/client': any, 'src/diagnosis': any, 'src/offline': 'dynamic' },
-    packages: ['@oclif/core'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'commands/playground.ts',
-    areas: { 'src/base': any, 'src/cli': any, 'src/offline': 'dynamic' },
-    packages: ['@oclif/core'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'commands/node/unfence.ts',
-    areas: { 'src/base': any, 'src/cli': any, 'src/offline': 'dynamic' },
-    packages: ['@oclif/core'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'commands/snapshot',
-    areas: { 'src/base': any, 'src/cli': any, 'src/client': any, 'src/diagnosis': any, 'src/offline': 'dynamic' },
-    packages: ['@oclif/core'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'commands/snapshot/restore',
-    areas: {
-      'src/base': any,
-      'src/cli': any,
-      'src/client': any,
-      'src/diagnosis': any,
-      'src/planning/recovery': any,
-      'src/offline': 'dynamic',
-    },
-    packages: ['@oclif/core'],
-    forbiddenGlobals: ['console'],
-  },
-  {
-    path: 'commands/check',
-    areas: {
-      'src/base': any,
-      'src/cli': any,
-      'src/client': any,
-      'src/diagnosis': any,
-      'src/cli/load': any,
-      'src/offline': 'dynamic',
-    },
-    packages: ['@oclif/core'],
-    forbiddenGlobals: ['console'],
-  },
-  { path: 'bin', areas: { 'src/cli': any }, packages: ['node:*'], forbiddenGlobals: ['console'] },
-  { path: 'bench', areas: 'all', packages: ['*'], forbiddenGlobals: ['console'] },
-  { path: 'test', areas: 'all', packages: ['*'], forbiddenGlobals: ['console'] },
+  { path: 'commands', imports: ofCommands, onDemand: 'offline', packages: '@oclif/core' },
+  { path: 'commands/node/start.ts', imports: ofCommands, onDemand: 'daemon', packages: '@oclif/core' },
+  { path: 'bin', imports: 'cli', packages: 'node:*' },
+  { path: 'bench', imports: '*', packages: '*' },
+  { path: 'test', imports: '*', packages: '*' },
   // Examples import the package by its name, as users do.
-  { path: 'docs/examples/client', areas: {}, packages: ['raftctl', 'etcd3', 'node:events'], forbiddenGlobals: [] },
-  { path: 'docs/examples', areas: {}, packages: ['raftctl'], forbiddenGlobals: [...timeAndChance, ...outside] },
-  { path: 'docs/examples/node', areas: {}, packages: ['raftctl', 'node:*'], forbiddenGlobals: [] },
+  { path: 'docs/examples', imports: '', packages: 'raftctl', forbids: deterministic },
+  { path: 'docs/examples/client', imports: '', packages: 'raftctl etcd3 node:events' },
+  { path: 'docs/examples/node', imports: '', packages: 'raftctl node:*' },
 ];
+
+/** Whether a list of the table has a word. */
+export function lists(list: string | undefined, word: string): boolean {
+  return list === '*' || (list ?? '').split(' ').includes(word);
+}
 
 /** The area with the longest path that contains the file. */
 export function areaOf(file: string): Area | undefined {

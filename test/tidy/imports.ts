@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import ts from 'typescript';
-import { areaOf, type ImportForm } from './import-table.js';
+import { areaOf, lists } from './import-table.js';
 import { isHandWritten, parse, type SourceTree } from './source-tree.js';
 
 /** When an import is loaded: with the file, never, or on demand. */
@@ -48,13 +48,13 @@ function isLoader(callee: ts.Expression): boolean {
 }
 
 /** The target of an import. */
-export type Target =
+type Target =
   | { readonly kind: 'file'; readonly path: string }
   | { readonly kind: 'package'; readonly name: string }
   | { readonly kind: 'nowhere' };
 
 /** Resolves an import to its source. `./x.js`, `dist/x.js` and `dist/bundle/x.cjs` all stand for `x.ts`. */
-export function resolveImport(tree: SourceTree, from: string, specifier: string): Target {
+function resolveImport(tree: SourceTree, from: string, specifier: string): Target {
   if (specifier === '' || specifier.startsWith('/')) return { kind: 'nowhere' };
   if (!specifier.startsWith('.')) return { kind: 'package', name: packageName(specifier) };
   const written = posix.join(posix.dirname(from), specifier).replace(/^dist\/(bundle\/)?/, '');
@@ -89,31 +89,22 @@ function whyForbidden(tree: SourceTree, file: string, found: FoundImport): strin
   const target = resolveImport(tree, file, found.specifier);
   if (target.kind === 'nowhere') {
     // The path of a user's state machine is known only at run time.
-    const isOpen = ['src/daemon', 'bin'].includes(area.path) || area.packages.includes('*');
+    const isOpen = ['src/daemon', 'bin'].includes(area.path) || area.packages === '*';
     if (found.specifier === '' && isOpen) return undefined;
     return `import of '${found.specifier}' leads nowhere`;
   }
   if (target.kind === 'package') {
-    if (area.packages.some((allowed) => allowsPackage(allowed, target.name))) return undefined;
+    if ([target.name, target.name.replace(/^node:.*/, 'node:*')].some((name) => lists(area.packages, name)))
+      return undefined;
     return `${area.path} must not import the package ${target.name}`;
   }
   const other = areaOf(target.path);
   if (other === undefined) return `imports ${target.path}, which is in no area of the import table`;
-  if (other.path === area.path || area.path.startsWith(`${other.path}/`)) return undefined;
-  const form = area.areas === 'all' ? 'any' : area.areas[other.path];
-  if (form !== undefined && allowsForm(form, found.kind)) return undefined;
-  return `${area.path} must not import ${other.path}${form === undefined ? '' : ` otherwise than by ${spelling[form]}`}`;
-}
-
-const spelling: Record<ImportForm, string> = { any: 'import', types: '`import type`', dynamic: '`await import()`' };
-
-function allowsForm(form: ImportForm, kind: ImportKind): boolean {
-  if (form === 'any') return true;
-  return form === 'types' ? kind === 'type-only' : kind !== 'static';
-}
-
-function allowsPackage(allowed: string, name: string): boolean {
-  return allowed === '*' || allowed === name || (allowed === 'node:*' && name.startsWith('node:'));
+  const folder = other.path.replace(/^src\//, '');
+  if (other === area || lists(area.imports, folder)) return undefined;
+  if (lists(area.onDemand, folder)) return found.kind === 'static' ? `must load ${other.path} on demand` : undefined;
+  if (lists(area.types, folder)) return found.kind === 'type-only' ? undefined : `may use only types of ${other.path}`;
+  return `${area.path} must not import ${other.path}`;
 }
 
 /** Packages that a file loads, directly or indirectly. */
@@ -135,7 +126,21 @@ export function loadedPackages(tree: SourceTree, entry: string): Set<string> {
 }
 
 /** The files of the tree that a file imports, in any form. */
-export function importedFiles(tree: SourceTree, file: string): string[] {
+function importedFiles(tree: SourceTree, file: string): string[] {
   const targets = findImports(parse(tree, file)).map(({ specifier }) => resolveImport(tree, file, specifier));
   return [...new Set(targets.flatMap((target) => (target.kind === 'file' ? [target.path] : [])))];
+}
+
+/** Import cycles, as `a -> b -> a`. Type imports and dynamic imports count. */
+export function importCycles(tree: SourceTree): string[] {
+  const cycles: string[] = [];
+  const visited = new Set<string>();
+  const visit = (file: string, path: readonly string[]): void => {
+    if (path.includes(file)) cycles.push([...path.slice(path.indexOf(file)), file].join(' -> '));
+    if (visited.has(file)) return;
+    visited.add(file);
+    for (const next of importedFiles(tree, file).filter(isHandWritten)) visit(next, [...path, file]);
+  };
+  for (const file of tree.keys()) if (/^(src|commands)\//.test(file) && isHandWritten(file)) visit(file, []);
+  return cycles;
 }
