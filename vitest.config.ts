@@ -42,6 +42,8 @@ const long = ['test/**/*.long.test.ts'];
 
 export default defineConfig({
   test: {
+    // Expected texts are written only on request, like transcripts. A missing one fails its test.
+    update: process.env['REWRITE'] === '1' ? 'all' : 'none',
     // The Raft core has no I/O, so its own tests and the transcripts can reach all of it.
     coverage: {
       provider: 'v8',

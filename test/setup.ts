@@ -1,3 +1,4 @@
+import { expect } from 'vitest';
 import { registerCleanUp } from './clean-up.js';
 
 // Runs before each test file, even if files share a process.
@@ -5,3 +6,11 @@ registerCleanUp();
 
 // These would choose the developer's own etcd cluster.
 for (const name of Object.keys(process.env)) if (name.startsWith('ETCDCTL_')) delete process.env[name];
+
+// Expected texts do not depend on the ports that test servers get.
+const chosenPort = /(?<=127\.0\.0\.1:)\d{5}/g;
+expect.addSnapshotSerializer({
+  test: (value) => typeof value === 'string' && value.search(chosenPort) >= 0,
+  serialize: (text: string, config, indent, depth, refs, print) =>
+    print(text.replace(chosenPort, '<port>'), config, indent, depth, refs),
+});
