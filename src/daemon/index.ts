@@ -10,7 +10,7 @@
  * Everything from outside the process enters here: files, flags, signals, clocks, randomness and ports.
  * This folder never decides anything about Raft, and never imports the client or the command line.
  *
- * Read next: daemon.ts, then connections/grpc-server.ts and docs/limits.md.
+ * Read next: daemon.ts, then src/server/index.ts and docs/limits.md.
  */
 export { type Daemon, startDaemon } from './daemon.js';
 export { type DaemonOptions, type LogLevel, logLevels, type TlsFiles } from './daemon-options.js';

@@ -3,7 +3,7 @@
  * The core turns input into a `Ready`, and the driver does what the Ready asks for. One pass of this loop is a "turn".
  *
  * ```
- *   control ──► propose · query · changeMembers · transferLeader · …                  (api.ts)
+ *   server ───► propose · query · changeMembers · transferLeader · …                  (api.ts)
  *                  │
  *               inbox ──► core ──► Ready ──┬─► transport      now, or after the flush (loop/driver.ts)
  *   messages, ticks ─┘                     ├─► store          one write per Ready

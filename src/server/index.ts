@@ -1,19 +1,19 @@
 /**
- * The gRPC services of a node.
+ * The port of a node, for peers and clients.
  *
- *     grpc-js ─► Dispatcher ─────────────────► handler ─► NodeApi
- *                 1. authorization (callers/)   (services/)
- *                 2. admission
- *                 3. reads and decodes the request
- *                 4. deadline and cancellation ─► one AbortSignal
- *                 5. errors ─► status and ErrorDetail (error-status.ts)
+ *     connections/ ─► grpc-js ─► calls/dispatcher.ts ────────────► raftctl/, etcd/ ─► NodeApi
+ *     limits, TLS,               1. authorization (callers/)      the services
+ *     pacing                     2. admission
+ *                                3. reads and decodes the request
+ *                                4. deadline and cancellation ─► one AbortSignal
+ *                                5. errors ─► status and ErrorDetail
  *
  * A handler is thin: it validates the request, makes one call to the node, and responds. The node decides whether the
  * cluster can do what is asked. The permission that each method needs is in base/permissions.ts.
  *
- * This folder never touches the disk or peers, and never forwards or retries a call. The client does the retrying.
+ * Each budget stands beside the code that enforces it. The table in docs/limits.md is generated from them.
  *
- * Read next: server/dispatcher.ts, then services/kv-service.ts as an example of a service.
+ * Read next: calls/dispatcher.ts, then raftctl/kv-service.ts as an example of a service.
  */
 export { AuditTrail, instanceKey } from './callers/audit-trail.js';
 export { Callers } from './callers/callers.js';

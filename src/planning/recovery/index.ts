@@ -2,7 +2,7 @@
  * Plans the recovery of a cluster that has lost its quorum for good, and the restore of a cluster from a snapshot.
  *
  *     data directories ─► collected files ─► planRecovery ─► plan file ─► data directories
- *     (daemon/offline)    collected-node     choose-base     sealed-document   (daemon/offline)
+ *     (src/offline)       collected-node     choose-base     sealed-document   (src/offline)
  *                                            refusals
  *
  * Raft guarantees nothing without a majority. A recovery loses the entries that only lost nodes had, and commits

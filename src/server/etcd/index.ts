@@ -4,13 +4,13 @@
  *     etcd client ─► Dispatcher ─► handler ─► KvStore ─► Relay ─► leader
  *
  * The dispatcher of src/server applies roles, admission, deadlines and metrics, as for raftctl's own services. The
- * rules of the store are in src/state-machine. This folder adds etcd's headers, its errors and its metadata.
+ * rules of the store are in src/kv. This folder adds etcd's headers, its errors and its metadata.
  *
  * The gateway turns each HTTP/1.1 request with JSON into a call of the same dispatcher.
  *
  * etcd's clients do not look for the leader, and do not repeat writes. So the node does both for them.
  *
- * The folders watch and lease are explained in docs/storage.md.
+ * Watches and leases are explained in docs/storage.md.
  *
  * Read next: services.ts, then kv-service.ts. `npm run twins` compares the answers with those of a real etcd.
  */
