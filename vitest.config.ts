@@ -25,9 +25,7 @@ const withFakeClock = readdirSync('test', { recursive: true, encoding: 'utf8' })
 /** Files that fake the clock, mock modules, or measure or fill the memory. Each needs its own process. */
 const alone = [
   ...withFakeClock,
-  'test/base/renewed-map.test.ts',
   'test/bench/core.test.ts',
-  'test/server/calls/call-layout.test.ts',
   'test/daemon/run-daemon.test.ts',
   'test/simulation/cluster/cluster.test.ts',
   'test/storage/simulated-disk.test.ts',

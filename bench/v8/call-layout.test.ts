@@ -6,11 +6,11 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import { expect, onTestFinished, test } from 'vitest';
-import { ClusterServiceService, GetStatusResponse } from '../../../src/gen/raftctl/v1/cluster.js';
-import { unary } from '../../../src/server/calls/handler.js';
-import { Admission, Callers, Dispatcher } from '../../../src/server/index.js';
-import { collectGarbage } from '../../collect-garbage.js';
-import { RecordingLogger } from '../control-server.js';
+import { ClusterServiceService, GetStatusResponse } from '../../src/gen/raftctl/v1/cluster.js';
+import { unary } from '../../src/server/calls/handler.js';
+import { Admission, Callers, Dispatcher } from '../../src/server/index.js';
+import { collectGarbage } from '../../test/collect-garbage.js';
+import { RecordingLogger } from '../../test/server/control-server.js';
 
 // Only the first calls of a process matter, so this file has no other test.
 test('keeps the fast layout of calls if a garbage collection follows each of the first ones', async () => {
