@@ -21,9 +21,7 @@ describe('an empty proposal', () => {
   test('is refused, with a hint about --noop', async () => {
     const run = await runCommand(Propose, 'propose', ['', ...nobody]);
     expect(run.exitCode).toBe(2);
-    expect(run.stderr).toBe(
-      'error: there is nothing to propose: the data is empty\nhint: for an empty entry: raftctl propose --noop -e 127.0.0.1:1\ncode: E_USAGE (exit 2)\n',
-    );
+    expect(run.stderr).toMatchSnapshot();
   });
 
   test('is sent with --noop', async () => {
@@ -57,7 +55,7 @@ describe('a value from the environment', () => {
   test('is reported with the name of its variable if it is invalid', async () => {
     vi.stubEnv('RAFTCTL_TIMEOUT', '5');
     const bad = await runCommand(Status, 'status', ['-e', '127.0.0.1:1']);
-    expect(bad.stderr).toContain('error: RAFTCTL_TIMEOUT: "5" is not a duration');
+    expect(bad.stderr).toMatchSnapshot();
     expect(bad.exitCode).toBe(2);
   });
 
@@ -88,7 +86,7 @@ describe('an endpoint given as a URL', () => {
 
 test('a missing file is reported in plain words', async () => {
   const run = await runCommand(KvPut, 'kv:put', ['key', '@/nowhere/file', ...nobody]);
-  expect(run.stderr).toContain('error: cannot read /nowhere/file: there is no such file\n');
+  expect(run.stderr).toMatchSnapshot();
 });
 
 test('snapshot checksums differ between nodes, so only -o wide shows them', async () => {

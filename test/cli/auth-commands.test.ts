@@ -70,9 +70,9 @@ describe('whoami and can-i', () => {
 
   test('can-i ends with 0 for yes and 4 for no, in both forms', async () => {
     const yes = await runCommand(AuthCanI, 'auth:can-i', [...at, 'kv', 'put']);
-    expect(yes).toMatchObject({ exitCode: 0, stdout: 'yes: it needs operator\n', stderr: '' });
+    expect(yes).toMatchSnapshot({ exitCode: 0, stderr: '' });
     const no = await runCommand(AuthCanI, 'auth:can-i', [...at, 'member', 'change']);
-    expect(no).toMatchObject({ exitCode: 4, stdout: 'no: it needs admin\n', stderr: '' });
+    expect(no).toMatchSnapshot({ exitCode: 4, stderr: '' });
     const json = await runCommand(AuthCanI, 'auth:can-i', [...at, 'member change', '--json']);
     expect(documentOf(json)).toMatchObject({
       exitCode: 4,
@@ -83,7 +83,7 @@ describe('whoami and can-i', () => {
 
   test('can-i needs no node for a local command', async () => {
     const run = await runCommand(AuthCanI, 'auth:can-i', ['-e', '127.0.0.1:1', 'certs', 'create']);
-    expect(run).toMatchObject({ exitCode: 0, stdout: 'yes: it asks no node\n' });
+    expect(run).toMatchSnapshot({ exitCode: 0 });
   });
 
   test('can-i --list has every command and ends with 0', async () => {

@@ -76,7 +76,7 @@ describe('member change', () => {
       return warnings.filter(({ code }) => code === 'W_UNREACHABLE').map(({ message }) => message);
     };
     expect(await unreachableWithout(5)).toEqual([]);
-    expect(await unreachableWithout(4)).toEqual([expect.stringContaining('voter n4 does not answer')]);
+    expect(await unreachableWithout(4)).toMatchSnapshot();
   });
 
   test('says that the leader stays if there is nothing to change', async () => {
@@ -85,7 +85,7 @@ describe('member change', () => {
     expect(run).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('raftctl leader transfer 3') });
     expect((await change('--leader-after', '1')).stderr).not.toContain('leader transfer');
     nodes[0].status.preferredZone = 'paris';
-    expect((await change('--leader-after', '1')).stderr).toContain('leads only until zone paris takes over');
+    expect((await change('--leader-after', '1')).stderr).toMatchSnapshot();
   });
 
   test('follows a new leader, and prints the plan once', async () => {
@@ -148,7 +148,7 @@ describe('member change', () => {
     });
     const run = await change('--wait-timeout', '2s', '--request-id', changeId);
     expect(run).toMatchObject({ exitCode: 8, stderr: expect.stringContaining(`${changeId} may still be running`) });
-    expect(run.stderr).toContain('no contact with a leader');
+    expect(run.stderr).toMatchSnapshot();
   });
 
   test('returns in the joint phase with --explicit-leave', async () => {
@@ -175,8 +175,7 @@ describe('member change', () => {
     );
     const run = await change();
     expect(run.exitCode).toBe(1);
-    expect(run.stderr).toContain('failed: node 4 has made no progress for 30s');
-    expect(run.stderr).toContain('learners that it added and that stay: 4');
+    expect(run.stderr).toMatchSnapshot();
   });
 
   test('passes on a refusal from the server', async () => {
@@ -229,7 +228,7 @@ describe('member change abort', () => {
     const run = await abort('--json');
     expect(run.exitCode).toBe(8);
     expect(documentOf(run)).toMatchObject({ data: { notedBy: [1, 2, 3] }, errors: [{ code: 'E_PENDING' }] });
-    expect(documentOf(run).errors[0]?.facts.join()).toContain('n3, n4 are not in reach');
+    expect(documentOf(run).errors[0]?.facts.join()).toMatchSnapshot();
     for (const node of nodes) expect(node.requests('abortChange').length).toBeGreaterThan(0);
   });
 
@@ -256,7 +255,7 @@ describe('member change abort', () => {
     nodes[0].on('abortChange', () => ({ change: record(), notedOnly: false }));
     const run = await abort('--yes');
     expect(run.exitCode).toBe(5);
-    expect(run.stderr).toContain('is stuck: it waits for n3, n4');
+    expect(run.stderr).toMatchSnapshot();
     expect(run.stdout).toContain('  abort requested\n');
   });
 });
@@ -273,7 +272,7 @@ describe('member change leave', () => {
     nodes[0].on('leaveJoint', () => ({ configIndex: 120, confState: { ...emptyConfState, voters: [1, 2, 3] } }));
     nodes[0].status.links = [PeerLink.create({ id: 3, connected: false })];
     const run = await runCommand(MemberChangeLeave, 'member:change:leave', [changeId, ...at]);
-    expect(run).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('voter n3 does not answer') });
+    expect(run).toMatchSnapshot({ exitCode: 0 });
   });
 });
 

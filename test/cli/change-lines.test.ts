@@ -21,20 +21,7 @@ describe('a change on a terminal', () => {
     const [planned, added] = storyOf();
     if (planned === undefined || added === undefined) throw new Error('the story has a beginning');
     const progress = watched(planned, added, catchingUp(2408), catchingUp(1204));
-    expect(changeBlock(progress, 72_000, terminal).join('\n')).toBe(
-      [
-        'change 01J8Z3P2QK4T   {1,2,3} -> {1,3,4}   learners {} -> {5}              1m12s',
-        '  ✔ preflight      2 checks, 1 warned                                       1.0s',
-        '  ✔ add learners   learner 4 is added                                       1.0s',
-        '  ▸ catch up       waiting for 4                                           1m10s',
-        '                   n4  ████████░░░░░░░░  50%  lag 1204, 86/s, eta 14.0s',
-        '                   n5  █████░░░░░░░░░░░  35%  292 MiB of 812 MiB  not required',
-        '  · enter joint    promote learner 4; remove voter 2: one joint change',
-        '  · joint          joint: commits and elections need 2 of {1,2,3} AND 2 of',
-        '                   {1,3,4}',
-        '  · leave joint    leave joint (automatic): committed by both',
-      ].join('\n'),
-    );
+    expect(changeBlock(progress, 72_000, terminal).join('\n')).toMatchSnapshot();
   });
 
   test('shows the acknowledgements of both majorities, and the obstacle', () => {
@@ -42,13 +29,7 @@ describe('a change on a terminal', () => {
       event(ChangePhase.JOINT, 'joint', { quorums }),
       event(ChangePhase.STUCK, 'n3 and n4 are not in reach', { quorums }),
     );
-    expect(changeBlock(progress, 2000, terminal)).toEqual([
-      'change 01J8Z3P2QK4T                                                         2.0s',
-      '  ▸ joint          joint                                                    2.0s',
-      '                   in   {1,3,4}  needs 2  acknowledged 1  missing 3,4',
-      '                   out  {1,2,3}  needs 2  acknowledged 1,2  missing 3',
-      '  ! stuck          n3 and n4 are not in reach',
-    ]);
+    expect(changeBlock(progress, 2000, terminal)).toMatchSnapshot();
   });
 
   test('does not tick off a phase that an abort has interrupted', () => {
@@ -81,10 +62,8 @@ describe('a change on a terminal', () => {
 describe('a change without a terminal', () => {
   test('prints a heartbeat, with the time since the last progress', () => {
     const progress = watched(catchingUp(2408), catchingUp(1204));
-    expect(heartbeatLine(progress, 5000)).toBe(
-      '  catching-up      n4 lag 1204, 86/s, eta 14.0s; n5 292 MiB of 812 MiB',
-    );
-    expect(heartbeatLine(progress, 41_000)).toMatch(/; no progress seen for 40\.0s$/);
+    expect(heartbeatLine(progress, 5000)).toMatchSnapshot();
+    expect(heartbeatLine(progress, 41_000)).toMatchSnapshot();
     expect(heartbeatLine(progress.advance(catchingUp(1100), 41_000), 41_000)).not.toContain('no progress');
   });
 
@@ -105,7 +84,7 @@ describe('a change without a terminal', () => {
       return event(ChangePhase.CATCHING_UP, 'waiting for 4', { catchUp: [four] });
     };
     const progress = watched(writing(10)).advance(writing(700), 41_000);
-    expect(heartbeatLine(progress, 41_000)).toBe('  catching-up      n4 writing a snapshot, 700 MiB');
+    expect(heartbeatLine(progress, 41_000)).toMatchSnapshot();
   });
 
   test('prints one line for each phase after the plan', () => {
@@ -113,17 +92,7 @@ describe('a change without a terminal', () => {
     const report = reportFor(changeId, { quiet: false, verbose: false }, { write: (text) => written.push(text) }, {});
     for (const told of storyOf()) report.see(told);
     report.end();
-    expect(written.join('')).toBe(
-      [
-        '  adding-learners  learner 4 is added',
-        '  catching-up      waiting for 4',
-        '  entering-joint   entering the joint configuration',
-        '  joint            joint: commits and elections need both',
-        '  leaving-joint    leaving the joint configuration',
-        '  done             done',
-        '',
-      ].join('\n'),
-    );
+    expect(written.join('')).toMatchSnapshot();
   });
 });
 

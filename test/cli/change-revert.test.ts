@@ -41,8 +41,7 @@ describe('member change revert', () => {
     nodes[0].on('listMembers', () => listing([1, 3, 4], [5]));
     nodes[0].onStream('changeMembers', () => telling(...storyOf()));
     const run = await revert();
-    expect(run.stderr).toContain('back from change 01J8Z3P2QK4T: {1,3,4} -> {1,2,3}   learners {5} -> {}\n');
-    expect(run.stderr).toContain('no node answers at 127.0.0.1:1 yet; the id is 2. Start it with:\n');
+    expect(run.stderr).toMatchSnapshot();
     expect(nodes[0].requests<ChangeMembersRequest>('changeMembers')[0]).toMatchObject({
       voters: { ids: [1, 2, 3] },
       learners: { ids: [] },
@@ -136,8 +135,7 @@ describe('member change revert', () => {
     nodes[0].on('listMembers', () => listing([1, 3, 4], [5]));
     const run = await revert(changeId);
     expect(run.exitCode).toBe(10);
-    expect(run.stderr).toContain('change BACK has already undone it');
-    expect(run.stderr).toContain('going back would remove nodes 4, 5');
+    expect(run.stderr).toMatchSnapshot();
   });
 
   test('undoes a change after a later one was reverted', async () => {

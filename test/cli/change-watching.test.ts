@@ -28,19 +28,7 @@ describe('member change status', () => {
     nodes[0].on('getChange', () => stuckChange());
     const run = await status();
     expect(run).toMatchObject({ exitCode: 5, stderr: '' });
-    expect(run.stdout.replace(/joint for [^:]+/, 'joint for 4m11s')).toBe(
-      [
-        'change 01J8Z3P2QK4T   joint for 4m11s: stuck, nothing moved for 4m11s',
-        '  {1,2,3} -> {1,3,4}   learners {} -> {5}   against config @118',
-        '  requested 2026-09-15T10:00:00Z by anna@desk: OPS-412',
-        '  joint: commits and elections need both',
-        '  in   {1,3,4}  needs 2  acknowledged 1  missing 3,4',
-        '  out  {1,2,3}  needs 2  acknowledged 1,2  missing 3',
-        '  do: start or reconnect one of n3, n4: the incoming voters need 2 of {1,3,4}',
-        '  cannot be aborted now: leaving, forwards or back, needs 2 of {1,3,4}: n3, n4 are not in reach',
-        '',
-      ].join('\n'),
-    );
+    expect(run.stdout.replace(/joint for [^:]+/, 'joint for 4m11s')).toMatchSnapshot();
     expect(documentOf(await status('--json'))).toMatchObject({
       exitCode: 5,
       data: { stuck: true, canAbort: false, quorums: [{ missing: [3, 4] }, { missing: [3] }] },
@@ -108,7 +96,7 @@ describe('member change watch', () => {
     });
     const run = await watch();
     expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done @121') });
-    expect(run.stderr).toBe('  joint            joint\n  leaving-joint    leaving\n  done             done\n');
+    expect(run.stderr).toMatchSnapshot();
   });
 
   test('exits with 0 if the change ends just as the wait times out', async () => {

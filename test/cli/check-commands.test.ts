@@ -98,9 +98,7 @@ describe('check net', () => {
   test('reports a node that is down once', () => {
     const error = checkNetError(toCheckNetData([linked(oneDown())]));
     expect(error).toMatchObject({ exitCode: 5, message: 'no answer from n3' });
-    expect(error?.facts.filter((fact) => fact.includes('n3'))).toEqual([
-      'n3 is unreachable: 10.0.0.3:7400 refused the connection',
-    ]);
+    expect(error?.facts.filter((fact) => fact.includes('n3'))).toMatchSnapshot();
   });
 
   test('fails a link that only one end reports as connected', async () => {

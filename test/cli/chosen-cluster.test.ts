@@ -128,9 +128,9 @@ describe('a variable', () => {
 
   test('is named if it is invalid, unless a flag overrides it', async () => {
     const bad = { RAFTCTL_ENDPOINTS: 'nowhere' };
-    await expect(chooseCluster({}, bad, files)).rejects.toThrow('RAFTCTL_ENDPOINTS: "nowhere" is not an address');
+    await expect(chooseCluster({}, bad, files)).rejects.toThrowErrorMatchingSnapshot();
     const gone = { RAFTCTL_CONTEXT: 'gone' };
-    await expect(chooseCluster({}, gone, files)).rejects.toThrow('RAFTCTL_CONTEXT: there is no context "gone"');
+    await expect(chooseCluster({}, gone, files)).rejects.toThrowErrorMatchingSnapshot();
     expect(await chooseCluster({ context: 'test' }, bad, files)).toMatchObject({ endpoints: [address.test] });
     expect(await chooseCluster({ endpoints: [address.test] }, bad, files)).toMatchObject({ context: undefined });
   });

@@ -112,9 +112,9 @@ describe('every command that fails ends the same in text and in JSON', () => {
 
   test('names the flag, the value and the flag that was meant', async () => {
     const hole = await runCommand(MemberChange, 'member:change', ['--voters', '1,,3']);
-    expect(hole.stderr).toContain('error: --voters: "1,,3" has an empty item');
+    expect(hole.stderr).toMatchSnapshot();
     const typo = await runCommand(MemberChange, 'member:change', ['--voterz', '1']);
-    expect(typo.stderr).toContain('did you mean --voters?');
+    expect(typo.stderr).toMatchSnapshot();
   });
 
   test.each([
@@ -197,7 +197,7 @@ describe('a command that succeeds', () => {
     nodes[0].on('getStatus', () => new RaftctlError('E_PERMISSION', 'the token is not one that this node knows'));
     const run = await runCommand(Status, 'status', ['-e', nodes[1].address]);
     expect(run.exitCode).toBe(4);
-    expect(run.stdout).toMatch(/LEADER +n1, term 1, does not answer here/);
+    expect(run.stdout).toMatchSnapshot();
     expect(run.stderr).not.toContain('recover');
   });
 

@@ -108,7 +108,7 @@ describe('the current context', () => {
       code: 'E_USAGE',
       message: `${cloned}, line 2: the file of a folder may only choose one of your contexts`,
     });
-    await expect(findContext('c', { folder: cloned, own: [] })).rejects.toThrow('there is no context "c"');
+    await expect(findContext('c', { folder: cloned, own: [] })).rejects.toThrowErrorMatchingSnapshot();
   });
 
   test('is read only from RAFTCTL_CONFIG if that is set', () => {

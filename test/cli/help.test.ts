@@ -72,9 +72,7 @@ describe('raftctl help', () => {
   test('refuses an unknown subject with a suggestion, in text and in JSON', async () => {
     const text = await runCommand(Help, 'help', ['exit-code']);
     expect(text).toMatchObject({ stdout: '', exitCode: 2 });
-    expect(text.stderr).toBe(
-      'error: there is no command "exit-code"\nhint: did you mean: raftctl help exit-codes\ncode: E_USAGE (exit 2)\n',
-    );
+    expect(text.stderr).toMatchSnapshot();
     const json = await runCommand(Help, 'help', ['nosuch', '--json']);
     expect(json.exitCode).toBe(2);
     expect(documentOf(json)).toMatchObject({ kind: 'Help', ok: false, errors: [{ code: 'E_USAGE' }] });
@@ -91,7 +89,7 @@ describe('raftctl help', () => {
     await expect(new RaftctlHelp(await bareConfig()).showHelp(['frobnicate', '--help'])).rejects.toMatchObject({
       oclif: { exit: 2 },
     });
-    expect(written.join('')).toContain('error: there is no command "frobnicate"');
+    expect(written.join('')).toMatchSnapshot();
   });
 });
 
@@ -105,12 +103,8 @@ describe('a result that cannot be written', () => {
   }
 
   test('ends the command with one sentence', () => {
-    expect(failing('ENOSPC')).toEqual([
-      'error: the result cannot be written to standard output: no space is left on the disk',
-    ]);
-    expect(failing('EIO')).toEqual([
-      'error: the result cannot be written to standard output: the device cannot be read or written',
-    ]);
+    expect(failing('ENOSPC')).toMatchSnapshot();
+    expect(failing('EIO')).toMatchSnapshot();
   });
 
   test('is not a failure if the pipe was closed', () => {

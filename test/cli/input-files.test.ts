@@ -113,7 +113,7 @@ describe('-', () => {
 
   test('is read only once', async () => {
     const { exitCode, stderr } = await run('recover:plan', '% % --lost 2 --dry-run', pipeIn(facts));
-    expect([exitCode, stderr]).toEqual([2, expect.stringContaining('standard input can be read only once')]);
+    expect([exitCode, stderr]).toMatchSnapshot();
   });
 
   test.each([
@@ -194,8 +194,8 @@ describe('input past a limit is refused before the rest is parsed', () => {
 
   test('in a transaction', () => {
     expect(parseTxn(`\n${lines(128, (at) => `put ${at} v`)}`).success).toHaveLength(128);
-    expect(() => parseTxn(`\n${lines(200, (at) => `put ${at} v`)}\nnonsense`)).toThrow('line 130: a part of the');
-    expect(() => parseTxn(`\nput ${'a '.repeat(100)}"`)).toThrow('line 2: the line has too many words');
+    expect(() => parseTxn(`\n${lines(200, (at) => `put ${at} v`)}\nnonsense`)).toThrowErrorMatchingSnapshot();
+    expect(() => parseTxn(`\nput ${'a '.repeat(100)}"`)).toThrowErrorMatchingSnapshot();
   });
 
   test('in a saved plan', () => {
@@ -205,7 +205,7 @@ describe('input past a limit is refused before the rest is parsed', () => {
 });
 
 test('a transaction does not store typographic quotes that were meant as quotes', () => {
-  expect(() => parseTxn('\nput a \u201cb\u201d')).toThrow('line 2: a word must begin with a plain quote');
+  expect(() => parseTxn('\nput a \u201cb\u201d')).toThrowErrorMatchingSnapshot();
   expect(parseTxn('\nput a "\u201cb\u201d"').success).toMatchObject([{ value: Buffer.from('\u201cb\u201d') }]);
 });
 

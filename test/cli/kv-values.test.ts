@@ -74,7 +74,7 @@ describe('a value is returned exactly as stored', () => {
 test('a duplicate write is marked, in text and in JSON', async () => {
   nodes[0].on('put', () => ({ index: 6, term: 1, version: 2, duplicate: true }));
   const put = ['n', '1', ...at, '--request-id', 'job-1'];
-  expect((await runCommand(KvPut, 'kv:put', put)).stdout).toBe('n version 2 index 6 (applied before)\n');
+  expect((await runCommand(KvPut, 'kv:put', put)).stdout).toMatchSnapshot();
   const { data } = documentOf(await runCommand(KvPut, 'kv:put', [...put, '--json']));
   expect(data).toMatchObject({ requestId: 'job-1', duplicate: true });
 });

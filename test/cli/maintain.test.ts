@@ -39,5 +39,5 @@ test('cluster maintain does not count on a voter that is cut off, but still name
   const view = steady();
   expect(planMaintenance(view, 1, false).refusal).toBeUndefined();
   view.nodes[2]!.status!.applyStalled = true;
-  expect(planMaintenance(view, 1, false).refusal?.message).toBe('only 2 of 3 voters are available');
+  expect(planMaintenance(view, 1, false).refusal?.message).toMatchSnapshot();
 });

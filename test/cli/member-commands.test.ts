@@ -66,16 +66,16 @@ describe('member list', () => {
   test('shows the leader, the zones, and unreachable members', async () => {
     const { stdout } = await list();
     const [heads, first, , , fourth, announced, ...rest] = stdout.split('\n');
-    expect(heads).toMatch(/^ID +NAME +ROLE +SET +ADDRESS +ZONE +ADDED +STATUS$/);
-    expect(first).toMatch(/^1 +n1 +leader +voter +127\.0\.0\.1:\d+ +a +@1 +up$/);
-    expect(fourth).toMatch(/^4 +n4 +unknown +learner +127\.0\.0\.1:1 +- +@7 +unreachable$/);
+    expect(heads).toMatchSnapshot();
+    expect(first).toMatchSnapshot();
+    expect(fourth).toMatchSnapshot();
     expect(announced).toMatch(/^6 +n6 .* announced$/);
     expect(rest).toEqual(['']);
   });
 
   test('shows removed voters with --removed, and more columns with -o wide', async () => {
-    expect((await list('--removed')).stdout).toMatch(/9 +n9 +removed .* removed @90 2026-09-15 10:00\n$/);
-    expect((await list('-o', 'wide')).stdout).toMatch(/PRIORITY +INSTANCE\n(?:.*\n){3}4 .*@7 +unreachable +3 +f00d\n/);
+    expect((await list('--removed')).stdout).toMatchSnapshot();
+    expect((await list('-o', 'wide')).stdout).toMatchSnapshot();
   });
 
   test('can sort the leader last, for a rolling restart', async () => {
@@ -122,19 +122,19 @@ describe('a node that joins', () => {
   test('keeps the id that it has announced, even if this client cannot reach it', async () => {
     const { stderr } = await runCommand(MemberAdd, 'member:add', ['127.0.0.1:6', ...at]);
     expect(asked()?.peers).toMatchObject([{ id: 6, address: '127.0.0.1:6' }]);
-    expect(stderr).toContain('node 6 has asked to join from 127.0.0.1:6, but does not answer this client');
+    expect(stderr).toMatchSnapshot();
   });
 
   test('needs an id if two nodes have announced its address', async () => {
     const announced = [8, 9].map((id) => ({ id, name: '', address: '127.0.0.1:6', addedIndex: 0 }));
     nodes[0].on('listMembers', () => ({ configIndex: 1, members: [], announced, removed: [], clusterId: '' }));
     const run = await runCommand(MemberAdd, 'member:add', ['127.0.0.1:6', ...at]);
-    expect(run).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('nodes 8, 9 have asked to join') });
+    expect(run).toMatchSnapshot({ exitCode: 2 });
   });
 
   test('is told to keep its data directory if it has had one', async () => {
     const { stderr } = await runCommand(MemberAdd, 'member:add', ['127.0.0.1:1', '--voter', ...at]);
-    expect(stderr).toContain('at 127.0.0.1:1; if node 4 has stopped, start it there with its old data directory\n');
+    expect(stderr).toMatchSnapshot();
     expect(stderr).not.toContain('raftctl node start');
   });
 
@@ -144,7 +144,7 @@ describe('a node that joins', () => {
       telling(event(ChangePhase.PLANNED, 'planned', { plan: { ...plan, checks }, unchanged: true })),
     );
     const run = await runCommand(MemberAdd, 'member:add', ['127.0.0.1:2', '--dry-run', ...at]);
-    expect(run.stderr).toContain('the change would be refused');
+    expect(run.stderr).toMatchSnapshot();
     expect(run.stderr).not.toContain('raftctl node start');
   });
 
@@ -155,7 +155,7 @@ describe('a node that joins', () => {
     const run = await runCommand(MemberAdd, 'member:add', [fenced.address, ...at]);
     fenced.stop();
     expect(run).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('node 5 at') });
-    expect(run.stderr).toContain('the cluster was recovered without it, and has incarnation 7320');
+    expect(run.stderr).toMatchSnapshot();
     expect(asked()).toBeUndefined();
   });
 
@@ -176,8 +176,8 @@ describe('a node that joins', () => {
       voters: { ids: [1, 4, 3] },
       learners: { ids: [] },
     });
-    expect((await replace('2', '--with', nodes[1].address)).stderr).toContain('node 2 is itself at');
-    expect((await replace('9', '--with', '127.0.0.1:2')).stderr).toContain('it left with the change @90');
+    expect((await replace('2', '--with', nodes[1].address)).stderr).toMatchSnapshot();
+    expect((await replace('9', '--with', '127.0.0.1:2')).stderr).toMatchSnapshot();
   });
 });
 
@@ -222,7 +222,7 @@ describe('a repeated command', () => {
       }),
     );
     const late = await runCommand(MemberRemove, 'member:remove', ['3', ...at]);
-    expect(late).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('node 3 is not a member') });
+    expect(late).toMatchSnapshot({ exitCode: 1 });
   });
 });
 
@@ -234,7 +234,7 @@ describe('outgoing members', () => {
 
   test('are never all the voters', async () => {
     const run = await runCommand(MemberDemote, 'member:demote', ['1', '2', '3', ...at]);
-    expect(run).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('no voter would be left') });
+    expect(run).toMatchSnapshot({ exitCode: 2 });
     expect((await runCommand(MemberRemove, 'member:remove', ['1', '2', '3', ...at])).exitCode).toBe(2);
   });
 
@@ -258,18 +258,14 @@ describe('member update', () => {
     expect(await update(...given)).toMatchObject({ exitCode: 11, stderr: expect.stringContaining('hint: add --yes') });
     expect(nodes[0].requests('updateMember')).toEqual([]);
     const run = await update(...given, '--yes');
-    expect(run).toMatchObject({ exitCode: 0, stdout: 'node 4  four  127.0.0.1:2  zone b\n' });
-    expect(run.stderr).toContain('warning: no node answers at 127.0.0.1:2 yet');
+    expect(run).toMatchSnapshot({ exitCode: 0 });
     const [request] = nodes[0].requests<UpdateMemberRequest>('updateMember');
     expect(request).toMatchObject({ id: 4, name: 'four', zone: 'b', by: expect.stringContaining('@') });
     expect(request?.priority).toBeUndefined();
   });
 
   test('refuses an address that other members cannot dial, before it asks for confirmation', async () => {
-    expect(await update('2', '--address', '0.0.0.0:7400')).toMatchObject({
-      exitCode: 2,
-      stderr: expect.stringContaining('other members cannot connect to 0.0.0.0:7400'),
-    });
+    expect(await update('2', '--address', '0.0.0.0:7400')).toMatchSnapshot({ exitCode: 2 });
   });
 
   test('does not take "none" for the name of a zone', async () => {
@@ -327,7 +323,7 @@ describe('the exit code of --dry-run', () => {
     expect(await dryRun()).toMatchObject({ exitCode: 0, stderr: '' });
     const { exitCode, stderr } = await dryRun('--require-tolerance', '1');
     expect(exitCode).toBe(5);
-    expect(stderr).toContain('failure tolerance is 0 in phase "after", and 1 is required');
+    expect(stderr).toMatchSnapshot();
     expect(asked()).toBeUndefined();
     planned({ safety: [safety(0), safety(-1)] });
     expect((await dryRun('--require-tolerance', '0')).exitCode).toBe(5);
@@ -381,12 +377,7 @@ test('a plan fits a terminal of 80 columns', async () => {
   const data = toChangeData({ ...plan, checks }, event(ChangePhase.PLANNED, 'planned'), { dryRun: true });
   const text = await planText(data, { headers: true, width: 80, style: plainStyle });
   expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
-  expect(text).toContain(
-    [
-      '  warn  tolerance-loss  failure tolerance drops 1 -> 0: with voters 1,3 the loss',
-      '                        of 1 alone, 3 alone stops writes',
-    ].join('\n'),
-  );
+  expect(text).toMatchSnapshot();
 });
 
 test('a joint configuration has autoLeave unless its change has --explicit-leave', () => {

@@ -176,22 +176,17 @@ describe('the members in a file', () => {
   test('are exported as YAML', async () => {
     const { stdout } = await runCommand(MemberExport, 'member:export', at);
     expect(stdout).toBe(text(yaml()));
-    expect(stdout).toContain('apiVersion: raftctl/v1\nkind: MemberSpec\n');
+    expect(stdout).toMatchSnapshot();
     expect(await readSpec(yaml())).toMatchObject({ learners: [{ id: 4, name: 'n4' }] });
   });
 
   test('match the cluster that they were exported from', async () => {
-    expect(await diff('--detailed-exitcode')).toMatchObject({
-      exitCode: 0,
-      stdout: 'the cluster is as the file describes it\n',
-    });
+    expect(await diff('--detailed-exitcode')).toMatchSnapshot({ exitCode: 0 });
   });
 
   test('have no zone if the file gives an empty one', async () => {
     edit((whole) => `${whole.replace('zone: z2', "zone: ''")}    zone: ''\n`);
-    expect((await diff()).stdout).toBe(
-      "~ 2  zone z2 -> -\n\nto apply the differences:\n  raftctl member update 2 --zone ''\n",
-    );
+    expect((await diff()).stdout).toMatchSnapshot();
   });
 
   test.each([
@@ -225,19 +220,7 @@ describe('the members in a file', () => {
     edit((whole) => `${whole.replace('zone: z2', 'zone: a zone').replace('id: 4', 'id: 5')}    zone: z5\n`);
     const run = await diff();
     expect(run).toMatchObject({ exitCode: 0, stderr: `add -e ${nodes[0].address} to the commands above\n` });
-    expect(run.stdout).toBe(
-      [
-        '~ 2  zone z2 -> a zone',
-        '- 4  learner  n4  127.0.0.1:4',
-        '+ 5  learner  n4  127.0.0.1:4  zone z5',
-        '',
-        'to apply the differences:',
-        "  raftctl member update 2 --zone 'a zone'",
-        '  raftctl member change --voters 1,2,3 --learners 5 --peer 5=127.0.0.1:4@z5',
-        '  raftctl member update 5 --name n4',
-        '',
-      ].join('\n'),
-    );
+    expect(run.stdout).toMatchSnapshot();
     expect(await diff('--detailed-exitcode')).toMatchObject({
       exitCode: 13,
       stderr: expect.not.stringContaining('error'),

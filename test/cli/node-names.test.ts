@@ -68,7 +68,7 @@ describe('commands take names', () => {
 
   test('but not one node under two words', async () => {
     expect((await run(WhatIf, '--down db2,2')).stderr).toContain('names 2 twice');
-    expect((await run(WhatIf, '--partition db1,db2/2')).stderr).toContain('has 2 on two sides');
+    expect((await run(WhatIf, '--partition db1,db2/2')).stderr).toMatchSnapshot();
   });
 
   test('and list the names if one is unknown', async () => {

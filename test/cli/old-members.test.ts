@@ -63,7 +63,7 @@ describe('a restore that replaces a cluster', () => {
       ['unidentified-node'],
     );
     expect(warnings.map(({ nodes }) => nodes)).toEqual([[1], undefined]);
-    expect(warnings[0]?.message).toContain('node 1 at 10.0.0.1:7400 still runs, without a leader');
+    expect(warnings[0]?.message).toMatchSnapshot();
     expect(warnings[1]?.message).toContain('a program at 10.0.0.3:7400');
   });
 

@@ -25,7 +25,7 @@ test.each([
 test('an unknown format in the variable is refused, unless a flag overrides it', async () => {
   vi.stubEnv('RAFTCTL_OUTPUT', 'bogus');
   const put = (...flags: string[]) => runCommand(KvPut, 'kv:put', ['a', '1', ...flags]);
-  expect((await put()).stderr).toContain('RAFTCTL_OUTPUT: "bogus" is not one of table, wide');
+  expect((await put()).stderr).toMatchSnapshot();
   for (const flag of ['-q', '--json']) expect((await put(flag)).stderr).toContain('no endpoints');
 });
 

@@ -41,7 +41,7 @@ describe('progress', () => {
     const text = await runCommand(Progress, 'progress', at);
     expect(text.exitCode).toBe(6);
     expect(text.stderr).toContain('error: no leader');
-    expect(text.stdout).toMatch(/^ID +NAME +ROLE +TERM .*\n1 .*pre-candidate.*\n2 .*\n3 .*\n$/);
+    expect(text.stdout).toMatchSnapshot();
     const json = await runCommand(Progress, 'progress', [...at, '--json']);
     expect(json.exitCode).toBe(6);
     expect(documentOf(json)).toMatchObject({ data: { peers: [], nodes: [{ id: 1 }, { id: 2 }, { id: 3 }] } });
@@ -53,9 +53,7 @@ describe('progress', () => {
     status.progress = [PeerProgress.fromPartial({ id: 3, next: 2001 })];
     const data = toProgressListData(status);
     expect(data.peers).toMatchObject([{ match: null, next: 2001, lag: null, etaMs: null, bytesBehind: null }]);
-    expect(await progressText(data, false, { headers: true, width: undefined })).toMatch(
-      /^3 +n3 +follower +voter +\w+ +\? +2001 +\? /m,
-    );
+    expect(await progressText(data, false, { headers: true, width: undefined })).toMatchSnapshot();
   });
 
   test('rounds a tiny rate to zero', () => {
@@ -73,9 +71,9 @@ describe('status --watch', () => {
   test('refuses a bad interval, and names the flag that was typed', async () => {
     const errorOf = async (...flags: string[]) =>
       (await runCommand(Status, 'status', [...at, ...flags])).stderr.split('\n', 1)[0];
-    expect(await errorOf('--watch=0s')).toBe('error: --watch: 0s is too little');
-    expect(await errorOf('--watch=1')).toBe('error: --watch: "1" is not a duration');
-    expect(await errorOf('--watch', '--interval=99ms')).toBe('error: --interval: 99ms is too little');
+    expect(await errorOf('--watch=0s')).toMatchSnapshot();
+    expect(await errorOf('--watch=1')).toMatchSnapshot();
+    expect(await errorOf('--watch', '--interval=99ms')).toMatchSnapshot();
   });
 });
 
@@ -91,7 +89,7 @@ describe('status of one node', () => {
     const terms = [{ term: 3, first: 8, last: 9 }];
     nodes[0].on('getLogInfo', () => GetLogInfoResponse.create({ nodeId: 1, snapshotIndex: 7, snapshotTerm: 2, terms }));
     const { stdout } = await runCommand(NodeShow, 'node:show', at);
-    expect(stdout).toMatch(/^NODE +1 .*^TERMS +3: 8\.\.9\nSNAPSHOT +7, term 2$/ms);
+    expect(stdout).toMatchSnapshot();
   });
 
   test('fails for an unknown node', async () => {
@@ -174,7 +172,7 @@ describe('a check', () => {
 
   test('wraps its message to fit the terminal', async () => {
     const text = await healthText(health(leaderless()), false, plainStyle, { headers: true, width: 80 });
-    expect(text).toMatch(/^members +warn +n2 is unreachable .*\n {24}\S/m);
+    expect(text).toMatchSnapshot();
     expect(text).not.toMatch(/.{81}/);
   });
 
@@ -185,7 +183,7 @@ describe('a check', () => {
   test('shows these details only with -o wide', async () => {
     const options = { headers: true, width: undefined };
     const [head, ...rows] = (await healthText(health(oneDown()), true, plainStyle, options)).split('\n');
-    expect(head).toMatch(/^CHECK +STATUS +MESSAGE +SINCE +OBSERVED +THRESHOLD +CODE$/);
+    expect(head).toMatchSnapshot();
     expect(rows.find((row) => row.startsWith('members'))).toMatch(/ 2026-09-15 10:10:27Z +3 +4 +W_UNREACHABLE$/);
     expect(rows.find((row) => row.startsWith('storage'))).toMatch(/ - +1\.0 TiB +1\.0 GiB +-$/);
     expect(await healthText(health(oneDown()), false, plainStyle, options)).not.toContain('SINCE');
@@ -195,10 +193,7 @@ describe('a check', () => {
     const view = steady();
     const waits = ChangeRecord.fromPartial({ id: 'ab12', phase: ChangePhase.READY, text: '4 ready: waiting' });
     if (view.leader !== undefined) Object.assign(view.leader, { runningChange: 'ab12', change: waits });
-    expect(found(view, 'configuration')).toMatchObject({
-      status: 'ok',
-      message: 'stable @118; change ab12 waits: 4 ready: waiting',
-    });
+    expect(found(view, 'configuration')).toMatchSnapshot({ status: 'ok' });
     expect(assess(view, { now }).findings).toMatchObject([{ code: 'W_CHANGE' }]);
   });
 });

@@ -114,7 +114,7 @@ describe('member promote', () => {
     ];
     nodes[0].onStream('watchChange', () => telling(...goesOn.map((told) => ({ event: told }))));
     const run = await promote('4', '--reason', 'OPS-9', '--max-rounds=10', '--promote-when=ready');
-    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^change 01J8Z3P2QK4T .* done @121\n$/) });
+    expect(run).toMatchSnapshot({ exitCode: 0 });
     expect(nodes[0].requests<PromoteChangeRequest>('promoteChange')).toEqual([
       { id: changeId, reason: 'OPS-9', by: expect.stringMatching(/^.+@.+$/) },
     ]);

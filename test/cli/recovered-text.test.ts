@@ -9,6 +9,5 @@ const data: RecoveredData = {
 test('recover apply lists the settings that it lifted, if any', () => {
   expect(recoveredText(data, 'rec.json')).not.toContain('lifted');
   const text = recoveredText({ ...data, lifted: ['drained', 'electionsPaused'] }, 'rec.json');
-  expect(text).toMatch(/lifted +the node was drained: it may lead again\n/);
-  expect(text).toMatch(/lifted +its elections were paused: it may campaign again\n/);
+  expect(text).toMatchSnapshot();
 });

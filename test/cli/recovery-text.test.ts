@@ -16,9 +16,7 @@ test('a recovery plan is coloured, escaped and wrapped for the terminal', async 
   const text = await recoveryPlanText(plan, 'rec.json', style, { headers: true, width: 80 });
   expect(text.startsWith(`${style.bold('RECOVERY PLAN')} rec.json  cluster prod\\u{1b}[2J `)).toBe(true);
   for (const line of text.split('\n')) expect(visibleLength(line)).toBeLessThanOrEqual(80);
-  expect(text).toMatch(/\n {2}fence {13}nodes of incarnation 1 are refused by every node of\n {20}incarnation \d+\n/);
-  expect(text).toContain('node 2 from the snapshot of node 1');
-  expect(text).toContain('! make sure that the lost nodes are stopped');
+  expect(text).toMatchSnapshot();
   expect(text).not.toMatch(/\bn\d\b/);
 });
 

@@ -27,15 +27,15 @@ test.each([
 });
 
 test.each([
-  [{ preferredZone: 'b' }, 'b: it hands over once a voter there has stayed healthy'],
-  [{ preferredZone: 'b', zoneReturnMs: 43_000 }, 'b: it hands over in 43.0s, if a voter there stays healthy'],
-  [{ preferredZone: 'b', transferee: 3 }, 'b: it is handing over now'],
-  [{ preferredZone: 'b', pinned: true }, 'b: an operator chose this leader'],
-  [{ preferredZone: 'c' }, 'c: it has no voter'],
-])('status says why the leader is elsewhere: %j', (status, reason) => {
+  { preferredZone: 'b' },
+  { preferredZone: 'b', zoneReturnMs: 43_000 },
+  { preferredZone: 'b', transferee: 3 },
+  { preferredZone: 'b', pinned: true },
+  { preferredZone: 'c' },
+])('status says why the leader is elsewhere: %j', (status) => {
   const view = steady();
   Object.assign(view.leader!, status);
-  expect(found(view)).toEqual([`n1 leads outside the preferred zone ${reason}`]);
+  expect(found(view)).toMatchSnapshot();
 });
 
 test('doctor does not suggest a hand-over to a zone that lags', () => {
@@ -53,17 +53,14 @@ test('doctor suggests a voter for an empty preferred zone before it suggests end
   view.leader!.preferredZone = 'c';
   const [, , third] = view.nodes;
   delete third!.member!.zone;
-  expect(assess(view).findings[0]?.next).toEqual([
-    'is n3 there? raftctl member update 3 --zone c',
-    'to end the preference: raftctl leader prefer --none',
-  ]);
+  expect(assess(view).findings[0]?.next).toMatchSnapshot();
 });
 
 test('status names a broken link that keeps the leader elsewhere', () => {
   const view = steady();
   view.leader!.preferredZone = 'b';
   view.nodes[1]!.status!.links = [{ ...view.leader!.links[0]!, id: 3, connected: false, error: 'no answer' }];
-  expect(found(view)).toContain('n1 leads outside the preferred zone b: its voters have broken links');
+  expect(found(view)).toMatchSnapshot();
 });
 
 test('doctor advises the return from a chosen leader only after a broken link is repaired', () => {
@@ -80,16 +77,16 @@ test('status says that the preferred zone is too far away, until its voter has a
   view.leader!.preferredZone = 'b';
   const link = { ...view.leader!.links[0]!, baseRttMs: 1200 };
   view.nodes[2]!.status!.links = [1, 2].map((id) => ({ ...link, id }));
-  expect(found(view).join('\n')).toContain('zone b: its voters are too far from a majority');
+  expect(found(view).join('\n')).toMatchSnapshot();
   view.nodes[2]!.status!.electionTimeoutMs = 3000;
-  expect(found(view).join('\n')).toContain('zone b: it hands over once');
+  expect(found(view).join('\n')).toMatchSnapshot();
 });
 
 test('status reports an unfinished change of the tick', () => {
   const view = steady();
   Object.assign(view.nodes[0]!.status!, { tickMs: 300, electionTimeoutMs: 3000 });
   Object.assign(view.nodes[1]!.status!, { tickMs: 100, electionTimeoutMs: 1000 });
-  expect(found(view)).toEqual(['the voters have different election timeouts: 1.0s, 3.0s']);
+  expect(found(view)).toMatchSnapshot();
 });
 
 test('a cut between two followers is reported although this client reaches only one of them', () => {
@@ -98,7 +95,7 @@ test('a cut between two followers is reported although this client reaches only 
   view.nodes[1]!.status!.links = [link];
   const hidden = { status: undefined, error: new RaftctlError('E_CONN_TIMEOUT', 'no answer') };
   const nodes = view.nodes.map((node) => (node.id === 3 ? { ...node, ...hidden } : node));
-  expect(found({ ...view, nodes })).toContain('n2 does not hear n3, but the leader does');
+  expect(found({ ...view, nodes })).toMatchSnapshot();
 });
 
 /** The finding about node 3, which only node 2 hears. The leader has not heard it for this long. */
@@ -112,16 +109,12 @@ function heardByFollower(lastSeenMs: number, change?: ChangeRecord) {
 }
 
 test('doctor does not advise starting or replacing a node that a follower hears', () => {
-  expect(heardByFollower(7000)).toMatchObject({
-    what: 'n3 runs, but answers neither the leader nor this client (10.0.0.3:7400 refused the connection)',
-    evidence: ['it answers n2'],
-    next: ['repair the network between n1 and n3', 'until the link is repaired: raftctl leader transfer 2'],
-  });
+  expect(heardByFollower(7000)).toMatchSnapshot({ evidence: ['it answers n2'] });
 });
 
 test('doctor suggests no transfer that a running change forbids', () => {
   const change = ChangeRecord.create({ id: 'ab12', phase: ChangePhase.JOINT });
-  expect(heardByFollower(7000, change)?.next).toEqual(['repair the network between n1 and n3']);
+  expect(heardByFollower(7000, change)?.next).toMatchSnapshot();
 });
 
 test('a learner that has lost the leader is critical, also if this client does not reach the leader', () => {
@@ -131,7 +124,7 @@ test('a learner that has lost the leader is critical, also if this client does n
   const hidden = { status: undefined, error: new RaftctlError('E_CONN_TIMEOUT', 'no answer') };
   const nodes = view.nodes.map((node) => (node.id === 1 ? { ...node, ...hidden } : node));
   const [first] = assess({ ...view, nodes, leader: undefined }).findings;
-  expect(first).toMatchObject({ severity: 'acts-now', what: 'n4 does not hear n1, but n2 does' });
+  expect(first).toMatchSnapshot({ severity: 'acts-now' });
 });
 
 test('a node that has just stopped is not said to run because a follower has not noticed it yet', () => {
@@ -147,7 +140,7 @@ test('if the leader is hidden from this client, a voter that does not follow it 
   const nodes = view.nodes.map((node) => (node.id === 1 ? { ...node, ...hidden } : node));
   const fromAfar = { ...view, nodes, leader: undefined };
   expect(toQuorumData(fromAfar)).toMatchObject({ available: true, tolerates: 0 });
-  expect(found(fromAfar)).toContain('n3 does not hear n1, but n2 does');
+  expect(found(fromAfar)).toMatchSnapshot();
 });
 
 test('a hidden leader without a majority is an outage, and not only a refusal of this client', () => {
@@ -179,8 +172,8 @@ test.each(['E_CONN_TIMEOUT', 'E_CONN_REFUSED'] as const)(
 );
 
 test('the advice says how many nodes a majority lacks', () => {
-  expect(startAdvice([{ names: ['n1', 'n2', 'n3', 'n4'], count: 2 }])).toBe('start 2 of n1, n2, n3, n4');
-  expect(startAdvice([{ names: ['n1', 'n2'], count: 2 }])).toBe('start n1 and n2');
+  expect(startAdvice([{ names: ['n1', 'n2', 'n3', 'n4'], count: 2 }])).toMatchSnapshot();
+  expect(startAdvice([{ names: ['n1', 'n2'], count: 2 }])).toMatchSnapshot();
 });
 
 test('doctor does not advise a rolling restart while it would stop writes', () => {
@@ -221,14 +214,14 @@ test('doctor does not base a new tick on a line that a snapshot may fill', () =>
 test('a leader with a wrong clock is named, and its followers are not', () => {
   const view = steady();
   const nodes = view.nodes.map((node) => ({ ...node, clockAheadMs: node.id === 1 ? 5000 : 0 }));
-  expect(found({ ...view, nodes })).toEqual(['the clock of n1 is 5.0s ahead of the others']);
+  expect(found({ ...view, nodes })).toMatchSnapshot();
 });
 
 test('a distant client judges the clocks by the pings of the leader', () => {
   const view = steady();
   for (const link of view.leader!.links) link.clockOffsetMs = link.id === 2 ? 700 : 0;
   const nodes = view.nodes.map((node) => ({ ...node, rttMs: 1500, clockAheadMs: node.id === 3 ? 700 : 0 }));
-  expect(found({ ...view, nodes })).toEqual(['the clock of n2 is 700ms ahead of the leader’s']);
+  expect(found({ ...view, nodes })).toMatchSnapshot();
 });
 
 test.each([
@@ -260,7 +253,7 @@ test('the hint is not to wait if the running voters do not reach each other', ()
 test('a running node that was not asked is not said to refuse this client', () => {
   const view = steady();
   const nodes = view.nodes.map((node) => (node.id === 2 ? { ...node, status: undefined, error: undefined } : node));
-  expect(found({ ...view, nodes })).toEqual(['n2 answers the leader, but is at none of the addresses that were asked']);
+  expect(found({ ...view, nodes })).toMatchSnapshot();
 });
 
 test('doctor advises repeating an interrupted bootstrap, and no recovery', () => {

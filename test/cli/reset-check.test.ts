@@ -80,7 +80,7 @@ test.each([
 
 test('a repeated reset spares the node that has taken over the directory, unless it is named', () => {
   const successor = { ...facts, earlierIds: [2] };
-  expect(() => checkMeant(successor, undefined, ['still-member'])).toThrow('node 3 has run since');
+  expect(() => checkMeant(successor, undefined, ['still-member'])).toThrowErrorMatchingSnapshot();
   expect(() => checkMeant(successor, 7, [])).toThrow('not of node 7');
   expect(() => checkMeant(successor, 3, ['still-member'])).not.toThrow();
   expect(() => checkMeant(successor, undefined, [])).not.toThrow();

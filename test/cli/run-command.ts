@@ -33,6 +33,7 @@ export async function runCommand(
   const restore = (['stdout', 'stderr'] as const).map((name) => {
     const stream = process[name];
     const { write } = stream;
+    const listening = ['error', 'close'].map((event) => [event, stream.listeners(event)] as const);
     stream.write = (chunk: string | Uint8Array, ...more: unknown[]) => {
       written[name] += typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString('latin1');
       const done = more.at(-1);
@@ -41,6 +42,9 @@ export async function runCommand(
     };
     return () => {
       stream.write = write;
+      // A command's listeners end with its process. Here they would add up, until Node warns on stderr.
+      for (const [event, before] of listening)
+        for (const listener of stream.listeners(event)) if (!before.includes(listener)) stream.off(event, listener);
     };
   });
   const exitCodeBefore = process.exitCode;

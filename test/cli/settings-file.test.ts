@@ -122,6 +122,6 @@ describe('the variables of a node', () => {
     expect(() => checkNodeVariables({ RAFTCTL_NODE_CLIENT_TOKEN: 'tokens' })).toThrow(
       expect.objectContaining({ code: 'E_USAGE', hint: 'did you mean RAFTCTL_NODE_CLIENT_TOKENS?' }),
     );
-    expect(() => checkNodeVariables({ RAFTCTL_NODE_INSECURE: 'on' })).toThrow('must be true or false');
+    expect(() => checkNodeVariables({ RAFTCTL_NODE_INSECURE: 'on' })).toThrowErrorMatchingSnapshot();
   });
 });

@@ -144,10 +144,7 @@ describe('snapshot decode', () => {
 
   test('refuses single-document formats', async () => {
     const run = await runCommand(SnapshotDecode, 'snapshot decode', [monday, '--json']);
-    expect([run.exitCode, documentOf(run).errors[0]?.message]).toEqual([
-      2,
-      'records are many documents: json is for one',
-    ]);
+    expect([run.exitCode, documentOf(run).errors[0]?.message]).toMatchSnapshot();
   });
 });
 

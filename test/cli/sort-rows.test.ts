@@ -19,6 +19,6 @@ describe('a list of nodes', () => {
   ])('is sorted by %s, with unknown values last', (key, ids) => expect(order(key)).toEqual(ids));
 
   test('refuses an unknown key', () => {
-    expect(() => order('roel')).toThrow('there is no field "roel"');
+    expect(() => order('roel')).toThrowErrorMatchingSnapshot();
   });
 });

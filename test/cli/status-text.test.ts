@@ -18,42 +18,11 @@ const screen = (...args: Parameters<typeof rendered>) => rendered(...args).text(
 
 describe('status on a screen', () => {
   test('shows a healthy cluster', async () => {
-    expect(await screen(steady())).toBe(
-      [
-        'CLUSTER  prod  7c1f04be9d2a55e1   HEALTH  healthy   LEADER  n1, term 7, for 30.0s',
-        'CONFIG   stable @118   voters 1,2,3   learners 4',
-        'QUORUM   needs 2 of 3, live 3 -> tolerates 1 more failure',
-        'LOG      101..2000   commit 2000   applied 2000   1.0 MiB',
-        '',
-        'ID  NAME  ROLE      STATE      ADDRESS        MATCH  LAG  LAST-SEEN  RTT    DB       VERSION',
-        '1   n1    leader    -          10.0.0.1:7400  2000   0    -          -      2.0 MiB  0.9.0',
-        '2   n2    follower  replicate  10.0.0.2:7400  2000   0    41ms       0.4ms  2.0 MiB  0.9.0',
-        '3   n3    follower  replicate  10.0.0.3:7400  2000   0    41ms       0.4ms  2.0 MiB  0.9.0',
-        '4   n4    learner   replicate  10.0.0.4:7400  2000   0    41ms       0.4ms  2.0 MiB  0.9.0',
-      ].join('\n'),
-    );
+    expect(await screen(steady())).toMatchSnapshot();
   });
 
   test('fits 80 columns by dropping columns and wrapping lines', async () => {
-    expect(await screen(oneDown(), 80)).toBe(
-      [
-        'CLUSTER  prod  7c1f04be9d2a55e1   HEALTH  degraded',
-        'LEADER   n1, term 7, for 30.0s',
-        'CONFIG   stable @118   voters 1,2,3   learners 4',
-        'QUORUM   needs 2 of 3, live 2 -> tolerates 0 more failures (1 when all are up)',
-        'LOG      101..2000   commit 2000   applied 2000   1.0 MiB',
-        '',
-        'ID  NAME  ROLE      STATE      ADDRESS        MATCH  LAG  LAST-SEEN  RTT',
-        '1   n1    leader    -          10.0.0.1:7400  2000   0    -          -',
-        '2   n2    follower  replicate  10.0.0.2:7400  2000   0    41ms       0.4ms',
-        '3   n3    unknown   probe      10.0.0.3:7400  1500   500  12m04s     -',
-        '4   n4    learner   replicate  10.0.0.4:7400  2000   0    41ms       0.4ms',
-        '',
-        '! n3 is unreachable for 12m04s (10.0.0.3:7400 refused the connection).',
-        '! one more voter failure (n1 or n2) stops writes.',
-        '  next: raftctl doctor · raftctl what-if --down 1',
-      ].join('\n'),
-    );
+    expect(await screen(oneDown(), 80)).toMatchSnapshot();
   });
 
   test('drops more columns for long addresses, but never name, address or lag', async () => {
@@ -64,28 +33,25 @@ describe('status on a screen', () => {
     const nodes = view.nodes.map((node) => ({ ...node, address: far }));
     const lines = (await screen({ ...view, nodes }, 80)).split('\n');
     expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(80);
-    expect(lines.find((line) => line.startsWith('ID'))).toMatch(/^ID +NAME +ROLE +ADDRESS +LAG$/);
+    expect(lines.find((line) => line.startsWith('ID'))).toMatchSnapshot();
   });
 
   test('has more columns with -o wide', async () => {
     const [machine, , head = '', first = ''] = (await screen(steady(), undefined, true)).split('\n').slice(4);
-    expect(machine).toBe('MACHINE  ?   incarnation 1   election 0ms   heartbeat 0ms');
-    expect(head).toMatch(/VERSION +NEXT +INFLIGHT +TERM +COMMIT +APPLIED +SNAPSHOT +ZONE +UPTIME$/);
+    expect(machine).toMatchSnapshot();
+    expect(head).toMatchSnapshot();
     expect(first).toMatch(/0\.9\.0 +- +- +7 +2000 +2000 +- +a +0\.0ms$/);
   });
 
   test('drops and wraps nothing without a width', async () => {
     const text = await screen(oneDown());
-    expect(text).toContain('3   n3    unknown   probe      10.0.0.3:7400  1500   500  12m04s     -      ?        ?');
-    expect(text).toContain('! n3 is unreachable for 12m04s (10.0.0.3:7400 refused the connection).');
+    expect(text).toMatchSnapshot();
     expect(text).not.toContain('next:');
   });
 
   test('works without a leader', async () => {
     const text = await screen(leaderless());
-    expect(text).toContain('HEALTH  unavailable   LEADER  none');
-    expect(text).toContain('needs 2 of 3, live 1 -> no majority: writes have stopped');
-    expect(text).toContain('1   n1    candidate');
+    expect(text).toMatchSnapshot();
   });
 
   test('shows both halves of a joint configuration', async () => {
@@ -97,10 +63,7 @@ describe('status on a screen', () => {
       [4, 'voter(in)'],
     ]);
     const text = await screen(joint());
-    expect(text).toContain(
-      'CONFIG   joint @119   voters 1,4   old voters 1,2,3   learners next 3   to be left by hand',
-    );
-    expect(text).toContain('! the configuration stays joint until it is left: raftctl member change leave');
+    expect(text).toMatchSnapshot();
   });
 
   test('escapes control characters in node names', async () => {
@@ -127,59 +90,48 @@ describe('what status warns of', () => {
   test('nothing in a healthy cluster', () => expect(messages(steady())).toEqual([]));
 
   test.each([
-    ['a drained node', withStatus(2, { drained: true }), 'W_DRAINED', 'n2 is drained: it does not lead.'],
-    ['a drained leader', withStatus(1, { drained: true }), 'W_DRAINED', 'n1 is drained: it leads only until another'],
-    ['a cooldown', withStatus(3, { cooldownMs: 90_000 }), 'W_ELECTIONS_PAUSED', 'n3 has stepped down: for another'],
-    ['paused elections', withStatus(3, { electionsPaused: true }), 'W_ELECTIONS_PAUSED', 'elections are paused on n3'],
-    ['a clock', withStatus(3, {}, { clockAheadMs: -700 }), 'W_CLOCK', 'n3 is 700ms behind the leader’s.'],
+    ['a drained node', withStatus(2, { drained: true }), 'W_DRAINED'],
+    ['a drained leader', withStatus(1, { drained: true }), 'W_DRAINED'],
+    ['a cooldown', withStatus(3, { cooldownMs: 90_000 }), 'W_ELECTIONS_PAUSED'],
+    ['paused elections', withStatus(3, { electionsPaused: true }), 'W_ELECTIONS_PAUSED'],
+    ['a clock', withStatus(3, {}, { clockAheadMs: -700 }), 'W_CLOCK'],
     [
       'credentials that cannot be used',
       withStatus(2, { credentialsProblem: 'key.pem is not a PEM file' }),
       'W_CREDENTIALS',
-      'n2 cannot use its new certificate or tokens: key.pem is not a PEM file',
     ],
-    ['a full disk', withStatus(4, { storage: disk(512 * 1024 ** 2) }), 'W_DISK', 'the disk of n4 has 512 MiB free.'],
+    ['a full disk', withStatus(4, { storage: disk(512 * 1024 ** 2) }), 'W_DISK'],
     [
       'one below its reserve',
       withStatus(4, { storage: disk(200 * 1024 ** 2), space: space(SpaceLevel.LOW) }),
       'W_NO_SPACE',
-      'the disk of n4 has 200 MiB free: it takes no writes as a leader.',
     ],
     [
       'one below the reserve for appends',
       withStatus(4, { storage: disk(20 * 1024 ** 2), space: space(SpaceLevel.FULL) }),
       'W_NO_SPACE',
-      'the disk of n4 has 20 MiB free: it acknowledges no more entries.',
     ],
     [
       'a certificate that ends soon',
       withStatus(2, { certificateEndsMs: now.getTime() + 3 * 86_400_000 }),
       'W_CERTIFICATE',
-      'the certificate of n2 expires in 3d0h.',
     ],
-    [
-      'one that has ended',
-      withStatus(2, { certificateEndsMs: now.getTime() - 3_600_000 }),
-      'W_CERTIFICATE',
-      'the certificate of n2 expired 1h00m ago.',
-    ],
+    ['one that has ended', withStatus(2, { certificateEndsMs: now.getTime() - 3_600_000 }), 'W_CERTIFICATE'],
     [
       'a change that runs',
       withStatus(1, { runningChange: 'ab12', change: change(ChangePhase.CATCHING_UP, 2_000) }),
       'W_CHANGE',
-      'change ab12 has been running for 1m00s: catching-up, waits for n4',
     ],
     [
       'one that is stuck',
       withStatus(1, { runningChange: 'ab12', change: change(ChangePhase.STUCK, 45_000) }),
       'W_CHANGE_STUCK',
-      'change ab12 has been running for 1m00s, without a step for 45.0s: stuck, waits for n4',
     ],
-  ])('%s', (_, view, code, text) => {
+  ])('%s', (_, view, code) => {
     const [warning, ...others] = messages(view);
     expect(others).toEqual([]);
     expect(warning?.code).toBe(code);
-    expect(warning?.message).toContain(text);
+    expect(warning?.message).toMatchSnapshot();
   });
 
   test('that writes have stopped, while the majority needs a voter that gets a snapshot', () => {

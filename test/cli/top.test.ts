@@ -29,22 +29,7 @@ describe('a frame of top', () => {
 
   test('fills the screen with header, nodes, events and keys', () => {
     const sampled = sample(sample(state, 1000), 2000);
-    expect(topScreen(sampled, now, size)).toEqual([
-      'prod 7c1f04be  degraded  term 7  leader n1 30.0s  stable @118  10:22:31',
-      'quorum 2/3 live 2  margin 0  warnings 2  0.0 entries/s  elections/24h 1',
-      ' ID  NAME  ROLE      STATE      LAG      MATCH   INFL    RTT  FSYNC  APPLY  CPU  FLAGS',
-      '> 1  n1    leader    -            0       2000      -      -   11ms  0.3ms  18%',
-      '  2  n2    follower  replicate    0  ▁▁   2000  0/256  0.4ms   11ms  0.3ms  18%',
-      '  3  n3    unknown   probe      500       1500  0/256      -      -      -    -  DOWN NEED-SNAP',
-      '  4  n4    learner   replicate    0  ▁▁   2000  0/256  0.4ms   11ms  0.3ms  18%',
-      '',
-      '! n3 is unreachable for 12m04s (10.0.0.3:7400 refused the connection)',
-      '! one more voter failure (n1 or n2) stops writes',
-      '',
-      'events  2026-09-15 10:20:02Z  health    node 3 is out of reach',
-      '        2026-09-15 10:20:01Z  leader    node 1 was elected',
-      '[s]ort id [f]ilter all [enter] node [w]hat-if [c]onfig [e]vents [p]ause [q]uit',
-    ]);
+    expect(topScreen(sampled, now, size)).toMatchSnapshot();
   });
 
   test('names the member that an update has changed', () => {

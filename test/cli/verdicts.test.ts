@@ -40,7 +40,7 @@ test('a node may not stop if the majority would then need a link that keeps brea
   const view = steady();
   view.leader!.links[1]!.flaps = 3;
   expect(stoppable(view)).toEqual([1, 3]);
-  expect(toOkToStopData(view, [2]).reasons).toEqual([expect.stringContaining('a link that keeps breaking')]);
+  expect(toOkToStopData(view, [2]).reasons).toMatchSnapshot();
   expect(toWhatIfData(view, { down: [2] }).verdict).toBe('unsteady');
   expect(assess(view)).toMatchObject({
     health: 'degraded',

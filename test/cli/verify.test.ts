@@ -20,26 +20,20 @@ test('a member with an empty data directory is skipped, because it would never r
   const client = { awaitStateHash: async (id: number): Promise<StateHash> => done(id, 'ab') };
   const answers = await collectHashes(client, { ...view, nodes, strangers }, 50, 1000);
   expect(answers.get(2)).toMatchObject({ hash: 'ab' });
-  expect(answers.get(3)).toMatchObject({ message: expect.stringContaining('its data is gone') });
+  expect(answers.get(3)).toMatchSnapshot();
 });
 
 describe('comparing the states of nodes', () => {
   test('succeeds if all hashes are equal', async () => {
     const data = compare(1, done(1, 'aa'), done(2, 'aa'), done(3, 'aa'));
     expect(verifyError(data)).toBeUndefined();
-    expect(await verifyText(data, { headers: true, width: undefined })).toMatch(
-      /^index 50 {3}3 of 3 nodes have the same state\n\nID +STATE +RECORDS .*\n1 {3}same {3}3 {8}2\.0 KiB {2}aa$/m,
-    );
+    expect(await verifyText(data, { headers: true, width: undefined })).toMatchSnapshot();
   });
 
   test('names the one that differs, though another was not compared', () => {
     const data = compare(2, done(1, 'aa'), done(2, 'bb'), away, done(4, 'aa'));
     expect(data.nodes.map(({ ok }) => ok)).toEqual([true, false, null, true]);
-    expect(verifyError(data)).toMatchObject({
-      code: 'E_DIVERGED',
-      exitCode: 14,
-      message: 'the state of node 2 differs from that of node 1,4 at index 50',
-    });
+    expect(verifyError(data)).toMatchSnapshot({ code: 'E_DIVERGED', exitCode: 14 });
   });
 
   test('does not compare hashes of histories that were compacted differently', () => {

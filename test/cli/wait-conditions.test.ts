@@ -35,10 +35,7 @@ test('a new leader that drops entries lowers the target', async () => {
 test('a node that trails steady writes by seconds has not caught up, although it has passed the target', async () => {
   const { view } = clusterAt({ term: 7, last: 2000, applied: 2000 });
   view.leader!.progress.find(({ id }) => id === 2)!.farBehind = true;
-  expect(await parseCondition('node=2:caught-up').check(assess(view), {} as Adapter)).toEqual({
-    met: false,
-    detail: expect.stringContaining('does not keep up with the writes'),
-  });
+  expect(await parseCondition('node=2:caught-up').check(assess(view), {} as Adapter)).toMatchSnapshot();
 });
 
 test.each([

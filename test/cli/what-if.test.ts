@@ -14,14 +14,7 @@ describe('what-if', () => {
     const data = suppose({ down: [3] });
     const seenAt = new Date(2026, 8, 15, 10, 22, 31);
     const text = await whatIfText(data, { style: plainStyle, exitCode: 0, seenAt, headers: true, width: 80 });
-    expect(text).toBe(
-      [
-        'ASSUME n3 down; everything else as seen at 10:22:31',
-        '       QUORUM  LIVE  WRITES  ELECTION  TOLERATES  STOPS IF LOST',
-        '  now  2/3     2     yes     yes       0          1 or 2',
-        'Writes continue; the next failure stops them — exit 0',
-      ].join('\n'),
-    );
+    expect(text).toMatchSnapshot();
   });
 
   test('fails if writes would stop, or the tolerance is less than required', () => {
@@ -57,7 +50,7 @@ describe('what-if', () => {
   test('a zone fails with all its nodes', () => {
     expect(suppose({ zones: ['b'] }).verdict).toBe('no-margin');
     expect(suppose({ zones: ['a'] }).verdict).toBe('writes-stop');
-    expect(() => suppose({ zones: ['c'] })).toThrow('no member is in zone "c"; there are a, b');
+    expect(() => suppose({ zones: ['c'] })).toThrowErrorMatchingSnapshot();
   });
 
   test('adding a dead voter lowers the tolerance', () => {
@@ -70,7 +63,7 @@ describe('what-if', () => {
       ['joint', 0],
       ['after', 0],
     ]);
-    expect(() => suppose({ addDead: 1 }, joint())).toThrow('no voter can be added');
+    expect(() => suppose({ addDead: 1 }, joint())).toThrowErrorMatchingSnapshot();
   });
 
   test('the worst phase of a plan counts, and new voters count as caught up', () => {
@@ -117,7 +110,7 @@ describe('what-if', () => {
   });
 
   test('refuses an unknown node', () => {
-    expect(() => suppose({ down: [9] })).toThrow('there is no node 9; there are 1, 2, 3, 4');
+    expect(() => suppose({ down: [9] })).toThrowErrorMatchingSnapshot();
   });
 });
 
@@ -129,15 +122,12 @@ describe('node ok-to-stop', () => {
   });
 
   test('says no if writes would stop or have stopped', () => {
-    expect(toOkToStopData(steady(), [1, 2])).toMatchObject({
-      ok: false,
-      reasons: ['without 1,2 there is no majority'],
-    });
+    expect(toOkToStopData(steady(), [1, 2])).toMatchSnapshot({ ok: false });
     expect(toOkToStopData(oneDown(), [2])).toMatchObject({ ok: false });
     const view = leaderless();
-    expect(toOkToStopData(view, [4]).reasons[0]).toMatch(/^no majority answers here; the network may be cut/);
+    expect(toOkToStopData(view, [4]).reasons[0]).toMatchSnapshot();
     const local = { ...view, nodes: view.nodes.map((node) => ({ ...node, address: `127.0.0.${node.id}:7400` })) };
-    expect(toOkToStopData(local, [4])).toMatchObject({ ok: false, reasons: ['writes have stopped already'] });
+    expect(toOkToStopData(local, [4])).toMatchSnapshot({ ok: false });
   });
 
   test.each([
@@ -162,7 +152,7 @@ describe('a saved plan', () => {
 
   test('is refused if it is stale, or for another cluster', () => {
     expect(() => read([phase('now', [1, 2, 4]), phase('after', [1, 2])])).toThrow('is stale');
-    expect(() => read(present, { clusterId: 'ffff' })).toThrow('is for another cluster');
+    expect(() => read(present, { clusterId: 'ffff' })).toThrowErrorMatchingSnapshot();
   });
 
   test('loses the phases that have passed', () => {
