@@ -1,8 +1,4 @@
-/** Each doubling of a latency is cut into this many buckets, so that a bucket is less than 1 % wide. */
-const bucketsPerDoubling = 128;
-const doublings = 25;
-/** 71 minutes: longer latencies go into the last bucket. The maximum is kept exactly. */
-const microsMax = 2 ** 32 - 1;
+import { createHistogram } from 'node:perf_hooks';
 
 /** A histogram as JSON: `micros` has the lower bound in microseconds and the count of each bucket. */
 export interface HistogramJson {
@@ -14,49 +10,44 @@ export interface HistogramJson {
 /** The count, and the mean and percentiles in milliseconds. */
 export type LatencySummary = ReturnType<LatencyHistogram['summary']>;
 
-/** Log-linear buckets: a fixed 26 KiB, with percentiles exact to 1 %. Unlike Node's, it can be serialized. */
+/** Node's HDR histogram for latencies. Percentiles are exact to 1 %. The mean and the maximum are exact. */
 export class LatencyHistogram {
-  readonly #counts = new Float64Array((doublings + 1) * bucketsPerDoubling);
-  #count = 0;
+  readonly #micros = createHistogram({ figures: 2 });
   #totalMs = 0;
   #maxMs = 0;
 
   static fromJSON({ maxMs, totalMs, micros }: HistogramJson): LatencyHistogram {
     const histogram = new LatencyHistogram();
-    for (const [from, count] of micros) histogram.#add(from, count);
+    for (const [from, count] of micros) for (let left = count; left > 0; left--) histogram.#micros.record(from);
     histogram.#maxMs = maxMs;
     histogram.#totalMs = totalMs;
     return histogram;
   }
 
   record(latencyMs: number): void {
-    this.#add(Math.min(microsMax, Math.max(0, Math.round(latencyMs * 1000))), 1);
+    this.#micros.record(Math.max(1, Math.round(latencyMs * 1000)));
     this.#totalMs += latencyMs;
-    if (latencyMs > this.#maxMs) this.#maxMs = latencyMs;
+    this.#maxMs = Math.max(this.#maxMs, latencyMs);
   }
 
   /** Adds the latencies of another histogram. */
   merge(other: LatencyHistogram): void {
-    for (const [bucket, count] of other.#counts.entries()) this.#counts[bucket] = (this.#counts[bucket] ?? 0) + count;
-    this.#count += other.#count;
+    this.#micros.add(other.#micros);
     this.#totalMs += other.#totalMs;
     this.#maxMs = Math.max(this.#maxMs, other.#maxMs);
   }
 
   /** A percentile (0 to 1) in milliseconds; 0 if the histogram is empty. */
   percentile(share: number): number {
-    let left = Math.max(1, Math.ceil(share * this.#count));
-    for (const [bucket, count] of this.#counts.entries()) {
-      left -= count;
-      if (left <= 0) return Math.min(this.#maxMs, (lowerBound(bucket) + lowerBound(bucket + 1) - 1) / 2000);
-    }
-    return this.#maxMs;
+    const { count } = this.#micros;
+    return count === 0 ? 0 : Math.min(this.#maxMs, this.#bucketEnd(Math.max(1, Math.ceil(share * count))) / 1000);
   }
 
   summary() {
+    const { count } = this.#micros;
     return {
-      count: this.#count,
-      mean: this.#count === 0 ? 0 : this.#totalMs / this.#count,
+      count,
+      mean: count === 0 ? 0 : this.#totalMs / count,
       p50: this.percentile(0.5),
       p90: this.percentile(0.9),
       p99: this.percentile(0.99),
@@ -65,26 +56,27 @@ export class LatencyHistogram {
     };
   }
 
+  /** Node does not list its buckets, so this halves the range of ranks until each part lies in one bucket. */
   toJSON(): HistogramJson {
-    const micros: [number, number][] = [];
-    for (const [bucket, count] of this.#counts.entries()) if (count > 0) micros.push([lowerBound(bucket), count]);
-    return { maxMs: this.#maxMs, totalMs: this.#totalMs, micros };
+    const counts = new Map<number, number>();
+    const add = (first: number, last: number): void => {
+      const end = this.#bucketEnd(first);
+      if (end === this.#bucketEnd(last)) {
+        counts.set(end, (counts.get(end) ?? 0) + last - first + 1);
+        return;
+      }
+      const middle = Math.floor((first + last) / 2);
+      add(first, middle);
+      add(middle + 1, last);
+    };
+    if (this.#micros.count > 0) add(1, this.#micros.count);
+    // Two figures give 2 ** 7 buckets for each doubling.
+    const startOf = (end: number) => end + 1 - 2 ** Math.max(0, Math.floor(Math.log2(end)) - 7);
+    return { maxMs: this.#maxMs, totalMs: this.#totalMs, micros: [...counts].map(([end, n]) => [startOf(end), n]) };
   }
 
-  #add(micros: number, count: number): void {
-    const bucket = bucketOf(micros);
-    this.#counts[bucket] = (this.#counts[bucket] ?? 0) + count;
-    this.#count += count;
+  /** The last microsecond of the bucket that has the latency of this rank. The shortest latency has rank 1. */
+  #bucketEnd(rank: number): number {
+    return this.#micros.percentile((100 * rank) / this.#micros.count);
   }
-}
-
-/** The first buckets are one microsecond wide. The width doubles as the latency doubles. */
-function bucketOf(micros: number): number {
-  const doubling = Math.max(0, 24 - Math.clz32(micros));
-  return doubling * bucketsPerDoubling + Math.floor(micros / 2 ** doubling);
-}
-
-function lowerBound(bucket: number): number {
-  const doubling = Math.max(0, Math.floor(bucket / bucketsPerDoubling) - 1);
-  return (bucket - doubling * bucketsPerDoubling) * 2 ** doubling;
 }

@@ -33,6 +33,16 @@ test('merging and a JSON round trip lose nothing', async () => {
   );
 });
 
+test('the JSON has the lower bound and the count of each bucket', () => {
+  expect(histogramOf([0.005, 0.005, 0.255, 0.256, 0.257, 1.003, 123.456]).toJSON().micros).toEqual([
+    [5, 2],
+    [255, 1],
+    [256, 2],
+    [1000, 1],
+    [123_392, 1],
+  ]);
+});
+
 test('an empty histogram reports zeros', () => {
   expect(new LatencyHistogram().summary()).toEqual({ count: 0, mean: 0, p50: 0, p90: 0, p99: 0, p999: 0, max: 0 });
 });
