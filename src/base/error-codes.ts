@@ -83,3 +83,12 @@ export const errorCodes = {
 
 /** A stable error code. */
 export type ErrorCode = keyof typeof errorCodes;
+
+/** Tells apart errors with the same code, if the client treats them differently. Nodes send these values. */
+export const Subcode = {
+  compacted: 'compacted',
+  futureRevision: 'future-revision',
+  duplicateKey: 'duplicate-key',
+  tooManyOperations: 'too-many-operations',
+  noKnownAddress: 'no-known-address',
+} as const;

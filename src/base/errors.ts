@@ -13,6 +13,8 @@ export interface LeaderHint {
 
 /** The optional parts of an operating error. */
 export interface ErrorDetails {
+  /** Tells apart errors with the same code. Most errors have none. */
+  readonly subcode?: string | undefined;
   /** Supporting facts, one line each. */
   readonly facts?: readonly string[];
   /** Default: `no`. */
@@ -29,6 +31,7 @@ export interface ErrorDetails {
 export class RaftctlError extends Error {
   override readonly name = 'RaftctlError';
   readonly code: ErrorCode;
+  readonly subcode: string | undefined;
   readonly facts: readonly string[];
   readonly changed: Changed;
   readonly retryable: boolean;
@@ -38,6 +41,7 @@ export class RaftctlError extends Error {
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
     super(message, details.cause === undefined ? undefined : { cause: details.cause });
     this.code = code;
+    this.subcode = details.subcode;
     this.facts = details.facts ?? [];
     this.changed = details.changed ?? 'no';
     this.retryable = details.retryable ?? false;

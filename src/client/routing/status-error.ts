@@ -48,8 +48,10 @@ export function fromStatus(error: ServiceError, call: FailedCall): RaftctlError 
 const changedOf: Partial<Record<WireChanged, Changed>> = { [WireChanged.NO]: 'no', [WireChanged.YES]: 'yes' };
 
 /** Converts an error that a node reported. The unknown code of a newer node becomes E_VERSION_SKEW. */
-export function fromDetail({ code, message, facts, changed, retryable, leaderHint, hint }: ErrorDetail): RaftctlError {
+export function fromDetail(detail: ErrorDetail): RaftctlError {
+  const { code, subcode, message, facts, changed, retryable, leaderHint, hint } = detail;
   return new RaftctlError(Object.hasOwn(errorCodes, code) ? (code as ErrorCode) : 'E_VERSION_SKEW', truncate(message), {
+    subcode: truncate(subcode) || undefined,
     facts: facts.slice(0, factsMax).map(truncate),
     changed: changedOf[changed] ?? 'unknown',
     retryable,

@@ -1,14 +1,18 @@
-import type { ErrorCode } from '../../base/error-codes.js';
+import { type ErrorCode, Subcode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { KV_ANSWER_BYTES_MAX, KV_COMMAND_KEYS_MAX, KV_KEY_BYTES_MAX } from '../../base/kv-limits.js';
 import { KvRefusal } from '../../gen/raftctl/v1/kv.js';
 
 /** If etcd has the same error, the text is etcd's: its clients recognize errors by their text. */
-const refusals: Record<KvRefusal, readonly [ErrorCode, string]> = {
+const refusals: Record<KvRefusal, readonly [code: ErrorCode, message: string, subcode?: string]> = {
   [KvRefusal.UNSPECIFIED]: ['E_REFUSED', 'the store refused the request'],
   [KvRefusal.MALFORMED]: ['E_USAGE', 'the command is malformed'],
-  [KvRefusal.COMPACTED]: ['E_NO_REVISION', 'mvcc: required revision has been compacted'],
-  [KvRefusal.FUTURE_REVISION]: ['E_NO_REVISION', 'mvcc: required revision is a future revision'],
+  [KvRefusal.COMPACTED]: ['E_NO_REVISION', 'mvcc: required revision has been compacted', Subcode.compacted],
+  [KvRefusal.FUTURE_REVISION]: [
+    'E_NO_REVISION',
+    'mvcc: required revision is a future revision',
+    Subcode.futureRevision,
+  ],
   [KvRefusal.LEASE_NOT_FOUND]: ['E_NOT_FOUND', 'requested lease not found'],
   [KvRefusal.LEASE_EXISTS]: ['E_CONFLICT', 'lease already exists'],
   [KvRefusal.LEASE_TTL_TOO_LARGE]: ['E_USAGE', 'too large lease TTL'],
@@ -16,8 +20,8 @@ const refusals: Record<KvRefusal, readonly [ErrorCode, string]> = {
   [KvRefusal.KEY_NOT_FOUND]: ['E_NOT_FOUND', 'key not found'],
   [KvRefusal.VALUE_PROVIDED]: ['E_USAGE', 'value is provided'],
   [KvRefusal.LEASE_PROVIDED]: ['E_USAGE', 'lease is provided'],
-  [KvRefusal.DUPLICATE_KEY]: ['E_USAGE', 'duplicate key given in txn request'],
-  [KvRefusal.TOO_MANY_OPS]: ['E_USAGE', 'too many operations in txn request'],
+  [KvRefusal.DUPLICATE_KEY]: ['E_USAGE', 'duplicate key given in txn request', Subcode.duplicateKey],
+  [KvRefusal.TOO_MANY_OPS]: ['E_USAGE', 'too many operations in txn request', Subcode.tooManyOperations],
   [KvRefusal.INVALID_SORT]: ['E_USAGE', 'invalid sort option'],
   [KvRefusal.KEY_TOO_LONG]: ['E_USAGE', `the key has more than ${KV_KEY_BYTES_MAX} bytes`],
   [KvRefusal.TOO_MANY_KEYS]: [
@@ -33,7 +37,8 @@ const refusals: Record<KvRefusal, readonly [ErrorCode, string]> = {
 /** The store refused a request, and changed nothing. */
 export class KvError extends RaftctlError {
   constructor(readonly refusal: KvRefusal) {
-    super(...refusals[refusal]);
+    const [code, message, subcode] = refusals[refusal];
+    super(code, message, { subcode });
   }
 
   /** The inherited test would accept every `RaftctlError`. */

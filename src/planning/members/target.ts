@@ -1,3 +1,4 @@
+import { Subcode } from '../../base/error-codes.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { ID_REUSE, noKnownAddress } from '../../base/peer-facts.js';
 import {
@@ -168,6 +169,7 @@ function requireAddresses(facts: PlanningFacts, request: ChangeMembersRequest, i
     unknown.length === 1 ? [`node ${unknown} has`, 'it'] : [`nodes ${unknown.join(', ')} have`, 'them'];
   const peers = unknown.map((id) => `--peer ${id}=HOST:PORT`).join(' ');
   throw new RaftctlError('E_USAGE', `${subject} ${noKnownAddress}`, {
+    subcode: Subcode.noKnownAddress,
     facts: unknown.map((id) => `raftctl node start --id ${id} --data-dir DIR --listen HOST:PORT --join ${seed}`),
     hint: `start ${them} as shown and try again, or add ${peers}`,
   });

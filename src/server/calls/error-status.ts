@@ -112,6 +112,7 @@ export function toErrorDetail(error: RaftctlError): ErrorDetail {
   const message = cutText(error.message, errorTextBytesMax);
   return {
     code: error.code,
+    subcode: error.subcode ?? '',
     message,
     facts: cutFacts(error.facts, textAndFactsBytesMax - encodeURI(message).length),
     changed: wireChanged[error.changed],

@@ -20,6 +20,7 @@ describe('an error on the wire', () => {
   test('carries all that the error says', () => {
     const { code, details, detail } = sent(
       new RaftctlError('E_NOT_LEADER', 'n1 is not the leader', {
+        subcode: 'follower',
         facts: ['leader: n2'],
         changed: 'unknown',
         retryable: true,
@@ -31,6 +32,7 @@ describe('an error on the wire', () => {
     expect(details).toBe('n1 is not the leader');
     expect(detail).toEqual({
       code: 'E_NOT_LEADER',
+      subcode: 'follower',
       message: 'n1 is not the leader',
       facts: ['leader: n2'],
       changed: Changed.UNKNOWN,
