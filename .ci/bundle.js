@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 // Bundles the program with its packages, because a few files load much faster than hundreds.
 // Each command is an entry in dist/bundle. The library in dist/src is not bundled.
+import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { build } from 'rolldown';
 
@@ -21,6 +22,10 @@ const program = await bundle([...commands.filter((file) => file !== nodeStart), 
   minify: { compress: true, mangle: { keepNames: true }, codegen: { removeWhitespace: true, asciiOnly: true } },
 });
 const node = await bundle([nodeStart], { chunkFileNames: 'node/[name].cjs' });
+
+// The descriptor set of src/server/schema.ts. Clients of reflection bring the schema of reflection itself.
+const flags = ['--as-file-descriptor-set', '--exclude-source-info', '--exclude-path=proto/grpc/reflection'];
+execFileSync('node_modules/.bin/buf', ['build', ...flags, '--output=dist/bundle/schema.binpb']);
 
 const modules = [...program.output, ...node.output].flatMap(({ moduleIds = [] }) => moduleIds);
 const packages = new Set(modules.flatMap((id) => id.match(/^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/)?.[0] ?? []));
@@ -48,8 +53,8 @@ function bundle(entries, output) {
   return build({
     input: Object.fromEntries(entries.map((file) => [file.replace(/\.ts$/, ''), file])),
     platform: 'node',
-    // These packages need files next to their code, or are optional imports of oclif.
-    external: [/^lmdb$/, /^@grpc\/(proto-loader|reflection)$/, /^(typescript|ts-node)$/],
+    // lmdb needs files next to its code. The others are optional imports of grpc-js and oclif.
+    external: [/^lmdb$/, /^@grpc\/proto-loader$/, /^(typescript|ts-node)$/],
     output: {
       dir: 'dist/bundle',
       // CommonJS loads synchronously, and faster than ES modules.

@@ -1,34 +1,24 @@
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import {
   ChannelCredentials,
   Client,
   Metadata,
   Server,
   ServerCredentials,
-  type ServiceDefinition,
   status,
   type UntypedHandleCall,
 } from '@grpc/grpc-js';
-import { loadSync } from '@grpc/proto-loader';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { CertificateIdentity } from '../../src/base/certificate-identity.js';
 import { type ClientRole, clientRoles, isAllowed, permissionOf, permissions } from '../../src/base/permissions.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import { Listener } from '../../src/server/connections/listener.js';
 import { Admission, Callers, Dispatcher, TokenTable } from '../../src/server/index.js';
+import { methods } from '../../src/server/schema.js';
 import { ownConnection, RecordingLogger, unloaded } from '../server/control-server.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
-/** All raftctl services in the proto files. */
-const protos = join(import.meta.dirname, '../../proto');
-const files = readdirSync(protos, { recursive: true, encoding: 'utf8' }).filter((file) =>
-  /^raftctl\b.*\.proto$/.test(file),
-);
-const services: ServiceDefinition[] = Object.values(loadSync(files, { includeDirs: [protos] })).flatMap((definition) =>
-  'format' in definition ? [] : [definition],
-);
-const paths = services.flatMap((service) => Object.values(service).map(({ path }) => path));
+/** All raftctl methods in the proto files. */
+const paths = [...methods.keys()].filter((path) => path.startsWith('/raftctl.'));
 /** A method that is missing from the table of permissions. */
 const forgotten = '/raftctl.v1.NewService/Forgotten';
 
@@ -86,15 +76,17 @@ describe('a server enforces the table of permissions', () => {
     server = new Server();
     const admission = new Admission({ ...unloaded, onCall: (_, rank) => void ranks.push(rank) });
     const dispatcher = new Dispatcher(server, { logger, callers, admission });
-    const add = (method: ServiceDefinition[string]) =>
-      dispatcher.addService({ method: { ...method, requestStream: true } }, { method: answer });
-    for (const service of services) Object.values(service).forEach(add);
-    const [like] = services;
-    const method = Object.values(like ?? {}).find(
-      ({ requestStream, responseStream }) => !requestStream && !responseStream,
-    );
-    if (method === undefined) throw new Error('no unary method');
-    add({ ...method, path: forgotten });
+    const same = (bytes: Buffer) => bytes;
+    const codec = {
+      requestSerialize: same,
+      requestDeserialize: same,
+      responseSerialize: () => Buffer.alloc(0),
+      responseDeserialize: same,
+    };
+    for (const path of [...paths, forgotten]) {
+      const responseStream = methods.get(path)?.methodKind.match(/server_streaming|bidi_streaming/) != null;
+      dispatcher.addService({ method: { ...codec, path, requestStream: true, responseStream } }, { method: answer });
+    }
 
     const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
     const { cert, key } = authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 1 });

@@ -1,20 +1,9 @@
-import { fileURLToPath } from 'node:url';
+import { type DescField, fromBinary, fromJson, toBinary } from '@bufbuild/protobuf';
+import { isReflectList, isReflectMap, isReflectMessage, reflect } from '@bufbuild/protobuf/reflect';
 import { Client, type ClientReadableStream, credentials, type ServiceError } from '@grpc/grpc-js';
-import { loadSync, type ServiceDefinition } from '@grpc/proto-loader';
-import { protoPath as healthProto } from 'grpc-health-check';
+import { methods } from '../../src/server/schema.js';
 
-/** This client uses only the files in `proto/`, loaded at run time, like a client in another language. */
-const protos = fileURLToPath(new URL('../../proto', import.meta.url));
-const files = ['cluster', 'kv', 'leader', 'log', 'member', 'proposal', 'register', 'snapshot'];
-const definitions = loadSync([...files.map((file) => `raftctl/v1/${file}.proto`), healthProto], {
-  includeDirs: [protos],
-  longs: Number,
-  enums: String,
-  defaults: true,
-  oneofs: true,
-});
-
-/** Unary calls to one address. */
+/** Calls one address. It uses only the descriptors of `proto/` and no generated code, like a client in another language. */
 export class PlainClient {
   readonly #client: Client;
 
@@ -54,9 +43,35 @@ export class PlainClient {
 }
 
 function definitionOf(service: string, method: string) {
-  const definition = (definitions[service] as ServiceDefinition | undefined)?.[method];
-  if (definition === undefined) throw new Error(`proto/ has no ${service}/${method}`);
-  return definition;
+  const path = `/${service}/${method}`;
+  const descriptor = methods.get(path);
+  if (descriptor === undefined) throw new Error(`proto/ has no ${service}/${method}`);
+  const { input, output } = descriptor;
+  return {
+    path,
+    requestSerialize(request: object) {
+      const fields = Object.entries(request).map(([name, value]) => [
+        name,
+        value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value,
+      ]);
+      return Buffer.from(toBinary(input, fromJson(input, Object.fromEntries(fields))));
+    },
+    responseDeserialize: (bytes: Buffer) => plain(reflect(output, fromBinary(output, bytes))) as object,
+  };
+}
+
+/** Integers become numbers, enums their names, and absent messages null. */
+function plain(value: unknown, field?: DescField): unknown {
+  if (isReflectList(value)) return [...value].map((item) => plain(item, field));
+  if (isReflectMap(value)) return Object.fromEntries([...value].map(([key, item]) => [key, plain(item, field)]));
+  if (isReflectMessage(value)) {
+    const contentOf = (each: DescField) =>
+      each.fieldKind === 'message' && !value.isSet(each) ? null : value.get(each);
+    return Object.fromEntries(value.fields.map((each) => [each.localName, plain(contentOf(each), each)]));
+  }
+  if (value instanceof Uint8Array) return Buffer.from(value);
+  if (typeof value === 'number') return field?.enum?.value[value]?.name ?? value;
+  return typeof value === 'bigint' ? Number(value) : value;
 }
 
 /** A key as it comes over the wire. */

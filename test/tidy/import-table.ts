@@ -56,7 +56,7 @@ export const areas: readonly Area[] = [
   {
     path: 'src/server',
     imports: 'base credentials gen kv kv/machine node planning/members state-machine transport wire',
-    packages: `${grpc} @grpc/reflection @grpc/proto-loader protobufjs`,
+    packages: grpc,
   },
   {
     path: 'src/offline/upgrade',

@@ -1,140 +1,93 @@
-import { readdirSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
-import { Duplex } from 'node:stream';
-import { fromBinary, toBinary } from '@bufbuild/protobuf';
-import { type DescriptorProto, type FileDescriptorProto, FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
-import type { MethodDefinition, ServiceDefinition, UntypedServiceImplementation } from '@grpc/grpc-js';
+/** gRPC reflection. Source: `doc/server-reflection.md` of grpc/grpc. */
+import { type AnyDesc, type DescFile, toBinary } from '@bufbuild/protobuf';
+import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
+import { status } from '@grpc/grpc-js';
 import {
-  type EnumTypeDefinition,
-  loadSync,
-  type MessageTypeDefinition,
-  type PackageDefinition,
-} from '@grpc/proto-loader';
-import { ReflectionService } from '@grpc/reflection';
+  ServerReflectionRequest,
+  type ServerReflectionResponse,
+  ServerReflectionService,
+} from '../../gen/grpc/reflection/v1/reflection.js';
 import type { MessageInput } from '../../wire/index.js';
 import type { Dispatcher } from '../calls/dispatcher.js';
 import { watch } from '../calls/handler.js';
 import { serveRequests } from '../calls/request-stream.js';
+import { schema } from '../schema.js';
 
 /** Enough for the name of a symbol or file. Each response repeats its request, so large ones would fill the memory. */
 const requestBytesMax = 1024;
 
-/** Registers gRPC reflection, from the proto files of the package. */
+type Answer = ServerReflectionResponse['messageResponse'];
+
+/** Registers both versions of the service. They differ only in their names. */
 export function addReflection(dispatcher: Dispatcher): void {
-  const root = join(dirname(createRequire(import.meta.url).resolve('raftctl/package.json')), 'proto');
-  const files = readdirSync(join(root, 'raftctl/v1')).map((name) => `raftctl/v1/${name}`);
-  const definition = loadSync([...files, 'etcdserverpb/etcd.proto', 'grpc/health/v1/health.proto'], {
-    includeDirs: [root],
-    keepCase: true,
-  });
-  const services = Object.keys(definition).filter((name) => name !== 'raftctl.v1.TransportService');
-  new ReflectionService(withLinkedDescriptors(definition), { services }).addToServer({
-    addService(service: ServiceDefinition, implementation: UntypedServiceImplementation) {
-      for (const [name, method] of Object.entries(service)) {
-        const handler = toHandler(method, implementation[name] as (stream: unknown) => void);
-        dispatcher.add({ method }, { method: handler });
-      }
-    },
-  });
-}
-
-/** The library ignores back-pressure. So it writes each response to a stand-in stream, and the handler sends it. */
-function toHandler(method: MethodDefinition<unknown, unknown>, handle: (stream: Duplex) => void) {
-  const decode = (input: MessageInput) => {
-    if (Buffer.isBuffer(input) && input.length <= requestBytesMax) return method.requestDeserialize(input);
-    throw new Error(`it is larger than ${requestBytesMax} bytes`);
-  };
-  const answer = (request: unknown) =>
-    new Promise((resolve) => {
-      const stream = new Duplex({ objectMode: true, read() {}, write: resolve });
-      handle(stream);
-      stream.emit('data', request);
-    });
-  return watch<unknown, unknown>((_, call) =>
-    serveRequests(call, decode, async (request) => call.send(await answer(request))),
+  const info = watch<undefined, ServerReflectionResponse>((_, call) =>
+    serveRequests(call, decode, (request) =>
+      call.send({ validHost: request.host, originalRequest: request, messageResponse: answer(request) }),
+    ),
   );
-}
-
-/** Repairs the loader's file descriptors. They lack imports and full type names, so clients cannot link them. */
-export function withLinkedDescriptors(definition: PackageDefinition): PackageDefinition {
-  const files = new Map<string, FileDescriptorProto>();
-  for (const bytes of Object.values(definition).flatMap(encodedFiles)) {
-    const file = fromBinary(FileDescriptorProtoSchema, bytes);
-    files.set(file.name, file);
-  }
-  for (const file of files.values()) file.messageType.forEach(nameMapEntries);
-  const fileOfType = new Map([...files.values()].flatMap((file) => typeNames(file).map((name) => [name, file.name])));
-  for (const file of files.values()) link(file, fileOfType);
-  const linked = [...files.values()].map((file) => Buffer.from(toBinary(FileDescriptorProtoSchema, file)));
-  return Object.fromEntries(
-    Object.entries(definition).map(([symbol, described]) => [
-      symbol,
-      isType(described) ? { ...described, fileDescriptorProtos: linked } : described,
-    ]),
-  );
-}
-
-type Described = PackageDefinition[string];
-
-function isType(described: Described): described is MessageTypeDefinition<object, object> | EnumTypeDefinition {
-  return Array.isArray(described.fileDescriptorProtos);
-}
-
-function encodedFiles(described: Described): Buffer[] {
-  return isType(described) ? described.fileDescriptorProtos : [];
-}
-
-/** The entry of a map `settings` must be named `SettingsEntry`. The loader names it `Settings`. */
-function nameMapEntries({ field, nestedType }: DescriptorProto): void {
-  for (const nested of nestedType) {
-    nameMapEntries(nested);
-    const map = nested.options?.mapEntry ? field.find(({ typeName }) => typeName === nested.name) : undefined;
-    if (map === undefined) continue;
-    nested.name = `${map.name.replace(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase())}Entry`;
-    map.typeName = nested.name;
+  for (const version of ['v1', 'v1alpha']) {
+    const path = `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`;
+    dispatcher.add({ info: { ...ServerReflectionService.serverReflectionInfo, path } }, { info });
   }
 }
 
-/** Full names of the types of a file, each with its leading dot. */
-function typeNames(file: FileDescriptorProto): string[] {
-  const scope = `.${file.package}`;
-  return [...file.enumType.map(({ name }) => `${scope}.${name}`), ...messageNames(scope, file.messageType)];
+function decode(input: MessageInput): ServerReflectionRequest {
+  if (Buffer.isBuffer(input) && input.length <= requestBytesMax) return ServerReflectionRequest.decode(input);
+  throw new Error(`it is larger than ${requestBytesMax} bytes`);
 }
 
-function messageNames(scope: string, messages: readonly DescriptorProto[]): string[] {
-  return messages.flatMap(({ name, nestedType, enumType }) => {
-    const inner = `${scope}.${name}`;
-    return [inner, ...enumType.map((nested) => `${inner}.${nested.name}`), ...messageNames(inner, nestedType)];
-  });
-}
-
-/** Qualifies every type reference of a file, and adds the imports. */
-function link(file: FileDescriptorProto, fileOfType: ReadonlyMap<string, string>): void {
-  const imports = new Set<string>();
-  const resolve = (reference: string, scope: string): string => {
-    for (let at = scope; ; at = at.slice(0, at.lastIndexOf('.'))) {
-      const name = reference.startsWith('.') ? reference : `${at}.${reference}`;
-      const found = fileOfType.get(name);
-      if (found !== undefined) {
-        if (found !== file.name) imports.add(found);
-        return name;
-      }
-      if (at === '' || reference.startsWith('.')) throw new Error(`no type ${reference} in ${scope}`);
-    }
-  };
-  const linkMessage = (message: DescriptorProto, scope: string) => {
-    const inner = `${scope}.${message.name}`;
-    for (const field of message.field) if (field.typeName !== '') field.typeName = resolve(field.typeName, inner);
-    for (const nested of message.nestedType) linkMessage(nested, inner);
-    // The loader ends reserved ranges one too early, and strict clients refuse empty ranges.
-    message.reservedRange = [];
-  };
-  const scope = `.${file.package}`;
-  for (const message of file.messageType) linkMessage(message, scope);
-  for (const method of file.service.flatMap((service) => service.method)) {
-    method.inputType = resolve(method.inputType, scope);
-    method.outputType = resolve(method.outputType, scope);
+function answer({ messageRequest: request }: ServerReflectionRequest): Answer {
+  switch (request?.$case) {
+    case 'listServices':
+      return { $case: 'listServicesResponse', value: { service: clientServices().map((name) => ({ name })) } };
+    case 'fileByFilename':
+      return withImports(schema.getFile(request.value), request.value);
+    case 'fileContainingSymbol':
+      return withImports(fileOfSymbol(request.value), request.value);
+    case 'fileContainingExtension':
+    case 'allExtensionNumbersOfType':
+      return error(status.NOT_FOUND, 'the schema has no extensions');
+    case undefined:
+      return error(status.UNIMPLEMENTED, 'the kind of the request is unknown');
   }
-  file.dependency = [...imports];
+}
+
+/** Only peers may call the transport. */
+function clientServices(): string[] {
+  return [...schema.files]
+    .flatMap((file) => file.services.map((service) => service.typeName))
+    .filter((name) => name !== 'raftctl.v1.TransportService');
+}
+
+/** A symbol is the full name of a service or a type, or of one of its members. */
+function fileOfSymbol(symbol: string): DescFile | undefined {
+  const parent = schema.get(symbol.replace(/\.[^.]*$/, ''));
+  const isMember = membersOf(parent).some(({ name }) => symbol.endsWith(`.${name}`));
+  return (isMember ? parent : schema.get(symbol))?.file;
+}
+
+function membersOf(parent: AnyDesc | undefined): readonly { name: string }[] {
+  if (parent?.kind === 'service') return parent.methods;
+  if (parent?.kind === 'message') return [...parent.fields, ...parent.oneofs];
+  return parent?.kind === 'enum' ? parent.values : [];
+}
+
+/** A file first, and then all files that it needs. */
+function withImports(file: DescFile | undefined, name: string): Answer {
+  if (file === undefined) return error(status.NOT_FOUND, `the schema has no ${name}`);
+  const files = new Set([file]);
+  // The loop also visits the files that it adds.
+  for (const { dependencies } of files) for (const dependency of dependencies) files.add(dependency);
+  return { $case: 'fileDescriptorResponse', value: { fileDescriptorProto: [...files].map(encodeFile) } };
+}
+
+/** Encoding a file for each request would block the event loop for a long stream of requests. */
+const encoded = new Map<DescFile, Buffer>();
+
+function encodeFile(file: DescFile): Buffer {
+  return encoded.getOrInsertComputed(file, () => Buffer.from(toBinary(FileDescriptorProtoSchema, file.proto)));
+}
+
+function error(errorCode: status, errorMessage: string): Answer {
+  return { $case: 'errorResponse', value: { errorCode, errorMessage } };
 }

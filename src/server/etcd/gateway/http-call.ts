@@ -7,11 +7,13 @@ import { Metadata, type MethodDefinition, status } from '@grpc/grpc-js';
 import type { Logger } from '../../../base/logger.js';
 import { permissionOf } from '../../../base/permissions.js';
 import { callerError, type Status, toStatus } from '../../calls/error-status.js';
-import { requestsFromJson, responseToJson } from './json.js';
 
 /** Limits of a body. Admission cannot shed the incomplete body of a stream, so that limit is low. */
 export const bodyBytesMax = { open: 1024, stream: 64 * 1024, unary: 4 * 1024 * 1024 };
 const sliceBytes = 256 * 1024;
+
+/** The conversion and its schema are loaded on first use, because most nodes never get JSON. */
+const loadJson = () => import('./json.js');
 
 const metadataOfHeader = Object.entries({
   authorization: 'authorization',
@@ -113,6 +115,7 @@ export class HttpCall extends Duplex {
   async #send(message: Buffer): Promise<void> {
     const { path, responseStream } = this.method;
     const write = (bytes: Buffer) => new Promise((resolve) => this.response.write(bytes, resolve));
+    const { responseToJson } = await loadJson();
     const slices: Buffer[] = [];
     let text = responseStream ? '{"result":' : '';
     for (const piece of responseToJson(path, message)) {
@@ -155,10 +158,11 @@ export class HttpCall extends Duplex {
       if (bytes <= bytesMax) this.#chunks?.push(chunk);
       else this.respond({ code: status.RESOURCE_EXHAUSTED, details: `the body is larger than ${bytesMax} bytes` });
     });
-    this.request.on('end', () => {
-      if (this.#chunks === undefined) return;
-      const body = Buffer.concat(this.#chunks.splice(0)).toString().trim();
+    this.request.on('end', async () => {
       try {
+        const { requestsFromJson } = await loadJson();
+        if (this.#chunks === undefined) return;
+        const body = Buffer.concat(this.#chunks.splice(0)).toString().trim();
         const messages = requestsFromJson(path, body || (requestStream ? '' : '{}'));
         for (const message of requestStream ? messages : messages.slice(0, 1)) this.push(message);
         this.push(null);

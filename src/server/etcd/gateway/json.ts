@@ -1,77 +1,84 @@
 /** Converts between JSON and etcd's encoded messages. Source: protobuf.dev, "ProtoJSON Format". */
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
-import type { Field, Method, Root, Type } from 'protobufjs';
+import {
+  type DescField,
+  type DescMessage,
+  type DescMethod,
+  fromBinary,
+  fromJson,
+  type JsonObject,
+  type JsonValue,
+  ScalarType,
+  toBinary,
+} from '@bufbuild/protobuf';
+import { isReflectList, isReflectMessage, type ReflectMessage, reflect } from '@bufbuild/protobuf/reflect';
+import { base64Encode } from '@bufbuild/protobuf/wire';
 import { assert } from '../../../base/assert.js';
 import { messageOf, RaftctlError } from '../../../base/errors.js';
+import { methods } from '../../schema.js';
 
 /** Names, values and brackets in one body. They decide how long its conversion blocks the event loop. */
 export const tokensMax = 32_768;
-/** Nested objects and arrays. protobufjs refuses more than 100 nested messages. */
+/** Nested objects and arrays. `fromJson` refuses more than 100 nested messages. */
 export const depthMax = 100;
 export const requestsMax = 128;
 
 /** The closing quote is optional, so that no text is scanned twice. */
 const tokenPattern = /"[^"\\]*(?:\\.[^"\\]*)*"?|[{}[\]]|[^\s"{}[\],:]+/gs;
 
-let schema: Root | undefined;
-
-/** The schema is loaded on first use, because most nodes never get JSON. */
-function typeOf(path: string, part: 'resolvedRequestType' | 'resolvedResponseType'): Type {
-  if (schema === undefined) {
-    const require = createRequire(import.meta.url);
-    const protobuf: { Root: typeof Root } = require('protobufjs');
-    const file = join(dirname(require.resolve('raftctl/package.json')), 'proto/etcdserverpb/etcd.proto');
-    schema = new protobuf.Root().loadSync(file, { keepCase: true });
-    schema.resolveAll();
-  }
-  const type = (schema.lookup(path.replaceAll('/', '.')) as Method | null)?.[part];
-  assert(type != null, 'the method is in the schema');
-  return type;
+function methodAt(path: string): DescMethod {
+  const method = methods.get(path);
+  assert(method !== undefined, 'the method is in the schema');
+  return method;
 }
 
 /** An encoded response of a method as JSON, in pieces. 64-bit numbers are strings, and empty fields are left out. */
 export function responseToJson(path: string, bytes: Buffer): Iterable<string> {
-  const type = typeOf(path, 'resolvedResponseType');
-  return writeMessage(type, type.decode(bytes));
+  const { output } = methodAt(path);
+  return writeMessage(reflect(output, fromBinary(output, bytes)));
 }
 
-function* writeMessage(type: Type, message: object): Iterable<string> {
+/** `toJson` gives the same JSON, but all at once: a long list would block the event loop, and fill the memory. */
+function* writeMessage(message: ReflectMessage): Iterable<string> {
   let [text, comma] = ['{', ''];
-  for (const { name, repeated, resolvedType } of type.fieldsArray) {
-    if (!Object.hasOwn(message, name)) continue;
-    const values = repeated ? Object(message)[name] : [Object(message)[name]];
-    if (values.length === 0) continue;
-    text += `${comma}"${name}":${repeated ? '[' : ''}`;
+  for (const field of message.fields) {
+    if (!message.isSet(field)) continue;
+    const content = message.get(field);
+    const isList = isReflectList(content);
+    text += `${comma}"${field.name}":${isList ? '[' : ''}`;
     comma = '';
-    for (const value of values) {
+    for (const value of isList ? content : [content]) {
       text += comma;
       comma = ',';
-      if (resolvedType !== null && 'fields' in resolvedType) {
+      if (isReflectMessage(value)) {
         yield text;
         text = '';
-        yield* writeMessage(resolvedType, value);
-      } else text += writeScalar(resolvedType?.valuesById[value] ?? value);
+        yield* writeMessage(value);
+      } else text += writeScalar(field.enum?.value[Number(value)]?.name ?? value);
     }
-    if (repeated) text += ']';
+    if (isList) text += ']';
   }
   yield `${text}}`;
 }
 
-/** protobufjs decodes 64-bit numbers as objects. */
 function writeScalar(value: unknown): string {
-  if (Buffer.isBuffer(value)) return `"${value.toString('base64')}"`;
-  return typeof value === 'object' ? `"${value}"` : JSON.stringify(value);
+  if (value instanceof Uint8Array) return `"${base64Encode(value)}"`;
+  return typeof value === 'bigint' ? `"${value}"` : JSON.stringify(value);
 }
 
-/** Encodes each JSON object of a body as a request of a method. @throws RaftctlError E_USAGE */
+/**
+ * Encodes each JSON object of a body as a request of a method. As in etcd, unknown fields and unknown names of enum
+ * values are ignored. Patroni sends such fields.
+ * @throws RaftctlError E_USAGE
+ */
 export function requestsFromJson(path: string, body: string): Uint8Array[] {
-  const type = typeOf(path, 'resolvedRequestType');
-  return parseValues(body).map((value) => type.encode(readMessage(type, value)).finish());
+  const { input } = methodAt(path);
+  return parseValues(body).map((value) =>
+    toBinary(input, fromJson(input, checkMessage(input, value), { ignoreUnknownFields: true })),
+  );
 }
 
 /** Parses values that follow each other. Long integers become strings, because `JSON.parse` would round lease ids. */
-function parseValues(body: string): unknown[] {
+function parseValues(body: string): JsonValue[] {
   let [tokens, depth, values] = [0, 0, 0];
   const rewrite = (token: string) => {
     const comma = depth === 0 && values++ > 0 ? ',' : '';
@@ -90,41 +97,42 @@ function parseValues(body: string): unknown[] {
   }
 }
 
-/** As in etcd, unknown fields and unknown names of enum values are ignored. Patroni sends such fields. */
-function readMessage(type: Type, json: unknown): Record<string, unknown> {
+/**
+ * Returns the known fields of a message, and refuses wrong ones in etcd's words. `fromJson` alone accepts too much: it
+ * takes "" and "0x10" for integers, and padding in the middle of base64.
+ */
+function checkMessage(type: DescMessage, json: JsonValue): JsonObject {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) {
     throw invalid(`proto: syntax error: ${type.name} must be an object`);
   }
-  const given = json as Record<string, unknown>;
-  const message: Record<string, unknown> = {};
-  for (const field of type.fieldsArray) {
-    const camelName = field.name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
-    const value = given[field.name] ?? given[camelName];
+  const known: JsonObject = {};
+  for (const field of type.fields) {
+    const value = json[field.name] ?? json[field.jsonName];
     if (value === undefined || value === null) continue;
-    if (field.partOf?.oneof.some((name) => name in message)) {
-      throw invalid(`proto: error parsing "${field.name}", oneof ${field.partOf.name} is already set`);
+    if (field.oneof?.fields.some(({ name }) => name in known)) {
+      throw invalid(`proto: error parsing "${field.name}", oneof ${field.oneof.name} is already set`);
     }
-    if (!field.repeated) message[field.name] = readValue(field, value);
-    else if (Array.isArray(value)) message[field.name] = value.flatMap((item) => readValue(field, item) ?? []);
+    if (field.fieldKind !== 'list') known[field.name] = checkValue(field, value);
+    else if (Array.isArray(value)) known[field.name] = value.map((item) => checkValue(field, item));
     else throw invalid(`proto: syntax error: ${field.name} must be an array`);
   }
-  return message;
+  return known;
 }
 
-/** protobufjs has such a conversion, but it guesses: it takes "false" for true, and rounds or wraps numbers. */
-function readValue({ name, type, resolvedType }: Field, value: unknown): unknown {
-  if (resolvedType !== null) {
-    if ('fields' in resolvedType) return readMessage(resolvedType, value);
-    if (typeof value === 'string') return Object.entries(resolvedType.values).find(([key]) => key === value)?.[1];
-    if (typeof value === 'number' && value === (value | 0)) return value;
+function checkValue(field: DescField, value: JsonValue): JsonValue {
+  if (field.message !== undefined) return checkMessage(field.message, value);
+  const type = field.enum?.name ?? ScalarType[field.scalar ?? 0]?.toLowerCase();
+  if (field.enum !== undefined && (typeof value === 'string' || (typeof value === 'number' && value === (value | 0)))) {
+    return value;
   }
-  if ((type === 'bool' && typeof value === 'boolean') || (type === 'string' && typeof value === 'string')) return value;
-  if (type === 'bytes' && typeof value === 'string' && isBase64(value)) return Buffer.from(value, 'base64');
-  if (type.endsWith('int64') && typeof value !== 'object' && /^-?\d{1,20}$/.test(String(value))) {
+  if (type === 'bool' && typeof value === 'boolean') return value;
+  if (type === 'string' && typeof value === 'string' && value.isWellFormed()) return value;
+  if (type === 'bytes' && typeof value === 'string' && isBase64(value)) return value;
+  if (type?.endsWith('int64') && typeof value !== 'object' && /^-?\d{1,20}$/.test(String(value))) {
     const integer = BigInt(String(value));
     if (integer === (type === 'int64' ? BigInt.asIntN : BigInt.asUintN)(64, integer)) return String(integer);
   }
-  throw invalid(`proto: invalid value for ${type} field ${name}: ${JSON.stringify(value).slice(0, 100)}`);
+  throw invalid(`proto: invalid value for ${type} field ${field.name}: ${JSON.stringify(value).slice(0, 100)}`);
 }
 
 /** Either alphabet, with or without padding. Line breaks are allowed, because the `base64` command adds them. */
