@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
+import { poll } from '../../src/base/poll.js';
 import { readOptions, runCommand, text, wholeNumber } from '../../test/command-line/options.js';
 import { startCluster } from '../clusters/raftctl-cluster.js';
 import { markdownTable } from '../figures/markdown-table.js';
@@ -48,7 +48,7 @@ await runCommand(async () => {
     const figures: object[] = [];
     for (const { address, processId } of cluster.nodes()) {
       const counted = `${file}-${processId}`;
-      while (!existsSync(counted)) await pause(20);
+      await poll(() => existsSync(counted), { intervalMs: 20 });
       const { copies, allocations } = JSON.parse(readFileSync(counted, 'utf8')) as Counted;
       const role = address === leader ? 'leader' : 'follower';
       figures.push({ role, copies: copies / writes, allocations: allocations / writes });

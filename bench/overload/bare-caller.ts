@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
-import { setTimeout as pause } from 'node:timers/promises';
+import { retry } from '../../src/base/poll.js';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 
 /** Bytes before each message of gRPC: whether it is compressed, and its length. */
@@ -29,16 +29,8 @@ export class BareCaller {
   }
 
   /** Retries `open` for up to `patienceMs`. */
-  static async persist(address: string, patienceMs: number): Promise<BareCaller> {
-    const until = performance.now() + patienceMs;
-    for (;;) {
-      try {
-        return await BareCaller.open(address);
-      } catch (thrown) {
-        if (performance.now() > until) throw thrown;
-        await pause(againMs);
-      }
-    }
+  static persist(address: string, patienceMs: number): Promise<BareCaller> {
+    return retry(() => BareCaller.open(address), { intervalMs: againMs, timeoutMs: patienceMs });
   }
 
   get isOpen(): boolean {

@@ -1,6 +1,6 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { credentials } from '@grpc/grpc-js';
+import { poll } from '../../src/base/poll.js';
 import {
   KVClient,
   TxnRequest,
@@ -63,7 +63,7 @@ async function watchAll(client: WatchClient, folder: string, size: Size) {
     streams[at % size.streams]?.write(WatchRequest.create({ requestUnion: { $case: 'createRequest', value: range } }));
   }
   const until = async (what: keyof typeof seen, count: number) => {
-    while (seen[what] < count && failure === undefined) await pause(10);
+    await poll(() => seen[what] >= count || failure !== undefined, { intervalMs: 10 });
     if (failure !== undefined) throw failure;
   };
   const close = () => {

@@ -10,7 +10,7 @@
  *     limits, words, shell-word            thresholds and wording that nodes, planners and commands share
  *     pasted-text                          characters that a paste puts into a file
  *     logger, random                       injected dependencies
- *     renewed-map, until-aborted           helpers for maps and promises
+ *     poll, renewed-map, until-aborted     helpers for waiting, maps and promises
  *
  * Import the files directly, so that a command loads only what it uses.
  */

@@ -2,9 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { ChannelCredentials, type ServiceError } from '@grpc/grpc-js';
 import type { LogFields, Logger } from '../../src/base/logger.js';
+import { retry } from '../../src/base/poll.js';
 import { type Daemon, startDaemon } from '../../src/daemon/index.js';
 import { ClusterServiceClient, ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
 import { KvServiceClient, KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
@@ -127,16 +127,9 @@ async function snapshotOf(address: string): Promise<Buffer> {
 }
 
 /** Retries while the error is retryable. */
-async function withRetries<T>(ask: () => Promise<T>): Promise<T> {
-  const untilMs = performance.now() + servingMs;
-  for (;;) {
-    try {
-      return await ask();
-    } catch (thrown) {
-      if (detailOf(thrown as ServiceError)?.retryable !== true || performance.now() > untilMs) throw thrown;
-      await pause(20);
-    }
-  }
+function withRetries<T>(ask: () => Promise<T>): Promise<T> {
+  const isRetryable = (thrown: unknown) => detailOf(thrown as ServiceError)?.retryable === true;
+  return retry(ask, { intervalMs: 20, timeoutMs: servingMs }, isRetryable);
 }
 
 /** Memory in use after a garbage collection. */

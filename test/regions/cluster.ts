@@ -2,12 +2,12 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { System } from '../../bench/clusters/measured-cluster.js';
 import { processorMs } from '../../bench/figures/process-usage.js';
 import { callForms } from '../../bench/generator/calls.js';
 import { assert } from '../../src/base/assert.js';
+import { retry } from '../../src/base/poll.js';
 import { type Client, createClient, type TlsOptions } from '../../src/client/index.js';
 import { Channel } from '../../src/clusters/etcd/channel.js';
 import { MaintenanceService } from '../../src/gen/etcdserverpb/etcd.js';
@@ -24,6 +24,7 @@ const hostOf = (id: number) => `10.0.${'abc'.indexOf(regionOf(id)) + 1}.${id}`;
 const clientPorts = { raftctl: 7400, etcd: 2379 };
 const addressOf = (id: number, system: System) => `${hostOf(id)}:${clientPorts[system]}`;
 const timeoutMs = 60_000;
+const pace = { intervalMs: 100, timeoutMs };
 
 /** Changes the network, as in `network('cut', 'a')`. See `network.sh`. */
 export function network(...args: string[]): void {
@@ -55,7 +56,7 @@ export class RegionCluster {
       this.#running.set(id, spawn(networkScript, command, { cwd: this.dir, stdio: ['ignore', log, log] }));
       closeSync(log);
     }
-    await Promise.all(ids.map((id) => retry(() => this.status(id))));
+    await Promise.all(ids.map((id) => retry(() => this.status(id), pace)));
     if (this.system === 'etcd') return;
     const [client, voters] = [this.client(), ids.map((id) => ({ id, address: addressOf(id, 'raftctl') }))];
     await client.bootstrap({ name: 'regions', voters });
@@ -113,7 +114,7 @@ export class RegionCluster {
       }
       if (!(await this.status(target)).leads) throw new Error(`node ${target} does not lead`);
       await this.call(target, 'write', 'leader', String(target));
-    });
+    }, pace);
   }
 
   /** The processor time that the running nodes have used together. */
@@ -154,17 +155,6 @@ function etcdCommand(id: number): string[] {
     // etcd keeps every revision, so five runs with values of 64 kB can exceed its default quota of 2 GiB.
     `--quota-backend-bytes=${64 * 1024 ** 3}`,
   ];
-}
-
-/** Repeats an attempt until it succeeds. Throws its last error after the timeout. */
-async function retry<T>(attempt: () => Promise<T>): Promise<T> {
-  for (const untilMs = performance.now() + timeoutMs; ; await pause(100)) {
-    try {
-      return await attempt();
-    } catch (thrown) {
-      if (performance.now() > untilMs) throw thrown;
-    }
-  }
 }
 
 /** One situation to measure. Its code runs in region b. */

@@ -29,6 +29,8 @@ const ofCommands = 'base cli client clusters diagnosis input planning/recovery';
 /** From the bottom up: no area imports one that stands after it, except for types. */
 export const areas: readonly Area[] = [
   { path: 'src/base', imports: '', forbids: deterministic },
+  // It uses the real clock, so the deterministic areas must not import it.
+  { path: 'src/base/poll.ts', imports: '', packages: 'node:timers/promises' },
   { path: 'src/gen', imports: '', packages: grpc },
   { path: 'src/wire', imports: 'gen', packages: `${protobuf} node:buffer node:zlib`, forbids: pure },
   { path: 'src/input', imports: 'base', packages: 'node:*' },
@@ -55,7 +57,7 @@ export const areas: readonly Area[] = [
   { path: 'src/kv', imports: 'base gen kv/machine node wire', packages: `${protobuf} node:*` },
   {
     path: 'src/server',
-    imports: 'base credentials gen kv kv/machine node planning/members state-machine transport wire',
+    imports: 'base base/poll.ts credentials gen kv kv/machine node planning/members state-machine transport wire',
     packages: grpc,
   },
   {
@@ -86,7 +88,7 @@ export const areas: readonly Area[] = [
     forbids: outside,
   },
   { path: 'src/client', imports: 'base credentials gen', packages: grpc },
-  { path: 'src/clusters', imports: 'base client gen planning/members', packages: grpc },
+  { path: 'src/clusters', imports: 'base base/poll.ts client gen planning/members', packages: grpc },
   // `assess` reads the clock only if it is given no time.
   {
     path: 'src/diagnosis',

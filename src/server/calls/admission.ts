@@ -4,6 +4,7 @@ import { hostOf } from '../../base/address.js';
 import { overloaded, RaftctlError } from '../../base/errors.js';
 import { FairShare } from '../../base/fair-share.js';
 import { permissionOf } from '../../base/permissions.js';
+import { poll } from '../../base/poll.js';
 import { RenewedMap } from '../../base/renewed-map.js';
 import type { Caller, Callers } from '../callers/callers.js';
 import type { Call, Rank } from './call.js';
@@ -171,9 +172,8 @@ export class Admission {
 
   /** Resolves when all calls except streams of requests are answered, or after the timeout. */
   async untilAnswered(timeoutMs: number): Promise<void> {
-    const untilMs = performance.now() + timeoutMs;
-    while ([...this.#calls.values()].some(({ phase }) => phase !== 'streaming') && performance.now() < untilMs)
-      await pause(5);
+    const isAnswered = () => [...this.#calls.values()].every(({ phase }) => phase === 'streaming');
+    await poll(isAnswered, { intervalMs: 5, timeoutMs });
   }
 
   #refusalOf(path: string, rank: Rank): RaftctlError | undefined {

@@ -3,6 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type MethodDefinition, Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { hostOf, networkOf } from '../../base/address.js';
 import type { Logger } from '../../base/logger.js';
+import { poll } from '../../base/poll.js';
 import { QuietLog } from '../../base/quiet-log.js';
 import { LeaseService, WatchService } from '../../gen/etcdserverpb/etcd.js';
 import { ProposalServiceService } from '../../gen/raftctl/v1/proposal.js';
@@ -169,8 +170,7 @@ export class GrpcServer {
   async untilAnswered(timeoutMs: number): Promise<void> {
     const untilMs = performance.now() + timeoutMs;
     const sessions = [...this.#sessions];
-    while (sessions.some(({ closed, destroyed }) => !closed && !destroyed) && performance.now() < untilMs)
-      await pause(1);
+    await poll(() => sessions.every(({ closed, destroyed }) => closed || destroyed), { intervalMs: 1, timeoutMs });
     await this.admission.untilAnswered(untilMs - performance.now());
   }
 

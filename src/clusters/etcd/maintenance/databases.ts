@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../../base/errors.js';
+import { retry } from '../../../base/poll.js';
 import { AlarmAction, AlarmType, KVService, MaintenanceService } from '../../../gen/etcdserverpb/etcd.js';
 import type { EtcdConnection } from '../connection.js';
 import { orError } from '../errors.js';
@@ -30,12 +30,9 @@ export class EtcdDatabases {
   }
 
   async awaitServing(id: number, timeoutMs: number): Promise<void> {
-    for (const deadlineMs = performance.now() + timeoutMs; ; await sleep(pollMs)) {
-      const result = await orError(readBarrier(this.connection, id));
-      if (!(result instanceof RaftctlError)) return;
-      const isBusy = ['E_CONN_TIMEOUT', 'E_NO_LEADER', 'E_OVERLOADED'].includes(result.code);
-      if (!isBusy || performance.now() >= deadlineMs) throw result;
-    }
+    const isBusy = (thrown: unknown) =>
+      thrown instanceof RaftctlError && ['E_CONN_TIMEOUT', 'E_NO_LEADER', 'E_OVERLOADED'].includes(thrown.code);
+    await retry(() => readBarrier(this.connection, id), { intervalMs: pollMs, timeoutMs }, isBusy);
   }
 
   async clearSpaceAlarms(): Promise<void> {

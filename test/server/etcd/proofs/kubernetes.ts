@@ -1,13 +1,14 @@
 /** Runs the control plane of Kubernetes on three nodes, and kills them in turn. */
+
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type RaftctlCluster, startCluster } from '../../../../bench/clusters/raftctl-cluster.js';
+import { poll } from '../../../../src/base/poll.js';
 import { UsageError } from '../../../command-line/options.js';
 import { freePorts } from '../../../end-to-end/ports.js';
 
@@ -75,12 +76,12 @@ class Kubernetes {
   }
 
   async until(what: string, isMet: () => unknown): Promise<void> {
-    for (const untilMs = performance.now() + waitMsMax; ; await pause(500)) {
+    const ask = () => {
       for (const child of this.#children)
         assert.equal(child.exitCode ?? child.signalCode, null, `${child.spawnfile} has ended`);
-      if (await isMet()) break;
-      assert(performance.now() < untilMs, `timeout: ${what}`);
-    }
+      return isMet();
+    };
+    assert(await poll(ask, { intervalMs: 500, timeoutMs: waitMsMax }), `timeout: ${what}`);
     print(`ok  ${what}`);
   }
 
@@ -95,7 +96,7 @@ async function killInTurn(cluster: RaftctlCluster, kube: Kubernetes, seen: () =>
     const role = (await cluster.leader()) === cluster.addressOf(id) ? 'the leader' : 'a follower';
     const before = seen().length;
     const creating = kube.create(Array.from({ length: 100 }, (_, at) => `kill-${id}-${at}`));
-    for (let look = 0; look < 3000 && seen().length === before; look++) await pause(10);
+    await poll(() => seen().length !== before, { intervalMs: 10, timeoutMs: 30_000 });
     await cluster.kill(id);
     // The API server does not repeat a write that was in flight at the killed node.
     const errors = await creating;

@@ -1,4 +1,5 @@
 /** Runs three PostgreSQL servers under Patroni, which uses the JSON gateway. Kills raftctl's leader, then the primary. */
+
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,6 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type RaftctlCluster, startCluster } from '../../../../bench/clusters/raftctl-cluster.js';
+import { poll } from '../../../../src/base/poll.js';
 import { UsageError } from '../../../command-line/options.js';
 import { freePorts } from '../../../end-to-end/ports.js';
 import { base64, JsonClient } from '../json-client.js';
@@ -92,12 +94,12 @@ class Member {
 
 /** Waits until a check holds for `count` of the members, and returns the first of them. */
 async function until(members: Member[], count: number, what: string, check: (member: Member) => Promise<boolean>) {
-  for (const untilMs = performance.now() + waitMsMax; ; await pause(500)) {
+  const ask = async () => {
     const results = await Promise.all(members.map((member) => check(member).catch(() => false)));
     const found = members.filter((_, at) => results[at]);
-    if (found[0] !== undefined && found.length === count) return found[0];
-    assert(performance.now() < untilMs, `timeout: ${what}`);
-  }
+    return found.length === count ? found[0] : undefined;
+  };
+  return (await poll(ask, { intervalMs: 500, timeoutMs: waitMsMax })) ?? assert.fail(`timeout: ${what}`);
 }
 
 /** Patroni reports a primary as soon as it has the lock, before the promotion is complete. */
