@@ -39,19 +39,15 @@ export async function* readUpgraded(
   source: SnapshotOrPath,
   decoder = new SnapshotDecoder(),
 ): AsyncGenerator<StateRecord[]> {
-  const chunks = readSnapshotFile(source, decoder);
+  await using chunks = readSnapshotFile(source, decoder);
   const first = await chunks.next();
   const all = async function* () {
     if (!first.done) yield first.value;
     yield* chunks;
   };
-  try {
-    if (decoder.header.formatVersion === DATA_FORMAT) return yield* all();
-    const { upgradeSnapshot } = await import('./upgrade/convert.js');
-    yield* upgradeSnapshot(all(), decoder.header);
-  } finally {
-    await chunks.return(undefined);
-  }
+  if (decoder.header.formatVersion === DATA_FORMAT) return yield* all();
+  const { upgradeSnapshot } = await import('./upgrade/convert.js');
+  yield* upgradeSnapshot(all(), decoder.header);
 }
 
 /** Verifies a snapshot file and returns the facts that a restore needs. @throws RaftctlError as `readSnapshotFile` */

@@ -115,22 +115,19 @@ export async function* diffSnapshots(
   pathAfter: string,
 ): AsyncGenerator<KeyDifference, Record<'before' | 'after', SnapshotSummary>> {
   const [before, after] = [new SnapshotDecoder(), new SnapshotDecoder()];
-  const [lefts, rights] = [recordsAt(pathBefore, before), recordsAt(pathAfter, after)];
-  try {
-    let [left, right] = [(await lefts.next()).value, (await rights.next()).value];
-    while (left !== undefined || right !== undefined) {
-      const order = left === undefined ? 1 : right === undefined ? -1 : Buffer.compare(left.key, right.key);
-      const [old, now] = [order <= 0 ? left : undefined, order >= 0 ? right : undefined];
-      if (old === undefined || now === undefined || Buffer.compare(old.value, now.value) !== 0) {
-        yield* differenceOf(old && readableRecord(before.header, old), now && readableRecord(after.header, now));
-      }
-      if (order <= 0) left = (await lefts.next()).value;
-      if (order >= 0) right = (await rights.next()).value;
+  await using lefts = recordsAt(pathBefore, before);
+  await using rights = recordsAt(pathAfter, after);
+  let [left, right] = [(await lefts.next()).value, (await rights.next()).value];
+  while (left !== undefined || right !== undefined) {
+    const order = left === undefined ? 1 : right === undefined ? -1 : Buffer.compare(left.key, right.key);
+    const [old, now] = [order <= 0 ? left : undefined, order >= 0 ? right : undefined];
+    if (old === undefined || now === undefined || Buffer.compare(old.value, now.value) !== 0) {
+      yield* differenceOf(old && readableRecord(before.header, old), now && readableRecord(after.header, now));
     }
-    return { before: before.summary, after: after.summary };
-  } finally {
-    await Promise.all([lefts.return(undefined), rights.return(undefined)]);
+    if (order <= 0) left = (await lefts.next()).value;
+    if (order >= 0) right = (await rights.next()).value;
   }
+  return { before: before.summary, after: after.summary };
 }
 
 /** Of the key-value store it lists keys and leases, but not the history or its indexes. */

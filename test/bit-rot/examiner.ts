@@ -99,13 +99,9 @@ async function compare(store: LmdbStore, finding: Finding): Promise<void> {
 
 async function check(dataDir: string): Promise<string[]> {
   try {
-    const directory = await OfflineDirectory.open(dataDir);
-    try {
-      const { clusterId } = directory.identity;
-      return await directory.read(async (reading) => [...(await checkDirectory(reading, clusterId)).damaged]);
-    } finally {
-      await directory.close();
-    }
+    await using directory = await OfflineDirectory.open(dataDir);
+    const { clusterId } = directory.identity;
+    return await directory.read(async (reading) => [...(await checkDirectory(reading, clusterId)).damaged]);
   } catch (thrown) {
     if (!isOfDamage(thrown)) throw thrown;
     return [thrown.message];

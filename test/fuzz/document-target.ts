@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RaftctlError } from '../../src/base/errors.js';
@@ -98,26 +98,22 @@ function inOrder(value: unknown): unknown {
  * never give different content.
  */
 export async function fuzzDocuments(seed: number, budget: Budget): Promise<TargetReport> {
-  const folder = mkdtempSync(join(tmpdir(), 'raftctl-fuzz-'));
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'raftctl-fuzz-'));
   const outcomes = new Outcomes();
-  try {
-    const [first, ...others] = Object.entries(await kindsOf());
-    if (first === undefined) throw new Error('there is no kind');
-    for (const one of budget.seeds(seed)) {
-      const chance = new Chance(one);
-      const [name, kind] = chance.pick([first, ...others]);
-      const bytes = mutate(kind.valid, chance);
-      const path = join(folder, name);
-      writeFileSync(path, bytes, { mode: 0o600 });
-      const outcome = await outcomeOf(kind, bytes, path);
-      if (outcome.startsWith('BAD'))
-        throw new FuzzFailure(`${name}: ${outcome}: ${bytes.toString('base64').slice(0, 4000)}`, one);
-      outcomes.add(`${name} ${outcome}`);
-    }
-    return outcomes;
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
+  const [first, ...others] = Object.entries(await kindsOf());
+  if (first === undefined) throw new Error('there is no kind');
+  for (const one of budget.seeds(seed)) {
+    const chance = new Chance(one);
+    const [name, kind] = chance.pick([first, ...others]);
+    const bytes = mutate(kind.valid, chance);
+    const path = join(folder.path, name);
+    writeFileSync(path, bytes, { mode: 0o600 });
+    const outcome = await outcomeOf(kind, bytes, path);
+    if (outcome.startsWith('BAD'))
+      throw new FuzzFailure(`${name}: ${outcome}: ${bytes.toString('base64').slice(0, 4000)}`, one);
+    outcomes.add(`${name} ${outcome}`);
   }
+  return outcomes;
 }
 
 async function outcomeOf({ read, said, valid }: Kind, bytes: Buffer, path: string): Promise<string> {

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { oneOf, readOptions, runCommand, text, wholeNumber } from '../command-line/options.js';
@@ -25,18 +25,14 @@ async function main(): Promise<void> {
     .map((kind) => oneOf('faults', kind, faultKinds));
   const again = `npm run maelstrom -- --seed ${seed} --nodes ${nodes} --seconds ${seconds} --faults ${faults.join(',')}`;
   process.stdout.write(`seed ${seed}: ${nodes} nodes, ${seconds} s, ${faults.join(', ') || 'no faults'}\n`);
-  const dataDir = mkdtempSync(join(tmpdir(), 'raftctl-maelstrom-run-'));
-  try {
-    const result = await runCampaign({ seed, nodes, seconds, faults, dataDir });
-    const path = values.history ?? (result.failure && join(tmpdir(), `raftctl-maelstrom-${seed}.jsonl`));
-    if (path) writeFileSync(path, result.history.map(historyLine).join(''));
-    report(result, path);
-    if (result.failure !== undefined) {
-      process.stdout.write(`seed ${seed} failed; again: ${again}\n`);
-      process.exitCode = 1;
-    }
-  } finally {
-    rmSync(dataDir, { recursive: true, force: true });
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'raftctl-maelstrom-run-'));
+  const result = await runCampaign({ seed, nodes, seconds, faults, dataDir: folder.path });
+  const path = values.history ?? (result.failure && join(tmpdir(), `raftctl-maelstrom-${seed}.jsonl`));
+  if (path) writeFileSync(path, result.history.map(historyLine).join(''));
+  report(result, path);
+  if (result.failure !== undefined) {
+    process.stdout.write(`seed ${seed} failed; again: ${again}\n`);
+    process.exitCode = 1;
   }
 }
 

@@ -1,5 +1,5 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempDisposableSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Random, randomInt, seededRandom } from '../../src/base/random.js';
@@ -55,12 +55,8 @@ const nothing = (): Said => ({ possible: [], states: [], instance: undefined, sn
 
 /** Plays cycles of writes and power cuts, until one loses something. */
 export async function playPowerCuts(options: PowerCutOptions): Promise<PowerCutOutcome> {
-  const folder = mkdtempSync(join(tmpdir(), 'raftctl-power-cut-'));
-  try {
-    return await new PowerCuts(options, folder).play();
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'raftctl-power-cut-'));
+  return await new PowerCuts(options, folder.path).play();
 }
 
 class PowerCuts {

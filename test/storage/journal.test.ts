@@ -229,14 +229,10 @@ test('records of any size start at a page boundary', async () => {
 
 test.skipIf(!canListOpenFiles)('a journal whose second file cannot be opened leaves none open', async () => {
   const dataDir = temporaryFolder();
-  const environment = openEnvironment(dataDir);
+  await using environment = openEnvironment(dataDir);
   mkdirSync(join(dataDir, 'journal-b'));
-  try {
-    await expect(Journal.open(dataDir, 1, environment)).rejects.toThrow('EISDIR');
-    expect(openFiles()).not.toContain(join(dataDir, 'journal-a'));
-  } finally {
-    await environment.close();
-  }
+  await expect(Journal.open(dataDir, 1, environment)).rejects.toThrow('EISDIR');
+  expect(openFiles()).not.toContain(join(dataDir, 'journal-a'));
 });
 
 test('too many open files or an exceeded quota fail one piece of work, but only a fault of the disk stops the store', async () => {

@@ -66,12 +66,8 @@ describe('reading the directory of a stopped node', () => {
 
 describe('digests', () => {
   const digests = async (dataDir: string) => {
-    const directory = await OfflineDirectory.open(dataDir);
-    try {
-      return await directory.read((reading) => [reading.logDigest(), reading.stateDigest()]);
-    } finally {
-      await directory.close();
-    }
+    await using directory = await OfflineDirectory.open(dataDir);
+    return await directory.read((reading) => [reading.logDigest(), reading.stateDigest()]);
   };
 
   test('survive a restart, and change with the log or the state', async () => {
@@ -102,12 +98,8 @@ describe('digests', () => {
 
 describe('damage is named', () => {
   const readAll = async (dataDir: string) => {
-    const directory = await OfflineDirectory.open(dataDir);
-    try {
-      return await directory.read((reading) => [reading.logDigest(), reading.stateDigest()]);
-    } finally {
-      await directory.close();
-    }
+    await using directory = await OfflineDirectory.open(dataDir);
+    return await directory.read((reading) => [reading.logDigest(), reading.stateDigest()]);
   };
 
   test('a flipped bit in an entry, and in the state', async () => {

@@ -81,18 +81,14 @@ const progressMs = 2000;
 /** Passes the parts on, and reports every two seconds how much has arrived. */
 export async function* withProgress(parts: AsyncIterable<SaveSnapshotResponse>, report: (line: string) => void) {
   let [bytes, total] = [0, 0];
-  const timer = setInterval(
+  using _timer = setInterval(
     () => total && report(`received ${formatBytes(bytes)} of ${formatBytes(total)}`),
     progressMs,
   );
-  try {
-    for await (const response of parts) {
-      if (response.part?.$case === 'snapshot') total = response.part.value.bytes;
-      else bytes += response.part?.value.length ?? 0;
-      yield response;
-    }
-  } finally {
-    clearInterval(timer);
+  for await (const response of parts) {
+    if (response.part?.$case === 'snapshot') total = response.part.value.bytes;
+    else bytes += response.part?.value.length ?? 0;
+    yield response;
   }
 }
 

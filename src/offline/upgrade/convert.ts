@@ -83,16 +83,12 @@ export async function* upgradeSnapshot(chunks: Chunks, source: Source): AsyncGen
   const folder = await mkdtemp(join(tmpdir(), 'raftctl-upgrade-')).catch((thrown: unknown) => {
     throw diskError('the old data cannot be converted', thrown, { hint });
   });
-  const environment = openEnvironment(folder);
-  try {
-    // The open files stay usable, and even a killed process leaves no data behind.
-    await removeAll(folder);
-    const target = new Target(environment, environment.states[0], hint);
-    await target.convert(chunks, source);
-    yield* chunksOf(target.view);
-  } finally {
-    await environment.close();
-  }
+  await using environment = openEnvironment(folder);
+  // The open files stay usable, and even a killed process leaves no data behind.
+  await removeAll(folder);
+  const target = new Target(environment, environment.states[0], hint);
+  await target.convert(chunks, source);
+  yield* chunksOf(target.view);
 }
 
 /** The table that receives the converted state. Only one chunk is in memory at a time. */

@@ -159,6 +159,10 @@ export class Environment {
     await this.database.close();
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   get #isHeld(): boolean {
     return this.#held.some((held) => !held.isReleased);
   }

@@ -88,14 +88,10 @@ async function giveContent(folder: string, uid: number, gid: number): Promise<vo
   const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
   for (const name of await readdir(folder)) {
     // Symbolic links and sockets cannot be opened.
-    const file = await open(join(folder, name), flags).catch(() => undefined);
+    await using file = await open(join(folder, name), flags).catch(() => undefined);
     if (file === undefined) continue;
-    try {
-      const found = await file.stat();
-      if (found.isDirectory()) await giveContent(`/proc/self/fd/${file.fd}`, uid, gid);
-      if (found.uid === 0 && (found.isDirectory() || found.nlink === 1)) await file.chown(uid, gid);
-    } finally {
-      await file.close();
-    }
+    const found = await file.stat();
+    if (found.isDirectory()) await giveContent(`/proc/self/fd/${file.fd}`, uid, gid);
+    if (found.uid === 0 && (found.isDirectory() || found.nlink === 1)) await file.chown(uid, gid);
   }
 }

@@ -68,12 +68,8 @@ export class OfflineDirectory {
 
   /** Opens a directory for the duration of `use`. */
   static async use<T>(path: string, use: (directory: OfflineDirectory) => Promise<T>, hint?: HintIfRunning) {
-    const directory = await OfflineDirectory.open(path, hint);
-    try {
-      return await use(directory);
-    } finally {
-      await directory.close();
-    }
+    await using directory = await OfflineDirectory.open(path, hint);
+    return await use(directory);
   }
 
   /** Changes fields of the identity, and flushes it. */
@@ -108,6 +104,10 @@ export class OfflineDirectory {
 
   close(): Promise<void> {
     return this.lock.release();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 }
 

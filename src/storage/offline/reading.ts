@@ -24,12 +24,8 @@ export async function readOffline<T>(dataDir: string, use: (reading: OfflineRead
     throw damagedData(`${dataDir} has an identity, but its database is missing or empty`);
   await checkDataFile(dataDir, 'pages');
   await settleJournal(dataDir);
-  const environment = openEnvironment(dataDir, 'reading');
-  try {
-    return await use(new OfflineReading(dataDir, environment));
-  } finally {
-    await environment.close();
-  }
+  await using environment = openEnvironment(dataDir, 'reading');
+  return await use(new OfflineReading(dataDir, environment));
 }
 
 /** The content of a stopped node's data directory. All reads are verified, and throw RaftctlError E_CORRUPT. */
