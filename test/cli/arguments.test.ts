@@ -62,7 +62,7 @@ describe('a value from the environment', () => {
   test('is ignored if a flag overrides it', async () => {
     vi.stubEnv('RAFTCTL_TIMEOUT', '5s');
     const bad = await runCommand(Status, 'status', ['-e', '127.0.0.1:1', '--timeout=7']);
-    expect(bad.stderr).toContain('error: --timeout: "7" is not a duration');
+    expect(bad.stderr).toMatchSnapshot();
   });
 });
 

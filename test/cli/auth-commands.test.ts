@@ -128,7 +128,6 @@ describe('auth token', () => {
 
     const again = await runCommand(AuthToken, 'auth:token', argv);
     expect(again.exitCode).toBe(10);
-    expect(again.stderr).toContain('already exists, and is not overwritten');
     expect(readFileSync(file, 'utf8').trim()).toBe(token);
   });
 

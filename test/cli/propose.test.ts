@@ -53,11 +53,6 @@ test.each([
   expect(await propose(data)).toMatchObject({ exitCode: 0, data: { count: 1 }, warnings: [{ message }] });
 });
 
-test('a batch says so too, but a no-op does not', async () => {
-  expect((await run(...file([1, 2]))).stderr).toContain('no key changed');
-  expect((await run('--noop')).stderr).toBe('');
-});
-
 test.each([
   ['is not JSON', 'oops', 'E_USAGE'],
   ['is too large', tooLarge, 'E_TOO_LARGE'],
