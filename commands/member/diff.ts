@@ -34,8 +34,8 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
       this.caution({ code: 'W_JOINT', message });
     }
     // A file cannot show that a member has lost its data.
-    for (const { code, what } of assess(view).findings) {
-      if (code === 'W_WIPED') this.caution({ code, message: `${what}; see raftctl doctor` });
+    for (const { code, what, nodes } of assess(view).findings) {
+      if (code === 'W_WIPED' && nodes?.length) this.caution({ code, message: `${what}; see raftctl doctor` });
     }
     // Scripts run these commands, so they must name the same cluster.
     const commands = diff.commands.map((line) => `${line} ${typedConnection(this.raw)}`.trimEnd());
