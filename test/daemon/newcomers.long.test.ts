@@ -102,7 +102,7 @@ test('a fresh node receives a snapshot far above the size limit for strangers', 
     const value = JSON.stringify(randomBytes(500_000).toString('base64'));
     await unary(kv, KvServiceService.put, { key, value, session: undefined });
   }
-  await start(2);
+  await start(2, { join: [nodeAt(1).address] });
   await change(2, [1, 2]);
   expect(running.logger.warnings.map(({ fields }) => fields['reason'])).not.toContain('its request is too large');
 });
@@ -142,21 +142,20 @@ describe('a fresh node', () => {
     ['that was started without the address of a member', false],
     ['that was started with one', true],
   ])('%s is not spoilt by a stranger', async (_, isTold) => {
-    await cluster(1);
+    await cluster(1, 2);
     const leading = await leaderOf(1);
-    const fresh = await start(2, isTold ? { join: [leading.address] } : {});
-    const said = { from: 9, to: 2, incarnation: 77, committed: { index: 2 ** 50, term: 2 ** 52 } };
+    const fresh = await start(3, isTold ? { join: [leading.address] } : {});
+    const said = { from: 9, to: 3, incarnation: 77, committed: { index: 2 ** 50, term: 2 ** 52 } };
     const stranger = new SpeakingPeer(fresh, nodeCredentials(9), said);
     stranger.say(
       { msgType: MessageType.HEARTBEAT, term: 2 ** 52 },
       { msgType: MessageType.REQUEST_VOTE, term: 2 ** 52 },
       { msgType: MessageType.APPEND, term: 2 ** 52 },
     );
-    // The reason depends on whether the seed has answered yet.
-    const reason = /node 9 is not a member as far as node 2 knows|node 2 has not reached its cluster yet/;
-    if (isTold) await expect(stranger.accepted()).rejects.toThrow(reason);
-    else await stranger.until((heard) => heard.some(({ msgType }) => msgType === MessageType.APPEND_RESPONSE));
-    await change(1, [1, 2]);
+    // The reason depends on whether a member has answered yet.
+    const reason = /node 9 is not a member as far as node 3 knows|node 3 has not reached its cluster yet/;
+    await expect(stranger.accepted()).rejects.toThrow(reason);
+    await change(1, [1, 2, 3]);
     const state = await running.until(fresh, ({ leader }) => leader !== 0, admin);
     expect(state).toMatchObject({ clusterId: testClusterId, incarnation: 1 });
     expect(state.hardState?.term).toBeLessThan(100);
