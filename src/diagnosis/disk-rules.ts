@@ -102,9 +102,17 @@ function historyOf(view: ClusterView, short: NodeStatus): { evidence: string[]; 
   };
 }
 
-/** A full follower applies no deletion. It takes only a snapshot that fits. */
+/** Advises a deletion only if one can help. */
 function deletionAdvice({ id, space }: NodeStatus, leader: NodeStatus): string[] {
-  if (space === undefined || spaceNames[space.level] !== 'full' || id === leader.id)
-    return ['or delete keys: old revisions give way by themselves'];
-  return space.snapshotBytesMax ? [`or delete keys until less than ${formatBytes(space.snapshotBytesMax)} remain`] : [];
+  if (space === undefined || spaceNames[space.level] === 'ample')
+    return ['or delete keys: their space is free after an hour, or when writes need it'];
+  // A full follower applies no deletion. It takes only a snapshot that fits.
+  if (spaceNames[space.level] === 'full' && id !== leader.id) {
+    const { snapshotBytesMax } = space;
+    return snapshotBytesMax ? [`or delete keys until less than ${formatBytes(snapshotBytesMax)} remain`] : [];
+  }
+  const { stateBytes = 0, historyBytes = 0 } = leader.space ?? {};
+  const { excessBytes = Number.POSITIVE_INFINITY } = space;
+  if (excessBytes > stateBytes || excessBytes <= historyBytes) return [];
+  return [`or delete at least ${formatBytes(excessBytes - historyBytes)} of keys: their old revisions then give way`];
 }

@@ -5,6 +5,7 @@ import { QuietLog } from '../base/quiet-log.js';
 import { KvCommand } from '../gen/raftctl/v1/kv.js';
 import { CommandKind } from '../gen/raftctl/v1/proposal.js';
 import type { NodeApi } from '../node/api.js';
+import type { Shortage } from '../node/short-disks.js';
 import { encode } from '../wire/index.js';
 import { HistoryMeter, isRetainDue, isSwept, MARKS_PER_HISTORY, readRevisions } from './machine/index.js';
 
@@ -15,10 +16,6 @@ const graceMs = 15_000;
 
 /** The interval at which the leader looks at the voters' disks. It is also the grace while one of them is short. */
 const reliefMs = 250;
-
-/** The history gives way only if it is at least this share of the space that is missing, and has this size. */
-const shareOfShortageMin = 1 / 4;
-const reliefBytesMin = 1024 * 1024;
 
 /** The history that is kept without `--history`, if the disks have space for it. */
 const defaultHistoryMs = 3_600_000;
@@ -44,7 +41,7 @@ export class KvSweeper {
 
   /** @param keepsHistory the operator has chosen its length, so it does not give way to writes */
   constructor(
-    private readonly node: Node & { shortageBytes(): number },
+    private readonly node: Node & { shortages(): Shortage[] },
     private readonly logger: Logger,
     private readonly keepsHistory = false,
   ) {
@@ -70,7 +67,7 @@ export class KvSweeper {
     return this.#alone(async () => {
       const last = this.#atLastRelief;
       this.#atLastRelief = undefined;
-      if (!node.isLeader() || node.shortageBytes() <= 0) {
+      if (!node.isLeader() || node.shortages().length === 0) {
         this.historyBytes = undefined;
         return;
       }
@@ -82,25 +79,39 @@ export class KvSweeper {
     });
   }
 
-  /** Compacts as much as the shortage needs, at most up to a revision. */
+  /** Compacts as much as the shortages need, at most up to a revision. */
   async #compactOldest(revisionMax: number): Promise<void> {
     const { node, keepsHistory } = this;
     const meter = this.#meter;
+    const isCovered = ({ missingBytes, historyBytesMin }: Shortage) =>
+      meter.bytes >= Math.max(missingBytes, historyBytesMin);
     while (!meter.step(node.machineView(), revisionMax)) {
-      if (!keepsHistory && meter.bytes >= Math.max(node.shortageBytes(), reliefBytesMin)) break;
+      if (!keepsHistory && node.shortages().every(isCovered)) break;
       await nextTurn();
     }
-    const { bytes } = meter;
-    const missingBytes = node.shortageBytes();
-    const givesWay = missingBytes > 0 && bytes >= Math.max(missingBytes * shareOfShortageMin, reliefBytesMin);
-    this.historyBytes = givesWay && !keepsHistory ? undefined : bytes;
-    if (!givesWay || keepsHistory) return;
+    const missingBytes = keepsHistory ? 0 : await this.#bytesToFree();
+    this.historyBytes = missingBytes > 0 ? undefined : meter.bytes;
+    if (missingBytes === 0) return;
     const revision = meter.revisionThatFrees(missingBytes);
     await propose(node, { $case: 'compact', value: revision });
     this.#quiet.warn('relief', 'a disk is short of space: old revisions are compacted early', {
       revision,
       missingBytes,
     });
+  }
+
+  /** The largest shortage for which the measured history is of use; 0 if there is none. */
+  async #bytesToFree(): Promise<number> {
+    const { node } = this;
+    const meter = this.#meter;
+    for (const shortage of node.shortages().sort((a, b) => b.missingBytes - a.missingBytes)) {
+      const { missingBytes, historyBytesMin, liveBytesMax } = shortage;
+      if (meter.bytes < historyBytesMin) continue;
+      if (liveBytesMax === undefined || (await meter.isLiveBelow(() => node.machineView(), liveBytesMax))) {
+        return missingBytes;
+      }
+    }
+    return 0;
   }
 
   async #sweep(goal: number): Promise<void> {

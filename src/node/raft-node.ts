@@ -10,7 +10,7 @@ import { prepareBootstrap } from './members/joining.js';
 import { NodeParts } from './node-parts.js';
 import type { NodeOptions } from './options.js';
 import { describeEntries, isServing, logStatus, termRuns } from './report.js';
-import { shortageBytes } from './short-disks.js';
+import { type Shortage, shortagesOf } from './short-disks.js';
 
 /**
  * One node of a cluster: `start` it, call it through `NodeApi`, and `stop` it. If its disk fails or its state machine
@@ -94,9 +94,9 @@ export class RaftNode implements NodeApi {
     return this.context.clusterTimeMs();
   }
 
-  /** The bytes by which the state should shrink for the voter with the shortest disk. */
-  shortageBytes(): number {
-    return shortageBytes(this.context);
+  /** What the voters with short disks need from the history. */
+  shortages(): Shortage[] {
+    return shortagesOf(this.context);
   }
 
   /** Why this node serves no data. Undefined if it does, or only waits for an election or a bootstrap. */

@@ -1,19 +1,34 @@
 import { SpaceLevel } from '../gen/raftctl/v1/member.js';
 import type { NodeContext } from './context.js';
+import { historyBytesMin } from './health/disk-space.js';
 
 /** With less to gain, a short disk keeps its log and its snapshot files. */
 export const TRIMMED_BYTES_MIN = 4 * 1024 * 1024;
 
-/** The bytes by which the state should shrink for the voter with the shortest disk; 0 if all have enough space. */
-export function shortageBytes(context: NodeContext): number {
+/** What a voter with a short disk needs from the history. */
+export interface Shortage {
+  /** By this much the state should shrink. */
+  readonly missingBytes: number;
+  /** A smaller history is of no use to the voter. */
+  readonly historyBytesMin: number;
+  /** If set, no history is of use to it unless the live keys take less than this. */
+  readonly liveBytesMax?: number;
+}
+
+/** The shortages of all voters, as the leader sees them. */
+export function shortagesOf(context: NodeContext): Shortage[] {
   const { store, transport } = context.options;
-  const ofPeers = transport.links().map(({ id, space, spaceNeed }) => {
-    if (spaceNeed === undefined || !context.isVoter(id)) return 0;
-    if (space !== SpaceLevel.FULL) return spaceNeed.missingBytes;
+  const ofPeers = transport.links().flatMap(({ id, space, spaceNeed }): Shortage[] => {
+    if (spaceNeed === undefined || !context.isVoter(id)) return [];
+    if (space !== SpaceLevel.FULL) return [spaceNeed];
     // A full node applies no compaction. It gains only from a snapshot, and the smallest one leaves it the most space.
-    return spaceNeed.snapshotBytesMax > 0 ? store.snapshots.stateBytes : 0;
+    const { stateBytes: missingBytes } = store.snapshots;
+    const { snapshotBytesMax: liveBytesMax } = spaceNeed;
+    if (liveBytesMax === 0) return [];
+    return [{ missingBytes, historyBytesMin: historyBytesMin(missingBytes - liveBytesMax), liveBytesMax }];
   });
-  return Math.max(context.space.need?.missingBytes ?? 0, ...ofPeers);
+  const own = { missingBytes: context.space.need?.missingBytes ?? 0, historyBytesMin: context.space.historyBytesMin };
+  return [own, ...ofPeers].filter(({ missingBytes }) => missingBytes > 0);
 }
 
 /**

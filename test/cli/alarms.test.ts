@@ -82,3 +82,15 @@ test('doctor says how little data must remain for a full follower to follow a de
   nodes[1].status.space = SpaceStatus.fromPartial({ level: SpaceLevel.FULL, snapshotBytesMax: GiB / 64 });
   expect((await runCommand(Doctor, 'doctor', at)).stdout).toContain('delete keys until less than 16 MiB remain');
 });
+
+test.each([
+  ['says how much to delete', GiB / 64, ['delete at least 12 MiB of keys']],
+  ['advises no deletion if the store is too small', 2 * GiB, null],
+  ['advises no deletion if the journal lacks space', undefined, null],
+])('on a low disk, doctor %s', async (_, excessBytes, advice) => {
+  nodes[0].status.stateMachine = 'kv';
+  const use = { stateBytes: GiB, historyBytes: GiB / 256, excessBytes };
+  nodes[0].status.space = SpaceStatus.fromPartial({ level: SpaceLevel.LOW, ...use });
+  const { stdout } = await runCommand(Doctor, 'doctor', at);
+  expect(stdout.match(/delete.* keys/g)).toEqual(advice);
+});

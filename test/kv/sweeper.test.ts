@@ -80,6 +80,29 @@ describe('a short disk', () => {
     expect(leader.node.status().space?.freeBytes).toBeLessThan(reserves.spaceReserveBytes * (9 / 8));
   });
 
+  it.each([
+    ['one value', value],
+    ['one kilobyte', 'x'.repeat(1000)],
+  ])('gives up a history of %s, if writes lack no more', async (_, deleted) => {
+    await start([1]);
+    await put(leader, 'key', deleted);
+    cluster.freeBytes.set(1, reserves.spaceReserveBytes - deleted.length);
+    await until(() => levelOf(1) === SpaceLevel.LOW);
+    const { freeBytes = 0, excessBytes } = leader.node.status().space ?? {};
+    expect(excessBytes).toBe(reserves.spaceReserveBytes - freeBytes);
+    await remove(['key']);
+    await until(() => compacted() > 0);
+  });
+
+  it('of both followers gives up a small history that stops writes', async () => {
+    const followers = await start([1, 2, 3]);
+    await put(leader, 'key', value);
+    for (const id of followers) cluster.freeBytes.set(id, reserves.appendReserveBytes * 1.5 - value.length);
+    await until(() => followers.every((id) => levelOf(id) === SpaceLevel.LOW));
+    await remove(['key']);
+    await until(() => compacted() > 0);
+  });
+
   it('ends a state hash that keeps writes from reusing pages, before they stop', async () => {
     await start([1]);
     cluster.diskBytes.set(1, 56 * MiB);
@@ -151,6 +174,19 @@ describe('the history stays', () => {
   it('if it is a small share of the shortage', async () => {
     await start([1]);
     await overwriteWith(10 * MiB, 4);
+  });
+
+  it('while the live keys do not fit on a full follower', async () => {
+    const [follower = 0] = await start([1, 2, 3]);
+    const keys = await fill(() => leader.store.snapshots.stateBytes > 8 * MiB);
+    await round();
+    cluster.freeBytes.set(follower, 7 * MiB);
+    await until(() => levelOf(follower) === SpaceLevel.FULL);
+    for (let writes = 0; writes < 20; writes++) await put(leader, 'key', value);
+    for (let rounds = 0; rounds < 4; rounds++) await round();
+    expect(compacted()).toBe(0);
+    await remove(keys);
+    await until(() => compacted() > 0);
   });
 
   it('if the operator has chosen its length', async () => {

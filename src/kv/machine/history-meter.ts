@@ -1,7 +1,9 @@
-import type { KvPosition } from '../../gen/raftctl/v1/store.js';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { type KvPosition, KvVersion } from '../../gen/raftctl/v1/store.js';
 import type { StateView } from '../../node/ports.js';
+import { decode } from '../../wire/index.js';
 import { endOf } from './history.js';
-import { changeKey, decodeChange, readRevisions } from './records.js';
+import { changeKey, decodeChange, readRevisions, restOfTable, Table } from './records.js';
 
 /** The work of one step. */
 const STEP_CHANGES_MAX = 1000;
@@ -20,6 +22,8 @@ interface Part {
 export class HistoryMeter {
   #parts: Part[] = [];
   #next: KvPosition = endOf(0);
+  /** The live keys take at least this much: their last count, less the values that were replaced since. */
+  #liveBytesMin = 0;
 
   /** The bytes of the old values that were found so far. */
   get bytes(): number {
@@ -30,7 +34,10 @@ export class HistoryMeter {
   step(view: StateView, revision: number): boolean {
     const { compacted } = readRevisions(view);
     this.#parts = this.#parts.filter((part) => part.revision > compacted);
-    if (this.#next.revision <= compacted) this.#next = endOf(compacted);
+    if (this.#next.revision <= compacted) {
+      this.#next = endOf(compacted);
+      this.#liveBytesMin = 0;
+    }
     if (this.#next.revision > revision) return true;
     let [changes, readBytes] = [0, 0];
     for (const { value } of view.range({ start: changeKey(this.#next), end: changeKey(endOf(revision)) })) {
@@ -55,9 +62,35 @@ export class HistoryMeter {
     return this.#parts.at(-1)?.revision ?? 0;
   }
 
+  /** Whether the live keys and their values take less than a limit. Counts on to twice that, to count less often. */
+  async isLiveBelow(currentView: () => StateView, limitBytes: number): Promise<boolean> {
+    if (this.#liveBytesMin >= limitBytes) return false;
+    let bytes = 0;
+    let start: Buffer | undefined = Buffer.of(Table.live);
+    while (start !== undefined && bytes < 2 * limitBytes) {
+      const step = countLive(currentView(), start);
+      bytes += step.bytes;
+      start = step.next;
+      await nextTurn();
+    }
+    this.#liveBytesMin = bytes;
+    return bytes < limitBytes;
+  }
+
   #add(revision: number, bytes: number): void {
+    this.#liveBytesMin -= bytes;
     const last = this.#parts.at(-1);
     if (last === undefined || last.bytes >= PART_BYTES) this.#parts.push({ revision, bytes });
     else Object.assign(last, { revision, bytes: last.bytes + bytes });
   }
+}
+
+/** The size of some live keys, from the record `start` on. `next` is undefined after the last key. */
+function countLive(view: StateView, start: Buffer): { bytes: number; next?: Buffer } {
+  let [keys, bytes] = [0, 0];
+  for (const { key, value } of view.range(restOfTable(start))) {
+    if (keys++ === STEP_CHANGES_MAX || bytes >= STEP_BYTES_MAX) return { bytes, next: Buffer.from(key) };
+    bytes += view.get(changeKey(decode(KvVersion, value)))?.length ?? 0;
+  }
+  return { bytes };
 }

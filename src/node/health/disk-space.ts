@@ -28,6 +28,11 @@ const nearlyFullFactor = 3 / 2;
 /** An entry is written to the journal, to the log, and to the state. */
 const copiesOfEntry = 3;
 
+/** A history gives way if it is this share of the missing space. Its pages can be a few times larger than its values. */
+const historyShareMin = 1 / 4;
+/** A smaller history gives way only to writes that have stopped. */
+const historyBytesFloor = 1024 * 1024;
+
 const freeSpaceHint =
   'delete data or free some disk space, and writes resume automatically; for details: raftctl doctor';
 
@@ -54,6 +59,14 @@ export function spaceLevel(freeBytes: number, before: SpaceLevel, reserves: Rese
   };
   if (isBelow(SpaceLevel.FULL, appendReserveBytes, realShareForEntries)) return SpaceLevel.FULL;
   return isBelow(SpaceLevel.LOW, spaceReserveBytes, realShareForWrites) ? SpaceLevel.LOW : SpaceLevel.AMPLE;
+}
+
+/**
+ * The smallest history that should give way for a bound on the free space.
+ * @param missingBytes the distance to that bound. If it is negative, a history gives way before it uses up the rest.
+ */
+export function historyBytesMin(missingBytes: number): number {
+  return missingBytes > 0 ? Math.ceil(missingBytes * historyShareMin) : Math.max(-missingBytes, historyBytesFloor);
 }
 
 /**
@@ -97,6 +110,13 @@ export class SpaceWatch {
   /** Below `appendReserveBytes`: the node also stops accepting entries; see `fit`. */
   get isFull(): boolean {
     return this.level === SpaceLevel.FULL;
+  }
+
+  /** The smallest history that should give way for this node's own writes. */
+  get historyBytesMin(): number {
+    const { spaceReserveBytes } = this.options.config;
+    const early = historyBytesMin(this.missingTo(spaceReserveBytes * shortFactor));
+    return Math.min(Math.max(early, historyBytesFloor), historyBytesMin(this.missingTo(spaceReserveBytes)));
   }
 
   /** Whether the disk could take this many more bytes without becoming low. */
@@ -188,7 +208,15 @@ export class SpaceWatch {
     const { spaceReserveBytes: reserveBytes, appendReserveBytes, historyMs } = config;
     const use = { ...this.pages, stateBytes: store.snapshots.stateBytes, historyBytes: historyBytes?.(), historyMs };
     const need = { nearlyFull: this.need?.isNearlyFull, snapshotBytesMax: this.need?.snapshotBytesMax };
-    return { level, freeBytes, reserveBytes, appendReserveBytes, sinceMs, ...need, ...use };
+    const isCurable = this.isLow && this.levelWith(Number.POSITIVE_INFINITY) === SpaceLevel.AMPLE;
+    const excessBytes = isCurable ? Math.max(0, this.missingTo(reserveBytes)) : undefined;
+    return { level, freeBytes, reserveBytes, appendReserveBytes, sinceMs, excessBytes, ...need, ...use };
+  }
+
+  /** By how much the state must shrink to reach a bound. The end of a hold frees its pages without that. */
+  private missingTo(boundBytes: number): number {
+    const { freeBytes = Number.POSITIVE_INFINITY, pages } = this;
+    return Math.ceil(boundBytes) - freeBytes - pages.reusableBytes - pages.pinnedBytes;
   }
 
   private nextLevel(freeBytes: number): SpaceLevel {
@@ -209,16 +237,17 @@ export class SpaceWatch {
     const { config, store } = this.options;
     const { spaceReserveBytes, appendReserveBytes } = config;
     const usableBytes = freeBytes + this.pages.reusableBytes;
-    const shortBytes = Math.ceil(spaceReserveBytes * shortFactor) - usableBytes;
-    if (shortBytes <= 0 && !this.isLow) return undefined;
+    const shortBytes = spaceReserveBytes * shortFactor;
+    if (usableBytes >= shortBytes && !this.isLow) return undefined;
+    const nearlyFullBytes = appendReserveBytes * nearlyFullFactor;
     const journalBytes = appendReserveBytes * realShareForEntries;
     // A snapshot must leave enough for the node to take entries again, and replace a state that is clearly larger.
     const roomBytes = usableBytes - journalBytes * (1 + leavingShare);
     const reliefBytes = Math.floor(Math.min(roomBytes, store.snapshots.stateBytes - journalBytes));
     return {
-      // The end of a hold frees its pages without a compaction.
-      missingBytes: Math.max(0, shortBytes - this.pages.pinnedBytes),
-      isNearlyFull: this.isLow && usableBytes < appendReserveBytes * nearlyFullFactor,
+      missingBytes: Math.max(0, this.missingTo(shortBytes)),
+      historyBytesMin: Math.min(this.historyBytesMin, historyBytesMin(this.missingTo(nearlyFullBytes))),
+      isNearlyFull: this.isLow && usableBytes < nearlyFullBytes,
       snapshotBytesMax: this.isFull && freeBytes > journalBytes ? Math.max(0, reliefBytes) : 0,
     };
   }
