@@ -34,6 +34,7 @@ import type {
 } from '../gen/raftctl/v1/member.js';
 import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../gen/raftctl/v1/node.js';
 import type { CommandKind, Consistency, QueryResponse, Session } from '../gen/raftctl/v1/proposal.js';
+import type { Absence } from './health/absence.js';
 import type { AppliedMark, SnapshotSource, StateView } from './ports.js';
 
 /** A client's proposal. */
@@ -142,6 +143,8 @@ export interface NodeApi {
   /** Waits until this node has applied an entry that is committed. Throws E_CONN_TIMEOUT, E_STOPPED. */
   untilApplied(index: number, options?: CallOptions): Promise<void>;
 
+  /** Why this node serves no data. Undefined if it does, or only waits for an election or a bootstrap. */
+  absence(): Absence | undefined;
   listMembers(): Configuration & { members: Member[]; announced: Member[]; removed: Tombstone[] };
   /** Registers a node's address. Throws E_REFUSED for a member's id with a different data directory. */
   announce(announcement: AnnounceRequest): AnnounceResponse;

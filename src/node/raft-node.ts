@@ -99,7 +99,6 @@ export class RaftNode implements NodeApi {
     return shortagesOf(this.context);
   }
 
-  /** Why this node serves no data. Undefined if it does, or only waits for an election or a bootstrap. */
   absence(): Absence | undefined {
     return absenceOf(this.context);
   }

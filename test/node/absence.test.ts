@@ -1,8 +1,10 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
+import { authService } from '../../src/server/raftctl/node-service.js';
 import { put } from './calls.js';
 import { change, lead, sets } from './changes/changes.js';
 import { MemoryCluster } from './memory-cluster.js';
+import { MemoryTransport } from './memory-network.js';
 
 let cluster: MemoryCluster;
 beforeEach(async () => {
@@ -31,4 +33,19 @@ test('a node stops waiting for an entry as soon as it is removed', async () => {
   const removedAtMs = cluster.clock.nowMs;
   expect(await waited).toBe('E_CONN_TIMEOUT');
   expect(cluster.clock.nowMs).toBe(removedAtMs);
+});
+
+test('a node that missed its removal names no members once a peer has told it', async () => {
+  const { node } = cluster.at(3);
+  const { run } = authService(node, undefined).getMemberIds as unknown as { run(): { members: number[] } };
+  for (const id of [1, 2]) cluster.network.silence(id, 3);
+  await change(cluster.at(1), { voters: sets(1, 2) });
+  await cluster.until(() => node.status().leader === 0 || undefined);
+  expect(run().members).toEqual([1, 2, 3]);
+  const removedAsOf = cluster.at(1).node.listMembers().configIndex;
+  const { links } = MemoryTransport.prototype;
+  using _ = vi.spyOn(MemoryTransport.prototype, 'links').mockImplementation(function (this: MemoryTransport) {
+    return links.call(this).map((link) => ({ ...link, removedAsOf }));
+  });
+  expect(run().members).toEqual([]);
 });

@@ -92,6 +92,7 @@ export class FakeNode implements NodeApi {
   query: (query: Uint8Array, consistency: number, options?: CallOptions) => Promise<QueryResult> = async () =>
     unexpected();
 
+  absence: NodeApi['absence'] = () => undefined;
   listMembers() {
     return { configIndex: 1, confState, members: [], announced: [], removed: [] };
   }

@@ -159,7 +159,8 @@ export function authService(node: NodeApi, clusterId: string | undefined): Handl
     getMemberIds: unary('reads', () => {
       const { members, removed, configIndex } = node.listMembers();
       return {
-        members: members.map(({ id }) => id),
+        // A node that missed its removal has an old list, which would discredit the members that came after it.
+        members: node.absence() === 'removed' ? [] : members.map(({ id }) => id),
         removed: removed.flatMap(({ member }) => member?.id ?? []),
         incarnation: node.status().incarnation,
         configIndex,
