@@ -1,7 +1,9 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { type Client, createClient } from '../../src/client/index.js';
+import { Directory } from '../../src/client/routing/directory.js';
 import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
+import { afterThisTest } from '../clean-up.js';
 import { type FakeNode, startTrio } from './fake-node.js';
 
 const written = { index: 7, term: 1, version: 1 };
@@ -104,6 +106,44 @@ describe('a client after a recovery', () => {
       nodes[2].status.leader = 0;
       const first = await connectToAll().watchEvents({ since: 1 }, new AbortController().signal).next();
       expect(first.value).toMatchObject({ seq: 9 });
+    });
+  });
+
+  describe('if node 3 was recovered without the others, which never meet it', () => {
+    function split(): void {
+      for (const { status } of nodes.slice(0, 2)) status.incarnation = 1;
+      Object.assign(nodes[2].status, { incarnation: 2, leader: 3, members: nodes[2].status.members.slice(2) });
+    }
+
+    test('a quiet watch of events moves to node 3', async () => {
+      for (const node of nodes) {
+        node.status.incarnation = 1;
+        node.onStream('watchEvents', async function* () {
+          if (node.status.incarnation === 2) yield { event: HistoryEvent.fromPartial({ seq: 9 }) };
+          split();
+          await new Promise(() => {});
+        });
+      }
+      nodes[2].status.leader = 0;
+      const watcher = connect({ endpoints: nodes.map(({ address }) => address) });
+      const first = await watcher.watchEvents({ since: 1 }, new AbortController().signal).next();
+      expect(first.value).toMatchObject({ seq: 9 });
+    });
+
+    test('a first local read goes to node 3, although another node answers first', async () => {
+      split();
+      const [old, , recovered] = nodes;
+      old.status.members.length = 2;
+      for (const node of nodes) node.on('get', () => ({ index: 7 }));
+      // Only the check of the endpoints gets an answer. The survey before it has ended by then.
+      const check = vi.spyOn(Directory.prototype, 'unknownEndpoints');
+      afterThisTest(() => check.mockRestore());
+      recovered.on('getStatus', () =>
+        check.mock.calls.length === 0 ? new Promise(() => {}) : { status: recovered.status },
+      );
+      const options = { endpoints: [old.address, recovered.address], timeoutMs: 60_000, dialTimeoutMs: 60_000 };
+      await connect(options).kv.get('key', 'local');
+      expect(nodes.map((node) => node.requests('get').length)).toEqual([0, 0, 1]);
     });
   });
 

@@ -96,6 +96,20 @@ describe('endpoints of two clusters', () => {
     for (const [at, node] of nodes.entries()) leadAlone(node, { clusterId: String(at).repeat(32) });
     expect((await errorOf(read(connect(...nodes)))).message).toBe('the endpoints belong to two clusters');
   });
+
+  test('stop later calls if one endpoint was silent at first, until it leaves the other cluster', async () => {
+    const [own, other] = serve([await FakeNode.start(1), await FakeNode.start(1)]);
+    for (const [at, node] of [own, other].entries()) leadAlone(node, { clusterId: String(at).repeat(32) });
+    own.on('get', () => ({ index: 7 }));
+    other.on('getStatus', () => new RaftctlError('E_STOPPED', 'the node is stopping'));
+    const { kv } = connect(own, other);
+    await kv.put('key', '1');
+    other.on('getStatus', () => ({ status: other.status }));
+    await expect.poll(() => kv.get('key').catch(({ code }) => code)).toBe('E_WRONG_CLUSTER');
+    expect((await errorOf(kv.put('key', '2'))).code).toBe('E_WRONG_CLUSTER');
+    other.status = NodeStatus.fromPartial({ id: 2 });
+    expect(await kv.put('key', '3')).toMatchObject(written);
+  });
 });
 
 test('a backup comes from the restored cluster, although the old one answers first', async () => {

@@ -24,6 +24,8 @@ export class ClientContext {
   hasCheckedEndpoints = false;
   /** Whether that check was made for a write. The first write may come long after the first read. */
   isOneCluster = false;
+  /** The endpoints that did not answer the check, nor any probe since. */
+  readonly silentEndpoints = new Set<string>();
   /** The check, while it runs. */
   endpointCheck: Promise<void> | undefined;
   #isClosed = false;

@@ -18,6 +18,7 @@ export interface KnownLeader {
 export interface NearestNode {
   readonly id: number;
   readonly address: string;
+  readonly incarnation: number;
   /** Whether it knew a leader when it was chosen. */
   readonly hadLeader: boolean;
   /** When it was last compared with the other nodes. */
@@ -36,7 +37,7 @@ export class Directory {
   nearest: NearestNode | undefined;
   /** The recent local read with the longest download. `endedMs` is on the clock of `performance.now()`. */
   slowestRead = { downloadMs: 0, endedMs: 0 };
-  /** When a node was last asked for the members, on the clock of `performance.now()`. */
+  /** When the members were first learned or last refreshed, on the clock of `performance.now()`. */
   askedMs = 0;
   /** The configured addresses, in canonical form. */
   readonly endpoints: readonly string[];
@@ -116,6 +117,12 @@ export class Directory {
       .filter(([id, address]) => !this.#heard.includes(id) && !this.#confirmed.has(address))
       .map(([, address]) => address)
       .filter((address) => this.hasEndpoint(address));
+  }
+
+  /** The endpoints that lead neither to this node nor to one that it hears. */
+  unheardEndpoints(status: NodeStatus): string[] {
+    const heard = new Set([status.id, ...heardBy(status)].map((id) => this.#addressOf.get(id)));
+    return this.endpoints.filter((endpoint) => !heard.has(endpoint));
   }
 
   /** If this node has met a later incarnation, returns the endpoints at which it may run. */
@@ -238,11 +245,11 @@ export class Directory {
       this.ledTerm = 0;
     }
     if (status.leader !== 0) this.ledTerm = Math.max(this.ledTerm, status.hardState?.term ?? 0);
-    this.askedMs = performance.now();
+    this.askedMs ||= performance.now();
     this.#confirmed.add(address);
     if (status.clusterId === '') return true;
     this.#emptyNodes.delete(status.id);
-    this.#heard = status.links.filter((link) => isLinkAlive(link) && !link.saysAddress).map(({ id }) => id);
+    this.#heard = heardBy(status);
     // The address may be that of a load balancer, which led to another node before.
     for (const [id, known] of this.#addressOf) if (known === address) this.#addressOf.delete(id);
     this.#learnMembers(status);
@@ -324,6 +331,11 @@ export class Directory {
       if (!this.#listed.members.has(id) && !this.hasEndpoint(address)) this.#forget(id);
     }
   }
+}
+
+/** The peers to which a node is connected at their listed addresses. */
+function heardBy({ links }: NodeStatus): number[] {
+  return links.filter((link) => isLinkAlive(link) && !link.saysAddress).map(({ id }) => id);
 }
 
 /** The members that remain from the bootstrap. Empty after a restore or recovery, which rewrite the members. */

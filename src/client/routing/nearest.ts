@@ -33,14 +33,10 @@ interface LocalRead<Result> {
  */
 export async function readNearest<Result>(context: ClientContext, read: LocalRead<Result>): Promise<Result> {
   const { directory } = context;
-  let known = remembered(context);
-  if (known === undefined) {
-    const found = await find(context, read);
-    directory.nearest ??= found;
-    known = directory.nearest;
-  }
+  let node = remembered(context) ?? (await choose(context, read));
   await read.check();
-  const node = known;
+  // The cluster may have been recovered without this node.
+  if (node.incarnation < directory.incarnation) node = await choose(context, read, node);
   const first = readFrom(context, read, node);
   let answer = first;
   if (!(await succeeds(first, node, patienceMsOf(directory, read)))) {
@@ -52,6 +48,15 @@ export async function readNearest<Result>(context: ClientContext, read: LocalRea
   const { result, downloadMs } = await answer;
   if (downloadMs > recentDownloadMs(directory)) directory.slowestRead = { downloadMs, endedMs: performance.now() };
   return result;
+}
+
+/** Finds a node and remembers it, unless a concurrent read has chosen one. */
+async function choose(context: ClientContext, read: LocalRead<unknown>, outdated?: NearestNode): Promise<NearestNode> {
+  const { directory } = context;
+  if (directory.nearest === outdated) directory.nearest = undefined;
+  const found = await find(context, read);
+  directory.nearest ??= found;
+  return directory.nearest;
 }
 
 /** `downloadMs` is the time of the read, but at most the time that the received bytes need at the lowest rate. */
@@ -151,7 +156,14 @@ function isFarBehind({ status }: Answer, answers: readonly Answer[]): boolean {
 }
 
 function chosen(answer: Answer): NearestNode {
-  const { address, status } = answer;
+  const { id, incarnation } = answer.status;
   const nowMs = performance.now();
-  return { id: status.id, address, hadLeader: hasLeader(answer), reviewedMs: nowMs, answeredMs: nowMs };
+  return {
+    id,
+    address: answer.address,
+    incarnation,
+    hadLeader: hasLeader(answer),
+    reviewedMs: nowMs,
+    answeredMs: nowMs,
+  };
 }

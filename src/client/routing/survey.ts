@@ -150,6 +150,7 @@ async function probeOnce(
     );
     const status = await getStatus(node, deadlineMs, signal);
     const isForeign = !signal?.aborted && !context.directory.learn(address, status);
+    if (!signal?.aborted) checkLateAnswer(context.root, address);
     const rttMs = performance.now() - startMs;
     const { wallClockMs } = status;
     const clockAheadMs = wallClockMs === undefined ? undefined : Math.round(wallClockMs - (Date.now() - rttMs / 2));
@@ -163,14 +164,18 @@ async function probeOnce(
 
 /**
  * Asks a node that has just answered for the members, in the background. A client must know them before it fails.
- * This also moves a running client to the recovered cluster, once the old one has met it.
+ * Then asks the endpoints for which that node cannot vouch. A recovered cluster or a second one may run there.
  */
-export function refreshMembers({ directory, settings, root }: ClientContext, address: string): void {
+export function refreshMembers({ directory, root }: ClientContext, address: string): void {
   const nowMs = performance.now();
-  if (!settings.discover || nowMs - directory.askedMs < refreshMs) return;
+  if (nowMs - directory.askedMs < refreshMs) return;
   directory.askedMs = nowMs;
   const ask = (target: string) => probe(root, target, root.dialDeadline());
-  void ask(address).then((found) => Promise.all(laterEndpointsOf(found, directory).map(ask)));
+  void ask(address).then((found) => {
+    const unheard = isAnswer(found) ? directory.unheardEndpoints(found.status) : [];
+    const doubtful = new Set([...unheard, ...laterEndpointsOf(found, directory), ...root.silentEndpoints]);
+    return Promise.all(doubtful.values().map(ask));
+  });
 }
 
 export async function getStatus(node: Connection, deadlineMs: number, signal?: AbortSignal): Promise<NodeStatus> {
@@ -225,13 +230,21 @@ async function waitUntil(deadlineMs: number, work: Promise<unknown>): Promise<vo
 
 async function checkEndpoints(context: ClientContext): Promise<void> {
   const { directory } = context;
-  await Promise.all([
+  const probes = await Promise.all([
     ...directory.unknownEndpoints().map((address) => probe(context, address, context.dialDeadline())),
     ...directory.unprovenEndpoints().map((address) => probe(context, address, context.briefDeadline(unprovenWaitMs))),
   ]);
+  for (const one of probes) if (!isAnswer(one)) context.root.silentEndpoints.add(one.address);
   const error = directory.twoClustersError();
   if (error !== undefined) throw error;
   context.root.hasCheckedEndpoints = true;
+}
+
+/** If an endpoint that was silent in the check shows a second cluster, the next calls must check again. */
+function checkLateAnswer(root: ClientContext, address: string): void {
+  if (!root.silentEndpoints.delete(address) || root.directory.twoClustersError() === undefined) return;
+  root.hasCheckedEndpoints = false;
+  root.isOneCluster = false;
 }
 
 export function isAnswer(probe: Probe): probe is Answer {
