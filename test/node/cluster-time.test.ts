@@ -63,6 +63,8 @@ test.each([1, -1])('a leader whose clock jumps by %i year keeps the time while a
 
 test.each([1, -1])('a node that restarts %i year off and leads keeps the time while a voter is down', async (years) => {
   const { id } = leader.node;
+  // After the restart, the time comes from the history. The first event is recorded only after the election.
+  await cluster.until(() => leader.node.listEvents({ since: 0, types: [], limit: 1 }).events[0]);
   await cluster.crash(followers[1]!);
   // Only this node has the last entry, so only it can be elected.
   cluster.network.silence(id, followers[0]!);
