@@ -20,7 +20,6 @@ export default class CertsCreate extends BaseCommand<typeof CertsCreate> {
   static override flags = {
     dir: dirFlag({ description: 'folder for the files; created if it is missing', required: true }),
     node: Flags.string({
-      aliases: ['peer'],
       description: 'a node, and its host names or IPs',
       helpValue: 'ID=HOST,…',
       multiple: true,

@@ -15,7 +15,7 @@ export default class MemberReplace extends ChangeCommand<typeof MemberReplace> {
   ];
   static override args = { id: idArg({ description: 'id or name of the old member', required: true }) };
   static override flags = {
-    with: joinerFlag({ aliases: ['peer'], description: 'address of the new node', required: true }),
+    with: joinerFlag({ description: 'address of the new node', required: true }),
     ...joinerFlags,
     'keep-old-as-learner': Flags.boolean({ description: 'keep the old one as a learner' }),
     ...promotionFlags,

@@ -42,20 +42,8 @@ describe('a command that does not exist', () => {
     expect(stderr).toContain('hint: did you mean: raftctl cluster maintain --help\n');
   });
 
-  test.each([
-    ['alarm:list', ['-e', 'a:1'], 'status -e a:1'],
-    ['check:clock', [], 'doctor'],
-    ['cluster:doctor', [], 'doctor'],
-    ['cluster:info', [], 'status'],
-    ['cluster:what-if', ['--zone', 'eu west'], "what-if --zone 'eu west'"],
-    ['leader:history', ['--limit', '5'], 'history --type leader --limit 5'],
-    ['log:info', ['--node', '2'], 'node show 2'],
-    ['cluster:history', ['--since', '1h'], 'history --since 1h'],
-    ['offline:readers', ['--data-dir', 'd', '--clear-stale'], 'offline info --data-dir d'],
-    ['member:ok-to-add:2', [], 'member add HOST:PORT --voter --dry-run'],
-    ['member:ok-to-remove:2:4', [], 'member remove --dry-run 2 4'],
-  ])('answers with the new command line for the old name %s', async (id, argv, hint) => {
-    expect(await ask(id, argv)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(`raftctl ${hint}\n`) });
+  test("etcdctl's alarm list leads to status", async () => {
+    expect((await ask('alarm:list', [])).stderr).toContain('hint: did you mean: raftctl status\n');
   });
 
   test('has its document in JSON mode', async () => {

@@ -201,7 +201,7 @@ describe('history', () => {
   });
 
   test('is listed oldest first, filtered by type and limit', async () => {
-    const run = await runCommand(History, 'history', ['--type', 'election,config', '--limit', '5', ...at]);
+    const run = await runCommand(History, 'history', ['--type', 'leader,config', '--limit', '5', ...at]);
     expect(run.stdout).toBe(
       [
         'TIME                  TYPE    EVENT',

@@ -104,7 +104,7 @@ async function expectOutput(script: string): Promise<void> {
 async function causeEvents(script: string): Promise<unknown> {
   if (script.includes('kv watch')) return shell.run('raftctl kv put ships/1 Kon-Tiki');
   if (script.includes('audit tail')) return shell.run('raftctl member update 3 --zone "z$RANDOM"');
-  if (!/watch --types? health/.test(script)) return shell.run('raftctl leader transfer');
+  if (!/watch --type health/.test(script)) return shell.run('raftctl leader transfer');
   const history = () => shell.run('raftctl history --type health');
   // A leader records two events of a node, and then one a minute. So each round needs a new term.
   await shell.run('raftctl leader transfer 2 && raftctl leader transfer 1');

@@ -3,7 +3,6 @@ import { type RaftctlError, usageError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
 import { endpointVariable } from '../../clusters/etcd/variables.js';
 import { closest } from '../command/errors.js';
-import { renamedCommandError } from '../command/renamed-commands.js';
 import { helpTopics } from './topics.js';
 
 /** Our commands, and their names in etcdctl, consul, vault, kubectl and everyday speech. */
@@ -35,7 +34,7 @@ const otherNames: Readonly<Record<string, readonly string[]>> = {
   'snapshot inspect': ['snapshot status'],
   'snapshot save': ['backup', 'snapshot create'],
   'snapshot trigger': ['compaction'],
-  status: ['endpoint status', 'cluster status', 'cluster-info', 'info', 'alarm'],
+  status: ['endpoint status', 'cluster status', 'cluster-info', 'info', 'alarm', 'alarm list'],
   watch: ['monitor', 'events', 'get events'],
 };
 
@@ -57,7 +56,7 @@ interface Guess {
 export function unknownCommand(argv: readonly string[], commands: readonly Command.Loadable[]): RaftctlError {
   const message = `there is no command "${leadingWords(argv).join(' ')}"`;
   const hint = hintFor(argv, commands);
-  if (!maintenanceWords.includes(argv[0] ?? '')) return renamedCommandError(argv) ?? usageError(message, hint);
+  if (!maintenanceWords.includes(argv[0] ?? '')) return usageError(message, hint);
   const forEtcd = 'raftctl cluster maintain --help';
   if (endpointVariable(process.env) !== undefined) return usageError(message, `did you mean: ${forEtcd}`);
   return usageError(message, `for etcd: ${forEtcd}; for raftctl's own nodes, ${hint}`);

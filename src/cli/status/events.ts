@@ -83,14 +83,11 @@ export function detailOf({ type, node, detail }: EventData): string {
 
 const typeNames = Object.values(eventTypeNames).slice(1);
 
-/** Other tools' names for event types. */
-const synonyms: Readonly<Record<string, string>> = { call: 'audit', election: 'leader', restore: 'recovery' };
-
 /** Parses a comma-separated list of types. @throws RaftctlError E_USAGE for an unknown type */
 export function parseEventTypes(text: string): EventType[] {
   const names = Object.values<string>(eventTypeNames);
   return text.split(',').map((word) => {
-    const type = names.indexOf(synonyms[word] ?? word);
+    const type = names.indexOf(word);
     if (type > 0) return type as EventType;
     const near = closest(word, typeNames);
     throw new RaftctlError('E_USAGE', `there are no events of type "${word}"`, {
@@ -103,13 +100,12 @@ export function parseEventTypes(text: string): EventType[] {
 /** Every type of event, including `audit`. */
 export const allEventTypes = parseEventTypes(typeNames.join(','));
 
-/** `--type`. The plural is a hidden alias, for existing scripts. */
+/** `--type`. */
 export const eventTypeFlag = flagType(
   'TYPE,…',
   parseEventTypes,
 )({
   description: `only these types: ${typeNames.join(', ')}`,
-  aliases: ['types'],
 });
 
 /** For commands that stream `what`. @throws RaftctlError E_USAGE for a format that holds only one document */
