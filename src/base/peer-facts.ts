@@ -36,8 +36,9 @@ export const sameReleaseHint = 'run the same release on all nodes; see docs/upgr
 
 /**
  * Extensions of the log format, which nodes announce in `NodeAbilities`. Replicas must apply every entry identically.
- * Every node of format 5 has the first six. For a new kind of entry or a new replicated field, add a feature here.
- * The leader may then write it only if the link to every member shows that feature.
+ * For a new kind of entry or a new replicated field, add a feature here. The leader may then write it only if the link
+ * to every member shows that feature. The first seven need no such check, because every release has them. They stay in
+ * the list, because a leader refuses a new node that lacks a feature of the cluster.
  */
 export const features = [
   /** `ControlCommand` entries: membership changes and history. */
@@ -143,7 +144,7 @@ export function lossHint(id: number, lost: LostEntries): string {
   return lossCommands(id, lost).join('; then ');
 }
 
-/** The last words of the error for a new node without an address. Do not change them: older clients match them. */
+/** The last words of the error for a new node without an address. Clients match them, so they are part of the protocol. */
 export const noKnownAddress = 'no known address';
 
 /** The command that replaces a member that must not continue. */

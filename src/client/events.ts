@@ -44,11 +44,6 @@ export function listEvents(context: ClientContext, request: ListEventsRequest): 
   return callAny(context, unary(History.listEvents, request));
 }
 
-/** The position from which a watch continues a list. Older nodes do not report their newest event. */
-export function endOfHistory({ newest, events }: ListEventsResponse): number {
-  return newest ?? events.at(-1)?.seq ?? 0;
-}
-
 /**
  * Yields each event once. Sequence numbers are the same on all nodes, so the watch can resume on any node. Once
  * it has started, it waits through outages of any length.
@@ -60,7 +55,7 @@ export async function* watchEvents(
   signal: AbortSignal,
 ): AsyncGenerator<HistoryEvent> {
   const types = [...(options.types ?? [])];
-  let since = options.since ?? endOfHistory(await listEvents(context, { since: 0, types, limit: 1 }));
+  let since = options.since ?? (await listEvents(context, { since: 0, types, limit: 1 })).newest ?? 0;
   let lost: Loss | undefined;
   for (let attempt = 1; !signal.aborted; attempt++) {
     const address = await (lost ? nextNode(context, lost, options, signal) : firstNode(context));

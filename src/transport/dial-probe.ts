@@ -36,9 +36,7 @@ export class DialProbe {
     if (--this.intervalsLeft !== 0) return;
     const target = { peer: this.peer, address, lane: PeerLane.PROBE };
     const onFailed = (reason: string) => this.record(reason);
-    // A peer of an older version cannot be tested, and counts as reachable.
-    if (this.peer.answersProbes) this.stream = dialLane(target, this.context, () => this.record(), onFailed);
-    else this.record();
+    this.stream = dialLane(target, this.context, () => this.record(), onFailed);
   }
 
   /** Stops trusting an earlier success, and dials again in the next interval. */

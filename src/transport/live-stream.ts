@@ -2,7 +2,7 @@ import { status } from '@grpc/grpc-js';
 import { messageOf } from '../base/errors.js';
 import { MISSED_PING_MS, NETWORK_BOUND_RTT_MS } from '../base/limits.js';
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
-import { type EntryId, type PeerHello, PeerLane, type PeerPing } from '../gen/raftctl/v1/transport.js';
+import type { EntryId, PeerHello, PeerPing } from '../gen/raftctl/v1/transport.js';
 import { BulkStream } from './bulk-stream.js';
 import type { TransportContext } from './context.js';
 import { DialProbe } from './dial-probe.js';
@@ -35,8 +35,7 @@ export class LiveStream {
   /** When the last frame arrived, on the monotonic clock. */
   lastSeenAt: number;
   lastPing: PeerPing | undefined;
-  /** Undefined if the peer is of an older version. Appends then use the control stream. */
-  readonly bulk: BulkStream | undefined;
+  readonly bulk: BulkStream;
   readonly probe: DialProbe;
   /** Set if the peer has ended the control stream, but its last appends are still arriving. */
   private endReason: string | undefined;
@@ -58,20 +57,18 @@ export class LiveStream {
     this.lastSeenAt = context.clock();
     this.timer = setInterval(() => this.onInterval(), context.config.pingIntervalMs);
     this.probe = new DialProbe(hello, stream.dialled && owner.address === owner.memberAddress(), context);
-    if (hello.lane === PeerLane.CONTROL) {
-      this.bulk = new BulkStream(hello, owner.address, context, {
-        deliver: (messages) => this.onBulkMessages(messages),
-        flush: () => owner.flush(),
-        onLost: (ended) => this.onBulkLost(ended),
-        // A peer that cannot get entries must not count as connected.
-        onDialFailed: (reason) => stream.fail(status.UNAVAILABLE, reason),
-      });
-    }
+    this.bulk = new BulkStream(hello, owner.address, context, {
+      deliver: (messages) => this.onBulkMessages(messages),
+      flush: () => owner.flush(),
+      onLost: (ended) => this.onBulkLost(ended),
+      // A peer that cannot get entries must not count as connected.
+      onDialFailed: (reason) => stream.fail(status.UNAVAILABLE, reason),
+    });
     stream.listener = {
       onFrame: (frame) => this.onFrame(frame),
       onWritable: () => owner.flush(),
       onClosed: ({ code, details }) => {
-        if (code === status.OK && this.bulk?.stream !== undefined) this.endReason = details;
+        if (code === status.OK && this.bulk.stream !== undefined) this.endReason = details;
         else this.onClosed(details);
       },
     };
@@ -93,20 +90,20 @@ export class LiveStream {
       this.stream.write({ $case: 'ping', value: echo });
     }
     this.flushLane('control', this.stream);
-    this.flushLane('bulk', this.bulk === undefined ? this.stream : this.bulk.stream);
+    this.flushLane('bulk', this.bulk.stream);
   }
 
   async end(): Promise<void> {
     clearInterval(this.timer);
     this.probe.close();
-    await Promise.all([this.stream.end(), this.bulk?.end()]);
+    await Promise.all([this.stream.end(), this.bulk.end()]);
   }
 
   abort(reason: string): void {
     clearInterval(this.timer);
     this.probe.close();
     this.stream.abort(status.ABORTED, reason);
-    this.bulk?.abort(reason);
+    this.bulk.abort(reason);
   }
 
   private flushLane(lane: Lane, stream: PeerStream | undefined): void {
@@ -124,7 +121,7 @@ export class LiveStream {
    */
   private repeatAcknowledgement(sent: readonly Message[]): void {
     const last = sent.findLast(isAcknowledgement);
-    const stream = this.bulk?.stream;
+    const stream = this.bulk.stream;
     if (last !== undefined && stream?.canWrite()) stream.write({ $case: 'batch', value: { messages: [last] } });
   }
 
@@ -136,7 +133,7 @@ export class LiveStream {
       this.stream.fail(status.DEADLINE_EXCEEDED, 'no answer');
     } else {
       this.ping();
-      this.bulk?.maintain(isDelayed);
+      this.bulk.maintain(isDelayed);
       const address = this.owner.memberAddress();
       if (address !== undefined && this.stream.isOpen) this.probe.onInterval(address);
     }
@@ -209,7 +206,7 @@ export class LiveStream {
   private onPing(ping: PeerPing): void {
     if (ping.echo) {
       const rttMs = this.pulse.echoed(ping.nonce, this.lastSeenAt, ping.wallClockMs);
-      if (rttMs !== undefined) this.bulk?.stream?.window()?.fitToLine(rttMs, this.lastSeenAt);
+      if (rttMs !== undefined) this.bulk.stream?.window()?.fitToLine(rttMs, this.lastSeenAt);
       return;
     }
     // The peer may lead soon, and its maintenance may have changed a firewall.

@@ -33,6 +33,8 @@ type LinkState =
 /** A healthy peer pings once per second. After this much silence, another process may replace it. */
 const silentMs = 3000;
 
+const wrongLane = 'the hello names no valid lane';
+
 /**
  * The link to one peer: a message queue and at most one control stream, which either side may have dialled.
  *
@@ -67,7 +69,7 @@ export class PeerLink {
   ) {
     const { config, random } = context;
     this.addresses = new PeerAddresses(address);
-    const { tickMs = 0, electionTicks = 0 } = context.identity.abilities ?? {};
+    const { tickMs = 0, electionTicks = 0 } = context.identity.abilities;
     this.silences = new Silences(tickMs * electionTicks);
     this.queue = new PeerQueue(config);
     this.backOff = new BackOff(config.backOffMinMs, config.backOffMaxMs, random);
@@ -145,8 +147,10 @@ export class PeerLink {
     const { stream, hello } = inbound;
     const isLower = context.identity.nodeId < id;
     if (hello.lane === PeerLane.BULK) {
-      const isUsed = state.kind === 'live' && state.live.stream.isOpen && state.live.bulk?.accept(stream, hello);
+      const isUsed = state.kind === 'live' && state.live.stream.isOpen && state.live.bulk.accept(stream, hello);
       if (!isUsed) stream.abort(status.ABORTED, 'the control stream has ended');
+    } else if (hello.lane !== PeerLane.CONTROL) {
+      stream.abort(status.INVALID_ARGUMENT, wrongLane);
     } else if (this.isDuplicateProcess(hello)) {
       const reason = `node ${id} runs at ${this.addresses.present}: a second process with a copy of its data is refused`;
       context.quietLog.warn(`duplicate ${id}`, 'peer refused', { peer: id, address: hello.address, reason });
@@ -187,7 +191,7 @@ export class PeerLink {
       flaps: this.silences.flapsAt(nowMs),
       isUntried: !live && this.error === undefined,
       lastSeenMs: latest && nowMs - latest.lastSeenAt,
-      abilities: latest && (latest.hello.abilities ?? { features: [], certificateNames: [] }),
+      abilities: latest?.hello.abilities,
       instance: live?.hello.instance,
       version: live?.hello.version,
       rttMs: live?.pulse.rttMs,
@@ -250,6 +254,8 @@ export class PeerLink {
     const verdict = admit(hello, this.context.identity, this.context.events, { dialled: this.id });
     if (verdict.kind === 'refused') {
       stream.fail(verdict.code, linkRefusal(verdict.reason));
+    } else if (hello.lane !== PeerLane.CONTROL) {
+      stream.fail(status.INVALID_ARGUMENT, wrongLane);
     } else if (this.state.kind === 'dialling' && this.state.stream === stream) {
       if (this.state.held !== undefined) this.refuse(this.state.held);
       this.goLive(stream, hello, this.state.address);
@@ -317,7 +323,7 @@ export class PeerLink {
     this.backOff.reset();
     this.context.logger.info('peer connected', { peer: this.id, dialled: stream.dialled });
     stream.resume();
-    live.bulk?.maintain();
+    live.bulk.maintain();
     this.flush();
     this.context.onLinksChanged();
   }

@@ -36,7 +36,7 @@ async function take(count: number, watching: AsyncGenerator<HistoryEvent>): Prom
 describe('watching events', () => {
   test('starts with future events by default', async () => {
     for (const node of nodes) {
-      node.on('listEvents', () => ({ events: [event(41).event], oldest: 3 }));
+      node.on('listEvents', () => ({ events: [event(41).event], oldest: 3, newest: 41 }));
       node.onStream('watchEvents', ({ since }: WatchEventsRequest) => eventsAfter(since ?? 0, 43));
     }
     expect(await take(2, client.watchEvents({}, stop().signal))).toEqual([42, 43]);

@@ -12,7 +12,7 @@ import type { Daemon } from '../../src/daemon/index.js';
 import { ClusterServiceClient } from '../../src/gen/raftctl/v1/cluster.js';
 import { Changed } from '../../src/gen/raftctl/v1/errors.js';
 import { KvServiceClient, KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
-import { ConnectRequest, PeerHello } from '../../src/gen/raftctl/v1/transport.js';
+import { ConnectRequest, PeerHello, PeerLane } from '../../src/gen/raftctl/v1/transport.js';
 import { failure, type RecordingLogger, unary } from '../server/control-server.js';
 import { RunningDaemons } from './running-daemons.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
@@ -42,6 +42,7 @@ const calm = { tickMs: 20, electionTicks: 50, heartbeatTicks: 2 };
 function speak(daemon: Daemon, credentials: ChannelCredentials, from: number): Promise<StatusObject> {
   const hello = PeerHello.fromPartial({
     abilities: { dataFormat: DATA_FORMAT },
+    lane: PeerLane.CONTROL,
     clusterId: testClusterId,
     incarnation: 1,
     from,

@@ -7,6 +7,7 @@ import {
   type ConnectRequest,
   type ConnectResponse,
   PeerHello,
+  PeerLane,
   SendSnapshotRequest,
   TransportServiceService,
 } from '../../src/gen/raftctl/v1/transport.js';
@@ -16,6 +17,7 @@ import { testClusterId } from './test-certificates.js';
 const hello = (fields: Partial<PeerHello>) =>
   PeerHello.fromPartial({
     abilities: { dataFormat: DATA_FORMAT },
+    lane: PeerLane.CONTROL,
     clusterId: testClusterId,
     incarnation: 1,
     stateMachine: 'kv',

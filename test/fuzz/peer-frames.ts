@@ -1,6 +1,12 @@
 import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { type EntryType, Message, MessageType } from '../../src/gen/raft/v1/raft.js';
-import { ConnectRequest, PeerFrame, PeerHello, SendSnapshotRequest } from '../../src/gen/raftctl/v1/transport.js';
+import {
+  ConnectRequest,
+  PeerFrame,
+  PeerHello,
+  PeerLane,
+  SendSnapshotRequest,
+} from '../../src/gen/raftctl/v1/transport.js';
 import type { Chance } from './chance.js';
 
 /** The node that the fuzzer impersonates, and the node under test. */
@@ -28,6 +34,7 @@ const types = [
 function validHello(clusterId: string): PeerHello {
   return PeerHello.fromPartial({
     abilities: { dataFormat: DATA_FORMAT },
+    lane: PeerLane.CONTROL,
     clusterId,
     incarnation: 1,
     from: sender,

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { CheckStatus } from '../../src/gen/raftctl/v1/member.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { change, lead, sets } from './changes/changes.js';
@@ -94,11 +94,10 @@ describe('a node that hears of a later incarnation of its cluster', () => {
 
 describe('a removed voter', () => {
   /** Removes node 4 while it is down, and asks to add it again. */
-  async function bringBack(laterIncarnation?: number, prepare = () => {}) {
+  async function bringBack(laterIncarnation?: number) {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3, 4]);
     const leader = await lead(cluster, 1);
     await cluster.until(() => leader.node.listMembers().members.every(({ instance }) => instance) || undefined);
-    prepare();
     await cluster.crash(4);
     if (laterIncarnation !== undefined) cluster.network.laterIncarnations.set(4, laterIncarnation);
     await change(leader, { voters: sets(1, 2, 3) });
@@ -121,17 +120,6 @@ describe('a removed voter', () => {
     await expect(change(await cluster.leader(), { learners: sets(4) })).rejects.toMatchObject({
       facts: [expect.stringContaining('id-reuse')],
     });
-  });
-
-  it('keeps its recorded data directory while a member would not understand the entry that erases it', async () => {
-    await bringBack(later, () => {
-      const identity = cluster.network.ends.get(2)!.identity!;
-      vi.spyOn(identity, 'abilities', 'get').mockReturnValue({ ...identity.abilities!, features: [] });
-    });
-    const { node } = cluster.at(1);
-    const { uptimeMs, electionTimeoutMs } = node.status();
-    await cluster.until(() => node.status().uptimeMs > uptimeMs + electionTimeoutMs || undefined);
-    expect(node.listMembers().removed[0]?.member?.instance).toBeDefined();
   });
 
   it('may return if it was only down', async () => {

@@ -61,7 +61,7 @@ class RawPeer {
   }
 
   /** As node 9 of the same cluster. */
-  hello(lane?: PeerLane): this {
+  hello(lane = PeerLane.CONTROL): this {
     return this.frame({ $case: 'hello', value: { ...makeHello(this.node.identity, this.node.id), from: 9, lane } });
   }
 
@@ -301,24 +301,12 @@ describe('a node that dials', () => {
 });
 
 describe('the lane in a hello', () => {
-  it('is absent in an older version, which gets appends on its only stream', async () => {
+  it.each([undefined, PeerLane.UNSPECIFIED, 9 as PeerLane])('is refused if it is %s', async (lane) => {
     const node = await nodes.make(1).start();
-    const peer = new RawPeer(node).hello();
-    await node.until(() => peer.frames.length > 0);
-    node.transport.send([append(1, 9, 7, 10)]);
-    const batch = () => peer.frames.find(({ $case }) => $case === 'batch');
-    await node.until(() => batch() !== undefined);
-    expect(batch()?.value).toMatchObject({ messages: [{ index: 7 }] });
-  });
-
-  it('is never a probe towards an older version, which would replace its stream', async () => {
-    const node = await nodes.make(1).start();
-    const hello = { ...makeHello(node.identity, 1), from: 9, answersProbes: undefined };
-    const peer = new RawPeer(node).frame({ $case: 'hello', value: hello });
-    await node.until(() => peer.frames.length > 0);
-    node.transport.setPeers([node.member, { ...node.member, id: 9, address: '127.0.0.1:1' }]);
-    await node.until(() => !node.link(9).dialUntested);
-    expect(node.link(9)).toMatchObject({ connected: true, dialError: undefined });
+    const hello = { ...makeHello(node.identity, 1), from: 9, lane };
+    const peer = new RawPeer(node).frame({ $case: 'hello', value: hello }).batch(append(9, 1, 7, 10));
+    expect(await peer.ended).toMatchObject({ code: status.INVALID_ARGUMENT, details: 'the hello names no valid lane' });
+    expect(node.received).toEqual([]);
   });
 
   it('carries no messages if it is a probe', async () => {

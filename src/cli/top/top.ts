@@ -1,6 +1,5 @@
 import { once } from 'node:events';
 import { RaftctlError } from '../../base/errors.js';
-import { endOfHistory } from '../../client/events.js';
 import type { Adapter } from '../../clusters/adapter.js';
 import { pause } from '../load/index.js';
 import { toEventData } from '../status/events.js';
@@ -62,7 +61,7 @@ async function* eventsOf(client: Adapter, signal: AbortSignal) {
   for (let since = 0; !signal.aborted; await pause(retryMs, signal)) {
     try {
       const listed = await client.listEvents({ since, types: [], limit: eventsMax });
-      since = Math.max(since, endOfHistory(listed));
+      since = Math.max(since, listed.newest ?? 0);
       yield* listed.events;
       for await (const event of client.watchEvents({ since }, signal)) {
         since = event.seq;

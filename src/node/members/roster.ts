@@ -90,16 +90,14 @@ export class Announcements {
     private readonly wallClock: () => number,
   ) {}
 
-  add({ member, wallClockMs, abilities: given, ...reported }: AnnounceRequest): void {
+  add({ member, wallClockMs, ...reported }: AnnounceRequest): void {
     this.forgetOld();
     if (member === undefined) return;
     // When the list is full, evict the node that has been silent longest.
     this.byId.delete(member.id);
     const [oldest] = this.byId.keys();
     if (oldest !== undefined && this.byId.size >= announcementsMax) this.byId.delete(oldest);
-    // Older versions do not report their abilities.
-    const abilities = given ?? { features: [], certificateNames: [] };
-    const said = { ...reported, instance: member.instance, abilities };
+    const said = { ...reported, instance: member.instance };
     this.byId.set(member.id, { member, said, atMs: this.clock(), wallClockMs });
   }
 

@@ -137,8 +137,7 @@ export function unrecordedInstance(context: NodeContext): Control | undefined {
 function copiedInstance(context: NodeContext): Control | undefined {
   const { removed, seenInCopy } = context;
   const id = removed.find(({ member }) => member?.instance && seenInCopy.has(member.id))?.member?.id;
-  if (id === undefined) return undefined;
-  return allSupport(context, 'forgotten-instances') ? { $case: 'forgetInstance', value: { id } } : undefined;
+  return id === undefined ? undefined : { $case: 'forgetInstance', value: { id } };
 }
 
 /** Whether every other member has shown that it can apply a feature. */

@@ -2,16 +2,8 @@
 
 import { describeSkew, trustedClock, ZERO_CLOCK } from '../../base/clock-skew.js';
 import { ANNOUNCE_TIMEOUT_MS } from '../../base/limits.js';
-import {
-  DATA_FORMAT,
-  describeFormat,
-  type Feature,
-  formatMismatch,
-  replaceCommand,
-  sameReleaseHint,
-} from '../../base/peer-facts.js';
+import { DATA_FORMAT, describeFormat, formatMismatch, replaceCommand, sameReleaseHint } from '../../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../../base/words.js';
-import type { ChangeMembersRequest } from '../../gen/raftctl/v1/member.js';
 import { addedIds, type CheckInput, fail, ok, type Verdict, warn } from './check-input.js';
 import { fatalZone } from './placement/distances.js';
 import { expected } from './placement/successors.js';
@@ -188,19 +180,17 @@ function snapshotReceivers({ facts, now, target }: CheckInput): number[] {
   });
 }
 
-/** Whether new nodes support the features in use, and all nodes support those that this change needs. */
+/** Whether new nodes support the features in use: those that no member lacks. */
 export function featureCompat(input: CheckInput): Verdict {
-  const { facts, request, now, target } = input;
+  const { facts, now } = input;
   const lacking = (ids: readonly number[], feature: string) =>
     ids.filter((id) => facts.said.get(id)?.abilities?.features.includes(feature) === false);
-  const describe = (ids: readonly number[], feature: string, user: string) =>
-    lacking(ids, feature).map((id) => `${nameAndVersion(facts, id)} does not understand ${feature}, which ${user}`);
   const inUse = facts.features.filter((feature) => lacking(memberIds(now), feature).length === 0);
-  const all = [...new Set([...memberIds(now), ...memberIds(target)])];
-  const problems = [
-    ...inUse.flatMap((feature) => describe(addedIds(input), feature, 'the cluster uses')),
-    ...except(featuresOf(request), inUse).flatMap((feature) => describe(all, feature, 'this change writes')),
-  ];
+  const problems = inUse.flatMap((feature) =>
+    lacking(addedIds(input), feature).map(
+      (id) => `${nameAndVersion(facts, id)} does not understand ${feature}, which the cluster uses`,
+    ),
+  );
   if (problems.length > 0) return fail(`${problems.join('; ')}: upgrade first`);
   return okIfReported(input, 'abilities', `with the ${counted(inUse.length, 'feature')} that the cluster uses`);
 }
@@ -242,12 +232,6 @@ function badCertificates(input: CheckInput): Verdict | undefined {
     return fail(`${problem}: ${braces(target.voters)} has no majority without such voters`);
   }
   return warn(`${problem}: new nodes may not connect; renew first, or replace all such members in one change`);
-}
-
-/** The features that a change needs and that older versions lack. */
-function featuresOf({ promotion, maxRounds, keepSpare }: ChangeMembersRequest): Feature[] {
-  const hasPolicy = promotion !== undefined || maxRounds !== undefined || keepSpare !== undefined;
-  return hasPolicy ? ['promotion-policies'] : [];
 }
 
 function nameAndVersion(facts: PlanningFacts, id: number): string {

@@ -6,7 +6,6 @@ import type { CheckRow } from './node-check-rows.js';
 const three = { voters: [1, 2, 3] };
 const five = { voters: [1, 2, 3, 4, 5] };
 const fourth = { learners: [4], peers: [4] };
-const spare = { ...fourth, keepSpare: true };
 const manual = { promotion: { when: PromoteWhen.MANUAL, voterDownMs: 0 } };
 const all = [...features];
 
@@ -50,20 +49,6 @@ export const abilityCheckRows: CheckRow[] = [
     saying({ 2: knows('control-entries'), 4: knows('control-entries') }),
     { learners: [4], peers: [4] },
     'ok: 1 new node, with the 1 feature that the cluster uses',
-  ],
-  [
-    'feature-compat',
-    three,
-    saying({ 2: knows('control-entries'), 4: knows(...all) }),
-    spare,
-    'fail: n2 (0.2.0) does not understand promotion-policies, which this change writes: upgrade first',
-  ],
-  [
-    'feature-compat',
-    { voters: [1, 2, 3], learners: [4] },
-    saying({ 3: knows() }),
-    { voters: [1, 2, 3, 4], ...manual },
-    'fail: n3 (0.2.0) does not understand promotion-policies, which this change writes: upgrade first',
   ],
 
   [
