@@ -5,11 +5,12 @@ const { enableCompileCache } = require('node:module');
 const { userInfo } = require('node:os');
 const { basename, dirname, join } = require('node:path');
 
-// npm only warns about the version. On an older Node, a node could start and then fail while it serves.
-if (Number.parseInt(process.versions.node, 10) < 26) {
+// npm only warns about the version. On an older Node, one packet from a stranger can abort a node.
+const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+if (major < 26 || (major === 26 && minor < 10)) {
   process.stderr.write(
-    `error: raftctl needs Node 26 or newer; this is Node ${process.versions.node}\n` +
-      `hint: install Node 26, and put it before ${process.execPath} in PATH\n`,
+    `error: raftctl needs Node 26.10 or newer; this is Node ${process.versions.node}\n` +
+      `hint: install the latest Node 26, and put it before ${process.execPath} in PATH\n`,
   );
   process.exit(1);
 }

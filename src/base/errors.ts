@@ -85,12 +85,16 @@ export function usageError(message: string, hint?: string): RaftctlError {
 }
 
 /**
- * npm only warns about an older Node. On one, the library would start and then crash the program that uses it.
+ * npm only warns about an older Node. On one, a single HTTP/2 packet can abort the program that uses the library.
  * @throws RaftctlError E_USAGE
  */
 export function refuseOldNode(version: string): void {
-  if (Number.parseInt(version, 10) < 26) {
-    throw usageError(`this package needs Node 26 or newer, not ${version}`, 'run your program with Node 26');
+  const [major = 0, minor = 0] = version.split('.').map(Number);
+  if (major < 26 || (major === 26 && minor < 10)) {
+    throw usageError(
+      `this package needs Node 26.10 or newer, not ${version}`,
+      'run your program with the latest Node 26',
+    );
   }
 }
 

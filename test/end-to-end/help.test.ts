@@ -97,11 +97,11 @@ describe('a suggestion', () => {
 });
 
 test('an older Node is refused before the program loads', () => {
-  const pretend = "data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '24.11.0' })";
+  const pretend = "data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '26.9.0' })";
   expect(run('--import', pretend, binary, '--version')).toMatchObject({
     status: 1,
     stdout: '',
-    stderr: expect.stringMatching(/^error: raftctl needs Node 26 or newer; this is Node 24.11.0\nhint: .*\n$/),
+    stderr: expect.stringMatching(/^error: raftctl needs Node 26.10 or newer; this is Node 26.9.0\nhint: .*\n$/),
   });
 });
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type LogFields, type Logger, silentLogger } from '../../src/base/logger.js';
-import { bytesOfBlocks, DiskSpace } from '../../src/storage/directory/disk-space.js';
+import { DiskSpace } from '../../src/storage/directory/disk-space.js';
 import { openTestStore, temporaryFolder } from './store-fixture.js';
 
 test('the free space is unknown before the first answer', async () => {
@@ -50,11 +50,6 @@ test('a failing measurement is logged once, and the last answer is kept', async 
   await space.refresh();
   expect(space.freeBytes()).toBe(1000);
   expect(warnings).toEqual([{ reason: 'Error: EIO' }]);
-});
-
-test('blocks are counted in fragments, not in the preferred size of a write', () => {
-  expect(bytesOfBlocks(10, { bsize: 1024 ** 2, frsize: 4096 })).toBe(40_960);
-  expect(bytesOfBlocks(10, { bsize: 4096 })).toBe(40_960);
 });
 
 test('the default asks the operating system', async () => {

@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import { bytesOfBlocks } from '../../src/storage/directory/disk-space.js';
 
 /** Large enough for the data of a run, small enough to be filled in a moment. */
 const diskMiB = 96;
@@ -44,7 +43,7 @@ export class SmallDisk {
   /** Fills the disk until only `leftBytes` are free. */
   fill(leftBytes: number): void {
     const found = statfsSync(this.path);
-    const bytes = bytesOfBlocks(found.bavail, found) - leftBytes;
+    const bytes = found.bavail * found.frsize - leftBytes;
     if (bytes <= 0) return;
     // If the node writes meanwhile, this fails, but still takes all remaining space.
     spawnSync('fallocate', ['-l', String(bytes), this.#filler]);

@@ -1,4 +1,4 @@
-import type { Http2Session } from 'node:http2';
+import { constants, type Http2Session } from 'node:http2';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type MethodDefinition, Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { hostOf, networkOf } from '../../base/address.js';
@@ -33,6 +33,7 @@ export const serverOptions: ServerOptions = {
 
 /** grpc-js destroys connections this long after GOAWAY. The node stops sooner. */
 const drainMs = 60_000;
+const streamIdMax = 2 ** 31 - 1;
 
 /** The node's cluster, which it may join only after the server has started. */
 interface Membership {
@@ -158,14 +159,18 @@ export class GrpcServer {
 
   /** Sends GOAWAY and stops listening. Open calls go on, and clients send new ones to other nodes. */
   drain(): void {
-    this.#injector.drain(drainMs);
+    // A first GOAWAY refuses no stream, so the calls that are already in the sockets are served (RFC 9113 §6.8).
+    for (const session of this.#sessions) {
+      if (!session.closed && !session.destroyed) session.goaway(constants.NGHTTP2_NO_ERROR, streamIdMax);
+    }
+    setImmediate(() => this.#injector.drain(drainMs));
     this.#http?.drain();
     this.#drained = new Promise((resolve) => this.listener.close(resolve));
   }
 
   /**
    * Resolves when the drained connections have no open calls and take no new ones, or after the timeout. A connection
-   * still takes calls until its GOAWAY is sent, so an idle server must wait too.
+   * still takes calls until its second GOAWAY, so an idle server must wait too.
    */
   async untilAnswered(timeoutMs: number): Promise<void> {
     const untilMs = performance.now() + timeoutMs;

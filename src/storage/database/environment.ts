@@ -7,7 +7,6 @@ import type { StorageStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { FreePages } from '../../node/ports.js';
 import { type Bytes, joined } from '../../wire/index.js';
 import { damagedData, diskError } from '../damage.js';
-import { bytesOfBlocks } from '../directory/disk-space.js';
 import { HOLD_MS_MAX, VALUE_BUFFER_BYTES_MAX } from '../limits.js';
 import { type FileUse, FreePageWatch } from './free-pages.js';
 import { copyStored, recordChecksum, storedBytes } from './sealed-record.js';
@@ -79,7 +78,7 @@ function createFiles(dataDir: string, mode: 'reading' | 'writing'): void {
 function requireSpaceForReaders(dataDir: string): void {
   if (statSync(join(dataDir, READERS_FILE), { throwIfNoEntry: false })?.size) return;
   const found = statfsSync(dataDir);
-  if (bytesOfBlocks(process.geteuid?.() === 0 ? found.bfree : found.bavail, found) >= READERS_BYTES_MAX) return;
+  if ((process.geteuid?.() === 0 ? found.bfree : found.bavail) * found.frsize >= READERS_BYTES_MAX) return;
   throw new RaftctlError('E_DISK', `the database in ${dataDir} cannot be opened: no space is left on the disk`, {
     hint: 'free some space',
   });

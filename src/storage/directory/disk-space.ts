@@ -4,15 +4,11 @@ import type { Logger } from '../../base/logger.js';
 /** Free bytes of the file system that a folder is on. */
 export type FreeBytes = (folder: string) => Promise<number>;
 
-/** `statfs` counts blocks of `frsize` bytes. `bsize` may be far larger, but Node 26.0 reports nothing else. */
-export function bytesOfBlocks(blocks: number, { bsize, frsize = bsize }: { bsize: number; frsize?: number }): number {
-  return blocks * frsize;
-}
-
 /** Asks the operating system. Space that is reserved for root does not count. */
 export const freeOnFileSystem: FreeBytes = async (folder) => {
-  const found = await statfs(folder);
-  return bytesOfBlocks(found.bavail, found);
+  // Blocks have `frsize` bytes. `bsize` may be far larger.
+  const { bavail, frsize } = await statfs(folder);
+  return bavail * frsize;
 };
 
 /** An answer is reused for this many calls, about a second, unless the node writes this share of the free space. */

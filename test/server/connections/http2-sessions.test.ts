@@ -1,9 +1,7 @@
 import { once } from 'node:events';
 import { connect as connectHttp2, createServer, type ServerHttp2Session } from 'node:http2';
 import { connect } from 'node:net';
-import { Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { superviseSessions } from '../../../src/server/connections/http2-sessions.js';
 import { superviseStreams } from '../../../src/server/connections/http2-streams.js';
@@ -40,40 +38,12 @@ async function send(...frames: string[]) {
 test.each([
   ['stays connected after its GOAWAY', [goaway(0)]],
   ['sends a call after a GOAWAY with an error', [goaway(2), post(1), data(1)]],
+  ['resets a call after its GOAWAY', [goaway(0), post(1), reset(1)]],
   ['sends a malformed frame after a GOAWAY', [post(1), goaway(0), reset(1), post(3), reset(3), malformedReset]],
 ])('the connection is closed if a client %s', async (_, frames) => {
   const { session, closed } = await send(...frames);
   await closed;
   expect(session.destroyed).toBe(true);
-});
-
-test('a session outlives the packet that ends it', async () => {
-  const { session } = await send(post(1), goaway(2));
-  await once(session, 'goaway');
-  expect(session.destroyed).toBe(false);
-});
-
-test('a stream that meets the first GOAWAY is accepted, and the second GOAWAY says so', async () => {
-  const { client } = await send(goaway(0), post(1), reset(1));
-  const received = (await buffer(client)).toString('hex');
-  const lastStreams = [...received.matchAll(/000008070000000000(.{8})/g)].map(([, id]) => id);
-  expect(lastStreams.slice(0, 2)).toEqual(['7fffffff', '00000001']);
-});
-
-test('a session stays open until its GOAWAY can be sent to a client that did not read', async () => {
-  const { server } = await start(20);
-  const socket: Duplex = new Duplex({ read() {}, write: (_bytes, _encoding, done) => socket.emit('write', done) });
-  const started = Promise.all([once(server, 'session'), once(socket, 'write')]);
-  server.emit('connection', socket);
-  const [[session], [unblock]] = await started;
-
-  const closed = new Promise((resolve) => session.close(resolve));
-  await nextTurn();
-  expect(session.closed).toBe(false);
-
-  socket.on('write', (done) => done());
-  unblock();
-  await closed;
 });
 
 test('a stream with a wrong method is reset only after its packet', async () => {

@@ -152,8 +152,8 @@ export async function stat(_path: string): Promise<{ mode: number }> {
   return { mode: 0o700 };
 }
 
-export async function statfs(path: string): Promise<{ bavail: number; bsize: number }> {
-  return { bavail: machineOf(path).faults.isFull ? 0 : 2 ** 20, bsize: 4096 };
+export async function statfs(path: string): Promise<{ bavail: number; frsize: number }> {
+  return { bavail: machineOf(path).faults.isFull ? 0 : 2 ** 20, frsize: 4096 };
 }
 
 /** Only the directory lock needs these, and the simulation opens stores without it. */
