@@ -100,14 +100,14 @@ export class KvSweeper {
     });
   }
 
-  /** The largest shortage for which the measured history is of use; 0 if there is none. */
+  /** The largest shortage for which the measured history is of use, or 0. */
   async #bytesToFree(): Promise<number> {
     const { node } = this;
     const meter = this.#meter;
     for (const shortage of node.shortages().sort((a, b) => b.missingBytes - a.missingBytes)) {
       const { missingBytes, historyBytesMin, liveBytesMax } = shortage;
       if (meter.bytes < historyBytesMin) continue;
-      if (liveBytesMax === undefined || (await meter.isLiveBelow(() => node.machineView(), liveBytesMax))) {
+      if (liveBytesMax === undefined || (await inTurns(meter.isLiveBelow(() => node.machineView(), liveBytesMax)))) {
         return missingBytes;
       }
     }
@@ -131,6 +131,15 @@ export class KvSweeper {
     } finally {
       this.#isRunning = false;
     }
+  }
+}
+
+/** Runs one step in each turn of the event loop. */
+async function inTurns<Result>(steps: Generator<void, Result>): Promise<Result> {
+  for (;;) {
+    const step = steps.next();
+    if (step.done) return step.value;
+    await nextTurn();
   }
 }
 

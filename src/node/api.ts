@@ -34,7 +34,6 @@ import type {
 } from '../gen/raftctl/v1/member.js';
 import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../gen/raftctl/v1/node.js';
 import type { CommandKind, Consistency, QueryResponse, Session } from '../gen/raftctl/v1/proposal.js';
-import type { Absence } from './health/absence.js';
 import type { AppliedMark, SnapshotSource, StateView } from './ports.js';
 
 /** A client's proposal. */
@@ -110,6 +109,13 @@ export interface DescribedEntry {
 
 /** A configuration and the index of the entry that created it. */
 export type Configuration = Pick<AppliedMark, 'configIndex' | 'confState'>;
+
+/**
+ * Why a node serves no data, so that its clients should use another one. It is joining if it knows its cluster but has
+ * no member list yet. It is out of service if it is fenced off or has lost entries. It is stalled if it hears a leader
+ * but makes no progress, as with a full disk.
+ */
+export type Absence = 'joining' | 'removed' | 'out-of-service' | 'stalled';
 
 /** The calls of a running node. A failed call throws `RaftctlError`, which says whether anything was changed. */
 export interface NodeApi {

@@ -1,10 +1,10 @@
 import { type LeaderHint, messageOf } from '../base/errors.js';
 import { EventType, HistoryEvent } from '../gen/raftctl/v1/history.js';
 import type { AnnounceResponse } from '../gen/raftctl/v1/member.js';
-import type { CallOptions, NodeApi } from './api.js';
+import type { Absence, CallOptions, NodeApi } from './api.js';
 import { requireNoActiveChange } from './changes/refusals.js';
 import type { NodeContext } from './context.js';
-import { type Absence, absenceOf } from './health/absence.js';
+import { absenceOf } from './health/absence.js';
 import { handOver } from './leadership/transfer.js';
 import { prepareBootstrap } from './members/joining.js';
 import { NodeParts } from './node-parts.js';
@@ -94,7 +94,7 @@ export class RaftNode implements NodeApi {
     return this.context.clusterTimeMs();
   }
 
-  /** What the voters with short disks need from the history. */
+  /** The needs of the voters whose disks are short. */
   shortages(): Shortage[] {
     return shortagesOf(this.context);
   }

@@ -5,7 +5,7 @@ import { historyBytesMin } from './health/disk-space.js';
 /** With less to gain, a short disk keeps its log and its snapshot files. */
 export const TRIMMED_BYTES_MIN = 4 * 1024 * 1024;
 
-/** What a voter with a short disk needs from the history. */
+/** The need of a voter whose disk is short. */
 export interface Shortage {
   /** By this much the state should shrink. */
   readonly missingBytes: number;

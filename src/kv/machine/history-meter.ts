@@ -1,4 +1,3 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type KvPosition, KvVersion } from '../../gen/raftctl/v1/store.js';
 import type { StateView } from '../../node/ports.js';
 import { decode } from '../../wire/index.js';
@@ -62,8 +61,11 @@ export class HistoryMeter {
     return this.#parts.at(-1)?.revision ?? 0;
   }
 
-  /** Whether the live keys and their values take less than a limit. Counts on to twice that, to count less often. */
-  async isLiveBelow(currentView: () => StateView, limitBytes: number): Promise<boolean> {
+  /**
+   * Returns whether the live keys and their values take less than a limit, and yields after each step. It counts up to
+   * twice the limit, so that the next count is not due soon.
+   */
+  *isLiveBelow(currentView: () => StateView, limitBytes: number): Generator<void, boolean> {
     if (this.#liveBytesMin >= limitBytes) return false;
     let bytes = 0;
     let start: Buffer | undefined = Buffer.of(Table.live);
@@ -71,7 +73,7 @@ export class HistoryMeter {
       const step = countLive(currentView(), start);
       bytes += step.bytes;
       start = step.next;
-      await nextTurn();
+      yield;
     }
     this.#liveBytesMin = bytes;
     return bytes < limitBytes;

@@ -2,17 +2,11 @@ import { RaftctlError } from '../../base/errors.js';
 import type { LostEntries } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
 import type { RawNode } from '../../raft/raw-node.js';
+import type { Absence } from '../api.js';
 import type { NodeOptions } from '../options.js';
 import type { AppliedMark } from '../ports.js';
 import type { SpaceWatch } from './disk-space.js';
 import type { StallWatch } from './stalls.js';
-
-/**
- * Why a node serves no data, so that its clients should use another one. It is joining if it knows its cluster but has
- * no member list yet. It is out of service if it is fenced off or has lost entries. It is stalled if it hears a leader
- * but makes no progress, as with a full disk.
- */
-export type Absence = 'joining' | 'removed' | 'out-of-service' | 'stalled';
 
 /** The part of `NodeContext` that decides it. */
 interface Facts {
