@@ -8,7 +8,7 @@ import { afterThisFile } from '../clean-up.js';
 
 /** The folders that a store needs, and those of the test scripts that use one. */
 const parts = [
-  ...['base', 'gen', 'raft', 'node', 'storage', 'wire'].map((part) => join('src', part)),
+  ...['base', 'gen', 'input', 'raft', 'node', 'storage', 'wire'].map((part) => join('src', part)),
   'test/power-cut',
   'test/bit-rot',
 ];

@@ -133,7 +133,6 @@ function tour(nodes: readonly LocalNode[]) {
       { why: 'store something', argv: ['kv', 'put', 'greeting', 'hello, raft'] },
       { why: 'store JSON', argv: ['kv', 'put', 'ships/1', '{"name":"Kon-Tiki","crew":6}'] },
       { why: 'read it back, confirmed by a quorum', argv: ['kv', 'list', '--prefix', 'ships/'] },
-      { why: 'any bytes can go through the log', argv: ['propose', 'not a key-value command'] },
     ],
     [{ why: 'the cluster on one screen', argv: ['status'] }],
     [
