@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Installs packages, generates code, compiles, bundles, and writes the command manifest and the man pages.
-// Skips every step that is up to date. Needs only Node and npm.
+// Skips every step that is up to date, so an edit to a test only compiles. Needs only Node and npm.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -27,29 +27,39 @@ once('installing packages', 'node_modules/.raftctl-installed', lock, () => {
   ]);
 });
 
-const protos = digest(...['buf.gen.yaml', ...filesBelow('proto')].map((file) => readFileSync(file)));
+const protos = digestOfFiles(['buf.gen.yaml', ...filesBelow('proto')]);
 once('generating code from proto/', 'src/gen/.stamp', protos, () => run(bin('buf'), ['generate']));
 
-const sources = ['src', 'commands', 'test', 'bench', 'docs'].flatMap(filesBelow).filter((file) => file.endsWith('.ts'));
-const settings = ['tsconfig.json', 'package.json', 'man/generate.js', '.ci/bundle.js', '.ci/library-files.js'];
-const state = digest(...sources, ...[...sources, ...settings].map((file) => readFileSync(file)));
-const sourceList = digest(...sources);
-// tsc does not remove the output of deleted files.
-if (existsSync('dist') && readIfThere('dist/.sources') !== sourceList) rmSync('dist', { recursive: true });
-once('compiling', 'dist/.built', state, () => {
-  mkdirSync('dist', { recursive: true });
-  writeFileSync('dist/.sources', sourceList);
+const folders = ['src', 'commands', 'test', 'bench', 'docs'];
+const settings = ['tsconfig.json', 'package.json', 'package-lock.json'];
+once('compiling', 'dist/.compiled', digestOfFiles([...sourcesBelow(folders), ...settings]), () => {
   run(bin('tsc'), ['-p', 'tsconfig.json']);
+  removeOutputWithoutSource();
+});
+
+const product = [...sourcesBelow(['src', 'commands']), ...filesBelow('proto')];
+const packers = ['.ci/bundle.js', '.ci/library-files.js', 'man/generate.js'];
+once('bundling', 'dist/.bundled', digestOfFiles([...product, ...settings, ...packers]), () => {
   run(process.execPath, ['.ci/bundle.js']);
   run(process.execPath, ['.ci/library-files.js']);
   run(bin('oclif'), ['manifest']);
   run(process.execPath, ['man/generate.js']);
 });
 
+/** tsc does not remove the output of deleted files. */
+function removeOutputWithoutSource() {
+  for (const output of folders.flatMap((folder) => filesBelow(`dist/${folder}`))) {
+    const name = output.match(/^dist\/(.*)\.(js|js\.map|d\.ts)$/)?.[1];
+    if (name !== undefined && !existsSync(`${name}.ts`)) rmSync(output);
+  }
+}
+
 /** Runs a step, unless the stamp in `file` shows that it already ran on this input. */
 function once(what, file, input, work) {
   if (readIfThere(file) === input) return;
   process.stderr.write(`${what}\n`);
+  // A step that fails halfway must run again, also if its input is changed back.
+  rmSync(file, { force: true });
   work();
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, input);
@@ -63,6 +73,14 @@ function digest(...parts) {
   const hash = createHash('sha256');
   for (const part of parts) hash.update(part).update('\0');
   return hash.digest('hex');
+}
+
+function digestOfFiles(files) {
+  return digest(...files, ...files.map((file) => readFileSync(file)));
+}
+
+function sourcesBelow(folders) {
+  return folders.flatMap(filesBelow).filter((file) => file.endsWith('.ts'));
 }
 
 function filesBelow(folder) {
