@@ -7,6 +7,8 @@ const widthMax = 120;
 
 /** Applied in this order to text, and to the strings of a document. */
 const patterns: readonly (readonly [RegExp, string])[] = [
+  // A node that stops may have entries in flight. The expected text of a constructed plan has this line.
+  [/^ +\d+ entr.* never proven committed.*\n/gm, ''],
   [/\b\d{4}-\d\d-\d\dT[\d:]{8}(\.\d{3})?Z|\b\d{8}T\d{6}Z/g, '<iso-time>'],
   [/\b\d{4}-\d\d-\d\d \d\d:\d\d(:\d\dZ)?|\b\d\d:\d\d:\d\d\b/g, '<time>'],
   [/\b\d{4}-\d\d-\d\d\b/g, '<date>'],
@@ -42,6 +44,8 @@ const measuredFields = /^(ms|bytes|rate|looks|records|readers|throughput|late)$|
 export function normalise(output: string, placeholders: ReadonlyMap<string, string>, isFixed: boolean): string {
   let text = output;
   for (const [name, value] of placeholders) text = text.replaceAll(value, name);
+  // An id of etcd has no leading zeros, so its padding varies.
+  text = text.replace(/(?<=<id\d>) {3,}/g, '  ');
   const mask = (words: string) => (isFixed ? words : masked(words));
   if (text.startsWith('{\n')) return `${layOut(maskedJson(text, mask), '')}\n`;
   if (text.startsWith('{"')) {
