@@ -19,6 +19,6 @@ export default class History extends HistoryCommand<typeof History> {
     const seqs = new Set(selected.map(({ seq }) => seq));
     const events = toHistory(all, Date.now()).filter(({ seq }) => seqs.has(seq));
     const text = async () => (this.wide ? wideTable : timelineText)(events, this.tableOptions);
-    return { data: { events, oldest: oldest || null }, text };
+    return { data: { events, oldest: oldest ?? null }, text };
   }
 }

@@ -22,7 +22,7 @@ export default class Progress extends WatchCommand<typeof Progress> {
     });
     if (this.flags.watch) return this.watch((view) => render(progressOf(view)));
     try {
-      const { leader, status } = await (await this.connect()).leader();
+      const { leader, status } = await (await this.ownCluster()).leader();
       this.source = { node: leader.id, consistency: 'local', term: leader.term };
       this.cluster = { id: status.clusterId, name: status.clusterName, incarnation: status.incarnation };
       return render(toProgressListData(status));

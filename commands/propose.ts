@@ -28,11 +28,12 @@ export default class Propose extends ClusterCommand<typeof Propose> {
     const { batch, noop } = this.flags;
     const checkSize = batch === undefined ? undefined : await checkBatch(batch);
     const client = await this.session();
-    checkSize?.((await client.leader()).status.proposalBytesMax);
+    const cluster = await this.ownCluster();
+    checkSize?.((await cluster.leader()).status.proposalBytesMax);
     if (this.verbose) this.progress(`request ${client.clientId}`);
-    const { output, error } = await proposeAll(client, items);
+    const { output, error } = await proposeAll(cluster, items, noop ? { noop } : { raw: true });
     // The entry is applied, so a failure here must not fail the command.
-    const leader = noop ? undefined : await client.leader().catch(() => undefined);
+    const leader = noop ? undefined : await cluster.leader().catch(() => undefined);
     if (leader?.status.stateMachine === 'kv') this.caution(noKeyChanged(items));
     this.fail(error);
     return output;

@@ -19,7 +19,7 @@ export default class Status extends WatchCommand<typeof Status> {
     if (watch) return this.watch(this.renderStatus);
     if (node !== undefined) {
       this.kind = 'Node';
-      return nodeOutput(await this.ownView(node), await this.connect(), this.tableOptions);
+      return nodeOutput(await this.ownView(node), await this.ownCluster(), this.tableOptions);
     }
     const { error, ...screen } = this.renderStatus(await this.view());
     // view() has already warned of nodes of another cluster.

@@ -37,8 +37,9 @@ export default class Watch extends ClusterCommand<typeof Watch> {
     const options = { types, ...watchNotices(this.progress), ...(since && { since: since.seq ?? 0 }) };
     const variables = variablesOf(await this.chosenCluster());
     const isWithin = withinPeriod(since);
+    const client = await this.connect();
     const lines = new LineWriter();
-    for await (const received of (await this.connect()).watchEvents(options, lines.gone)) {
+    for await (const received of lines.whileOpen((signal) => client.watchEvents({ ...options, signal }))) {
       if (!isWithin(received)) continue;
       const event = toEventData(received);
       await lines.write(this.format === 'ndjson' ? safeJson(JSON.stringify(event)) : eventLine(event));

@@ -1,5 +1,7 @@
-import { type Client, CommandKind } from '../../src/client/index.js';
+import { proposeStream } from '../../src/client/propose-stream.js';
+import type { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { KvCommand } from '../../src/gen/raftctl/v1/kv.js';
+import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { keyOf, valueText } from '../generator/calls.js';
 
 /** The key-value machine ignores this entry. */
@@ -10,7 +12,12 @@ const filler = { kind: CommandKind.RAW, payload: new Uint8Array() };
  * @param withLog alternates the command kind to prevent batching, so that the log grows with the keys
  * @throws if a write is refused
  */
-export async function fillKeys(client: Client, keys: number, valueBytes: number, withLog = false): Promise<void> {
+export async function fillKeys(
+  { context }: RaftctlAdapter,
+  keys: number,
+  valueBytes: number,
+  withLog = false,
+): Promise<void> {
   const value = valueText(valueBytes);
   function* puts() {
     for (let number = 0; number < keys; number++) {
@@ -19,5 +26,5 @@ export async function fillKeys(client: Client, keys: number, valueBytes: number,
       if (withLog && number % 2 === 1) yield filler;
     }
   }
-  for await (const outcome of client.proposeStream(puts())) if ('failed' in outcome) throw outcome.failed;
+  for await (const outcome of proposeStream(context, puts())) if ('failed' in outcome) throw outcome.failed;
 }

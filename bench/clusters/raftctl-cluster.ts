@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { LocalCluster } from '../../src/cli/node/playground.js';
-import { type Client, createClient, type NodeStatus } from '../../src/client/index.js';
+import type { NodeStatus } from '../../src/client/index.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import type { MeasuredCluster, MeasuredNode } from './measured-cluster.js';
 
 /** The options of a benchmark cluster. All other settings have their defaults. */
@@ -34,7 +35,7 @@ export async function startCluster(options: RaftctlClusterOptions): Promise<Raft
   try {
     await cluster.start();
     const first = Array.from({ length: voters }, (_, at) => ({ id: at + 1, address: cluster.addressOf(at + 1) }));
-    await cluster.client.bootstrap({ name: 'bench', voters: first, learners: [] });
+    await cluster.adapter.client.bootstrap({ name: 'bench', voters: first, learners: [] });
     await cluster.leader();
     return cluster;
   } catch (thrown) {
@@ -46,7 +47,7 @@ export async function startCluster(options: RaftctlClusterOptions): Promise<Raft
 /** A cluster of real processes on loopback. */
 export class RaftctlCluster implements MeasuredCluster {
   readonly system = 'raftctl';
-  readonly client: Client;
+  readonly adapter: RaftctlAdapter;
   readonly endpoints: readonly string[];
   readonly #ids: readonly number[];
   readonly #dir: string;
@@ -62,7 +63,7 @@ export class RaftctlCluster implements MeasuredCluster {
     });
     this.#ids = Array.from({ length: nodes }, (_, at) => at + 1);
     this.endpoints = this.#ids.map((id) => this.addressOf(id));
-    this.client = createClient({ endpoints: this.endpoints, timeoutMs: 60_000 });
+    this.adapter = new RaftctlAdapter({ endpoints: this.endpoints, timeoutMs: 60_000 });
   }
 
   addressOf(id: number): string {
@@ -77,7 +78,7 @@ export class RaftctlCluster implements MeasuredCluster {
   }
 
   async leader(): Promise<string> {
-    return (await this.client.leader()).leader.address;
+    return (await this.adapter.leader()).leader.address;
   }
 
   /** Starts those nodes, or all; resolves when they serve. */
@@ -98,11 +99,11 @@ export class RaftctlCluster implements MeasuredCluster {
 
   /** Resolves when that node has applied all that the leader has now. */
   async untilCaughtUp(id: number): Promise<void> {
-    const { status } = await this.client.leader();
+    const { status } = await this.adapter.leader();
     const appliedOf = (one: NodeStatus) => one.log?.applied ?? 0;
     // A node that is busy starting, or installing a snapshot, may give no answer.
     const isBehind = () =>
-      this.client.nodeStatus(id).then(
+      this.adapter.nodeStatus(id).then(
         (one) => appliedOf(one) < appliedOf(status),
         () => true,
       );
@@ -120,7 +121,7 @@ export class RaftctlCluster implements MeasuredCluster {
   }
 
   async stop(): Promise<void> {
-    this.client.close();
+    this.adapter.close();
     await this.#local.stop();
     rmSync(this.#dir, { recursive: true, force: true });
   }

@@ -54,7 +54,7 @@ async function main(): Promise<void> {
       const ports = { nodes: 3, portBase: portBase + 10 * at };
       const cluster = await startCluster({ ...ports, flags: () => keepAll, dir: values.dir });
       filled.push({ keys, cluster, figures: [] });
-      await fillKeys(cluster.client, keys, valueBytes, true);
+      await fillKeys(cluster.adapter, keys, valueBytes, true);
       await cluster.rest();
       process.stderr.write(`filled ${keys} keys\n`);
     }

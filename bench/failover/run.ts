@@ -17,12 +17,12 @@ await runCommand(async () => {
   const count = wholeNumber('writers', values.writers ?? '8', 1);
   const cluster = await startCluster({ nodes: 3, portBase: wholeNumber('port', values.port ?? '7900', 1024, 65_000) });
   try {
-    const { electionTimeoutMs } = (await cluster.client.leader()).status;
+    const { electionTimeoutMs } = (await cluster.adapter.leader()).status;
     const writers = new SteadyWriters(cluster.endpoints, count);
     await writers.acknowledge(500);
     const gapsMs: number[] = [];
     for (let kill = 1; kill <= kills; kill++) {
-      const { leader } = await cluster.client.leader();
+      const { leader } = await cluster.adapter.leader();
       const { longestGapMs } = await writers.during(() => cluster.kill(leader.id));
       gapsMs.push(longestGapMs);
       process.stderr.write(`kill ${kill} of ${kills}: ${short(longestGapMs)} ms\n`);

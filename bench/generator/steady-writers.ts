@@ -71,7 +71,7 @@ export class SteadyWriters {
     this.stopping = true;
     for (const [number, { client, done }] of this.writers.entries()) {
       const last = await done;
-      const { pair } = await client.kv.get(`writer-${number}`);
+      const pair = await client.kv.get(`writer-${number}`);
       await client.kv.delete(`writer-${number}`);
       client.close();
       if (pair?.version !== last.version || pair.value !== last.value) {

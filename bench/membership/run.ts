@@ -23,15 +23,15 @@ await runCommand(async () => {
   let electionTimeoutMs = 0;
   for (let round = 1; round <= rounds; round++) {
     const cluster = await startCluster({ nodes, portBase, voters: 3 });
-    const { client } = cluster;
+    const { adapter } = cluster;
     try {
-      electionTimeoutMs = (await client.leader()).status.electionTimeoutMs;
+      electionTimeoutMs = (await adapter.leader()).status.electionTimeoutMs;
       const writers = new SteadyWriters(cluster.endpoints, count);
       await writers.acknowledge(500);
       for (const change of measuredChanges) {
-        await lead(client, change.leader);
+        await lead(adapter, change.leader);
         await writers.acknowledge(100);
-        stretches.get(change.name)?.push(await writers.during(() => carryOut(client, cluster, change)));
+        stretches.get(change.name)?.push(await writers.during(() => carryOut(adapter, cluster, change)));
       }
       await writers.stop();
     } finally {

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { Client } from '../../src/client/index.js';
+import type { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import type { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { readOptions, runCommand, text, wholeNumber } from '../../test/command-line/options.js';
 import { startCluster } from '../clusters/raftctl-cluster.js';
@@ -40,11 +40,11 @@ interface Run extends FloodReport {
 
 async function play(
   scenario: Scenario,
-  client: Client,
+  adapter: RaftctlAdapter,
   load: OrderProcess<OverloadOrder>,
   portBase: number,
 ): Promise<Run> {
-  const { leader, status: before } = await client.leader();
+  const { leader, status: before } = await adapter.leader();
   const gauges = await NodeGauges.watch(`127.0.0.1:${portBase + metricsOffset + leader.id}`);
   try {
     const { address } = leader;
@@ -53,10 +53,10 @@ async function play(
     if (scenario.attack !== undefined) await load.ask({ kind: 'attack', address, doing: scenario.attack });
     const report = await load.ask<FloodReport>({ kind: 'flood', address, ...scenario.flood });
     const endedAt = performance.now();
-    await client.kv.put('after', '1');
+    await adapter.client.kv.put('after', '1');
     const recoveryMs = performance.now() - endedAt;
     await load.ask({ kind: 'leave' });
-    const { status: after } = await client.leader();
+    const { status: after } = await adapter.leader();
     const terms = { termBefore: termOf(before), termAfter: termOf(after) };
     const found = { administrator: await administrator.leave(), ...(await gauges.most()) };
     return { ...report, ...terms, ...found, name: scenario.name, isAttack: scenario.attack !== undefined, recoveryMs };
@@ -125,7 +125,7 @@ async function playAll(durationMs: number, portBase: number, only: string): Prom
   try {
     do {
       for (const scenario of scenarios.filter(({ name }) => name.includes(only))) {
-        const run = await play(scenario, cluster.client, load, portBase);
+        const run = await play(scenario, cluster.adapter, load, portBase);
         runs.push(run);
         process.stdout.write(row(run));
       }

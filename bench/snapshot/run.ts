@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Client } from '../../src/client/index.js';
+import type { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { readOptions, runCommand, text, wholeNumber, wholeNumbers } from '../../test/command-line/options.js';
 import { fillKeys } from '../clusters/fill.js';
 import type { MeasuredNode } from '../clusters/measured-cluster.js';
@@ -106,20 +106,20 @@ async function prepare(
   stateMiB: number,
   valueBytes: number,
 ): Promise<(writers: number) => Promise<Figures>> {
-  const { client } = cluster;
-  const fill = (mib: number) => fillKeys(client, Math.ceil((mib * MIB) / valueBytes), valueBytes);
-  await carryOut(client, cluster, joining);
+  const { adapter } = cluster;
+  const fill = (mib: number) => fillKeys(adapter, Math.ceil((mib * MIB) / valueBytes), valueBytes);
+  await carryOut(adapter, cluster, joining);
   const away = nodeAt(cluster, cluster.addressOf(learner));
   await fill(stateMiB);
 
   return async (count) => {
     await cluster.untilCaughtUp(learner);
-    const { leader, status } = await client.leader();
+    const { leader, status } = await adapter.leader();
     process.kill(away.processId, 'SIGSTOP');
     await fill(Math.min(stateMiB, missedMiB));
-    await untilMissed(client);
+    await untilMissed(adapter);
     const beganTakingMs = performance.now();
-    const { logFirst } = await client.triggerSnapshot(leader.id, 0);
+    const { logFirst } = await adapter.triggerSnapshot(leader.id, 0);
     const takenMs = performance.now() - beganTakingMs;
     if (logFirst <= (status.log?.last ?? 0) + 1) throw new Error('the log still has what the learner needs');
     const writers = new SteadyWriters(cluster.endpoints.slice(0, 3), count);
@@ -147,9 +147,9 @@ async function prepare(
 }
 
 /** The leader does not compact entries that a connected node needs. */
-async function untilMissed(client: Client): Promise<void> {
+async function untilMissed(adapter: RaftctlAdapter): Promise<void> {
   const isConnected = async () => {
-    const { status } = await client.leader();
+    const { status } = await adapter.leader();
     return status.links.some(({ id, connected }) => id === learner && connected);
   };
   while (await isConnected()) await pause(lookMs);

@@ -32,7 +32,7 @@ await runCommand(async () => {
   const figures: object[] = [];
   const rows: string[][] = [];
   try {
-    await fillKeys(cluster.client, load.keys, load.valueBytes);
+    await fillKeys(cluster.adapter, load.keys, load.valueBytes);
     for (let slice = 1; slice <= slices; slice++) {
       const memory = new MemoryWatch(cluster.nodes());
       const done = await measureLoad(cluster, generators, load).finally(() => memory.stop());

@@ -1,5 +1,5 @@
 import { auditTable, toAuditData } from '../../src/cli/access/audit.js';
-import { parseEventTypes, toEventData } from '../../src/cli/status/events.js';
+import { toEventData } from '../../src/cli/status/events.js';
 import { HistoryCommand, historyFlags, timelineText } from '../../src/cli/status/history.js';
 
 export default class AuditList extends HistoryCommand<typeof AuditList> {
@@ -15,7 +15,7 @@ export default class AuditList extends HistoryCommand<typeof AuditList> {
   static override kind = 'Audit';
 
   async execute() {
-    const { selected } = await this.select(parseEventTypes('audit'), this.flags);
+    const { selected } = await this.select(['audit'], this.flags);
     const records = selected.flatMap((event) => toAuditData(event) ?? []);
     const text = async () =>
       this.wide ? auditTable(records, this.tableOptions) : timelineText(selected.map(toEventData), this.tableOptions);

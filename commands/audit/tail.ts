@@ -2,7 +2,7 @@ import { auditFilterFlags, matchesFilter, toAuditData } from '../../src/cli/acce
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { safeJson } from '../../src/cli/command/documents.js';
 import { wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { parseEventTypes, requireLines, watchNotices } from '../../src/cli/status/events.js';
+import { requireLines, watchNotices } from '../../src/cli/status/events.js';
 import { sinceFlag, withinPeriod } from '../../src/cli/status/period.js';
 import { LineWriter } from '../../src/cli/terminal/interrupted.js';
 
@@ -27,13 +27,13 @@ export default class AuditTail extends ClusterCommand<typeof AuditTail> {
     const { since } = this.flags;
     const client = await this.connect();
     const options = {
-      types: parseEventTypes('audit'),
+      types: ['audit'] as const,
       ...watchNotices(this.progress),
       ...(since && { since: since.seq ?? 0 }),
     };
     const isWithin = withinPeriod(since);
     const lines = new LineWriter();
-    for await (const event of client.watchEvents(options, lines.gone)) {
+    for await (const event of lines.whileOpen((signal) => client.watchEvents({ ...options, signal }))) {
       const record = toAuditData(event);
       if (record !== undefined && isWithin(event) && matchesFilter(event, this.flags))
         await lines.write(safeJson(JSON.stringify(record)));

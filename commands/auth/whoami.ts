@@ -13,9 +13,9 @@ export default class AuthWhoami extends ClusterCommand<typeof AuthWhoami> {
   static override kind = 'WhoAmI';
 
   async execute() {
-    const { nodeId, name, role, via, identity, from, expiresMs } = await (await this.connect()).whoAmI();
-    this.source = { node: nodeId, consistency: 'local', term: null };
-    const expires = expiresMs === undefined ? null : new Date(expiresMs).toISOString();
+    const { node, name, role, via, identity, from, expiresAt } = await (await this.connect()).whoAmI();
+    this.source = { node, consistency: 'local', term: null };
+    const expires = expiresAt?.toISOString() ?? null;
     const text = factsText([
       ['name', name],
       ['role', role],

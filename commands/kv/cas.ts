@@ -2,7 +2,7 @@ import { Args, Flags } from '@oclif/core';
 import { checkKey } from '../../src/base/kv-limits.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
-import { kvWriteOutput, notSwapped, toExpectation } from '../../src/cli/kv/kv.js';
+import { kvWriteOutput, notSwapped, toCondition } from '../../src/cli/kv/kv.js';
 import { readValue, ttlFlag, valueArg } from '../../src/cli/kv/values.js';
 
 export default class KvCas extends ClusterCommand<typeof KvCas> {
@@ -28,12 +28,12 @@ export default class KvCas extends ClusterCommand<typeof KvCas> {
   static override mutating = true;
 
   async execute() {
-    const expect = toExpectation(this.flags);
+    const condition = toCondition(this.flags);
     const { key } = this.args;
     checkKey(key);
     const value = await readValue(this.args.value);
     const client = await this.session();
-    const response = await client.kv.compareAndSet(key, expect, value, this.flags.ttl);
+    const response = await client.kv.cas(key, condition, value, { ttlSeconds: this.flags.ttl, withPrevious: true });
     if (!response.swapped) this.fail(notSwapped(`key "${key}"`, response.version));
     return kvWriteOutput(key, response, client.clientId, response.swapped);
   }

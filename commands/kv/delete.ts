@@ -33,18 +33,17 @@ export default class KvDelete extends ClusterCommand<typeof KvDelete> {
     const { key } = this.args;
     if (this.flags.prefix) return this.#deletePrefix(key);
     const client = await this.session();
-    const response = await client.kv.delete(key);
+    const response = await client.kv.delete(key, { withPrevious: true });
     if (!response.deleted) this.fail(noSuchKey(key));
     return { ...kvWriteOutput(key, { ...response, version: 0 }, client.clientId, response.deleted), names: [] };
   }
 
   async #deletePrefix(prefix: string) {
     this.kind = 'KvPrefixDeletion';
-    // An unset shell variable must not empty the store.
+    // An unset shell variable must not empty the client.kv.
     if (prefix === '') throw usageError('the prefix is empty', 'to delete all keys, use del "" --prefix in kv txn');
     const client = await this.session();
-    const store = await client.store();
-    const count = await store.count({ prefix });
+    const count = await client.kv.count({ prefix });
     const keys = `${counted(count, 'key')} with the prefix "${prefix}"`;
     // The cluster would refuse too, but only after every node has stalled on it.
     if (count > KV_COMMAND_KEYS_MAX) {
@@ -57,6 +56,6 @@ export default class KvDelete extends ClusterCommand<typeof KvDelete> {
       this.caution({ code: 'W_LARGE_DELETION', message });
     }
     if (!this.flags.yes) await confirm(escapeControl(`Delete ${keys} from ${this.context?.name ?? 'this cluster'}?`));
-    return prefixDeletedOutput(prefix, await store.deletePrefix(prefix), client.clientId);
+    return prefixDeletedOutput(prefix, await client.kv.deletePrefix(prefix), client.clientId);
   }
 }

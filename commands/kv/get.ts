@@ -25,10 +25,8 @@ export default class KvGet extends ClusterCommand<typeof KvGet> {
     const { key } = this.args;
     const { rev, consistency } = this.flags;
     const client = await this.connect();
-    const pair = rev
-      ? await (await client.store()).getAt(key, rev, consistency)
-      : (await client.kv.get(key, consistency)).pair;
-    this.warnOfOldData(client);
+    const pair = await client.kv.get(key, { revision: rev, consistency });
+    this.warnOfOldData();
     if (pair === undefined) this.fail(noSuchKey(key, rev));
     const data = toKvValueData(key, pair);
     if (pair === undefined) return { data, text: '' };

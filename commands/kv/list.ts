@@ -27,11 +27,11 @@ export default class KvList extends ClusterCommand<typeof KvList> {
     const client = await this.connect();
     if (this.format === 'quiet' || this.format === 'name') {
       const names = await keyNames(client.kv, { prefix, after, consistency }, limit);
-      this.warnOfOldData(client);
+      this.warnOfOldData();
       return { data: null, text: '', names };
     }
-    const { pairs, more, revision } = await client.kv.list({ prefix, limit: limit ?? 0, after, consistency });
-    this.warnOfOldData(client);
+    const { pairs, more, revision } = await client.kv.list({ prefix, limit, after, consistency });
+    this.warnOfOldData();
     const last = pairs.at(-1);
     if (more && last) this.caution({ code: 'W_MORE', message: `there are more keys: ${afterFlagFor(last)}` });
     const data = { pairs: pairs.map((pair) => toKvValueData(pair.key, pair)), more, revision };

@@ -28,7 +28,7 @@ export default class KvPut extends ClusterCommand<typeof KvPut> {
     checkKey(key);
     const value = await readValue(this.args.value);
     const client = await this.session();
-    const response = await client.kv.put(key, value, { ttlSeconds: this.flags.ttl });
+    const response = await client.kv.put(key, value, { ttlSeconds: this.flags.ttl, withPrevious: true });
     return kvWriteOutput(key, response, client.clientId, true);
   }
 }

@@ -25,7 +25,7 @@ export default class KvTxn extends ClusterCommand<typeof KvTxn> {
     if (file === '-' && process.stdin.isTTY) this.progress('type the transaction, and end it with Ctrl-D');
     const txn = await readTxn(file);
     const client = await this.session();
-    const result = await (await client.store()).txn(txn);
+    const result = await client.kv.txn(txn);
     if (!result.succeeded) this.answer(comparisonFailed(result));
     return txnOutput(result, client.clientId);
   }

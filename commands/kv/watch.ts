@@ -31,9 +31,10 @@ export default class KvWatch extends ClusterCommand<typeof KvWatch> {
     (exact ? checkKey : checkKeyPart)(prefix);
     const onStart = (address: string, next: number) => this.progress(`watching from revision ${next} at ${address}`);
     const onLoss = ({ message }: Error) => this.progress(`${escapeControl(message)}; waiting for a node`);
-    const store = await (await this.connect()).store();
+    const { kv } = await this.connect();
+    const keys = exact ? { key: prefix } : { prefix };
     const lines = new LineWriter();
-    const events = store.watch(exact ? { key: prefix } : { prefix }, { fromRevision, onStart, onLoss }, lines.gone);
-    for await (const event of events) await lines.write(kvEventLine(event, this.format));
+    for await (const event of lines.whileOpen((signal) => kv.watch(keys, { fromRevision, onStart, onLoss, signal })))
+      await lines.write(kvEventLine(event, this.format));
   }
 }

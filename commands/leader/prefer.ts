@@ -24,7 +24,7 @@ export default class LeaderPrefer extends ClusterCommand<typeof LeaderPrefer> {
     if (none === (zone !== '')) throw usageError('give either a zone or --none', 'raftctl member list');
     const client = await this.connect();
     this.requireReason(reason);
-    const { previous, leader, leaderZone } = await client.preferZone({ zone, reason });
+    const { previous, leader, leaderZone } = await client.preferZone(none ? null : zone, { reason });
     if (!none && leaderZone !== zone) {
       const message = `the leader is not in zone ${zone}; for the reason: raftctl status`;
       this.caution({ code: 'W_LEADER_ZONE', message });

@@ -21,7 +21,7 @@ export default class LeaderStepDown extends ClusterCommand<typeof LeaderStepDown
   async execute() {
     const { cooldown, 'request-id': requestId } = this.flags;
     const client = await this.connect(sessionOf('step-down', requestId));
-    const response = await client.stepDown(cooldown, requestId !== undefined);
+    const response = await client.stepDown({ cooldownMs: cooldown, once: requestId !== undefined });
     if (response.unchanged) this.caution(alreadyMoved);
     return transferOutput(response);
   }

@@ -51,7 +51,7 @@ export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer
     if (this.args.id !== undefined) throw usageError('--request-id is for a transfer that names no voter', hint);
     const cluster = await this.adapter(sessionOf('transfer', requestId));
     if (cluster.singleSteps) throw usageError('this cluster does not support --request-id', hint);
-    const client = await this.connect();
+    const client = await this.ownCluster();
     const response = await client.transferLeader(undefined, this.flags['max-lag'], true);
     if (response.unchanged) this.caution(alreadyMoved);
     return transferOutput(response);

@@ -1,6 +1,6 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../src/cli/command/flags.js';
-import { logEntriesText, readEntries } from '../../src/cli/status/log.js';
+import { logEntriesText, toLogListData } from '../../src/cli/status/log.js';
 
 export default class LogList extends ClusterCommand<typeof LogList> {
   static override summary = 'list entries of the Raft log';
@@ -19,7 +19,9 @@ export default class LogList extends ClusterCommand<typeof LogList> {
   static override kind = 'LogEntries';
 
   async execute() {
-    const data = await readEntries(await this.connect(), this.flags);
+    const { node, from, to, last } = this.flags;
+    const client = await this.connect();
+    const data = toLogListData(await client.readLog({ node, from, to, last }));
     const names = data.entries.map(({ index }) => `entry/${index}`);
     return { data, names, text: () => logEntriesText(data, this.tableOptions) };
   }

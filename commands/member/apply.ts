@@ -27,7 +27,7 @@ export default class MemberApply extends ChangeCommand<typeof MemberApply> {
     const file = await readPlanFile(this.args.file);
     await requireCluster(await this.adapter(), file, this.args.file);
     if (file.kind === 'StepPlanFile') return this.applyInSteps(file);
-    const client = await this.connect();
+    const client = await this.ownCluster();
     const { 'dry-run': dryRun, reason } = this.flags;
     const request = plannedRequest(file, localUser());
     const before = dryRun ? undefined : await earlierResult(client, request);

@@ -18,6 +18,6 @@ export default class MemberChange extends ChangeCommand<typeof MemberChange> {
     const target = targetOf(this.flags);
     const steps = await this.singleSteps();
     if (steps !== undefined) return this.changeInSteps(steps, 'change');
-    return this.change(await withOwnNames(await this.connect(), target));
+    return this.change(await withOwnNames(await this.ownCluster(), target));
   }
 }

@@ -48,7 +48,7 @@ export default class MemberPlan extends MemberCommand<typeof MemberPlan> {
   }
 
   async #askLeader() {
-    const client = await this.connect();
+    const client = await this.ownCluster();
     const target = await plannedTarget(client, this.flags);
     const { data, file, startHint } = await makePlan(
       client,

@@ -24,7 +24,7 @@ export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
   async execute() {
     const steps = await this.singleSteps();
     if (steps !== undefined) return this.changeInSteps(steps, 'promote');
-    const client = await this.connect();
+    const client = await this.ownCluster();
     const { ids } = this.args;
     const waiting = await waitingChange(client, ids, this.flags);
     if (waiting === undefined) return this.changeFrom((members) => promotion(members, ids));

@@ -34,7 +34,7 @@ export default class MemberUpdate extends MemberCommand<typeof MemberUpdate> {
     if (steps !== undefined) return this.updatePeerUrl(steps);
     const { address, name, zone, priority, 'if-config-index': ifConfigIndex = 0, reason } = this.flags;
     const request = { id: this.args.id, address, name, zone, priority, ifConfigIndex, by: localUser(), reason };
-    const client = await this.connect();
+    const client = await this.ownCluster();
     this.requireReason(reason);
     const warnings = zone === undefined ? [] : await zoneWarnings(client, request.id, zone);
     const output = await updateMember(client, request, async (warning) => {

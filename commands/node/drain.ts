@@ -1,7 +1,6 @@
 import { formatDuration } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { roleName } from '../../src/client/wire-names.js';
 
 export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
   static override summary = 'take a node out of service';
@@ -27,11 +26,11 @@ export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
         if (changed === 'unknown') this.progress(`no answer from node ${id}; trying again until --timeout`);
       },
     });
-    const wasLeader = roleName(await client.nodeStatus(id)) === 'leader';
+    const wasLeader = (await client.nodeStatus(id)).role === 'leader';
     const { unchanged, leader, elapsedMs: ms } = await client.drain(id);
     const state = unchanged ? 'is already drained' : `is drained after ${formatDuration(ms)}`;
-    const successor = leader === 0 ? ', no leader yet' : `, node ${leader} leads`;
-    const data = { id, drained: true, unchanged, wasLeader, leader: leader || null, ms };
+    const successor = leader === undefined ? ', no leader yet' : `, node ${leader} leads`;
+    const data = { id, drained: true, unchanged, wasLeader, leader: leader ?? null, ms };
     return { data, text: `node ${id} ${state}${wasLeader ? successor : ''}`, names: [`node/${id}`] };
   }
 }

@@ -60,7 +60,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   /** The current context may be meant for something else. So it counts only if the node's own cluster answers. */
   async #askCluster(clusterId: string) {
     if (isClusterNamed(this.flags)) return this.view();
-    const view = await optional(this.connect().then((client) => client.view()));
+    const view = await optional(this.ownCluster().then((client) => client.view()));
     return view?.clusterId === clusterId ? view : undefined;
   }
 }

@@ -15,7 +15,7 @@ export default class NodeShow extends ClusterCommand<typeof NodeShow> {
   static override kind = 'Node';
 
   async execute() {
-    const client = await this.connect();
+    const client = await this.ownCluster();
     const id = this.args.id ?? (await client.logInfo()).nodeId;
     return nodeOutput(await this.ownView(id), client, this.tableOptions);
   }

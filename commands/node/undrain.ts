@@ -25,7 +25,7 @@ export default class NodeUndrain extends ClusterCommand<typeof NodeUndrain> {
       const message = `node ${id} does not lead yet: ${cause}; to end that: raftctl node election resume ${id}`;
       this.caution({ code: 'W_ELECTIONS_PAUSED', message, nodes: [id] });
     }
-    const data = { id, drained: false, unchanged, wasLeader: false, leader: leader || null, ms: null };
+    const data = { id, drained: false, unchanged, wasLeader: false, leader: leader ?? null, ms: null };
     const text = `node ${id} ${unchanged ? 'was not drained' : 'is no longer drained'}`;
     return { data, text, names: [`node/${id}`] };
   }

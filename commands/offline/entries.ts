@@ -1,7 +1,8 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag, numberFlag } from '../../src/cli/command/flags.js';
 import { offlineHeader } from '../../src/cli/recovery/offline.js';
-import { lastDefault, logEntriesText, toEntryData } from '../../src/cli/status/log.js';
+import { logEntriesText, toEntryData } from '../../src/cli/status/log.js';
+import { lastDefault, toLogEntry } from '../../src/client/library/records.js';
 
 export default class OfflineEntries extends BaseCommand<typeof OfflineEntries> {
   static override summary = 'list the log entries of a stopped node';
@@ -24,7 +25,7 @@ export default class OfflineEntries extends BaseCommand<typeof OfflineEntries> {
     const { from, to, last, 'data-dir': dataDir } = this.flags;
     const tail = last ?? (from === undefined && to === undefined ? lastDefault : undefined);
     const { lastIndex, entries, ...rest } = await offlineEntries(dataDir, { from, to, last: tail });
-    const data = { ...rest, last: lastIndex, entries: entries.map(toEntryData) };
+    const data = { ...rest, last: lastIndex, entries: entries.map(toLogEntry).map(toEntryData) };
     const text = async () => `${offlineHeader(data)}\n\n${await logEntriesText(data, this.tableOptions)}`;
     return { data, text, names: data.entries.map(({ index }) => `entry/${index}`) };
   }

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
-import { notSwapped, registerWriteOutput, toRegisterExpectation } from '../../src/cli/kv/kv.js';
+import { notSwapped, registerWriteOutput, toRegisterCondition } from '../../src/cli/kv/kv.js';
 import { readValue, valueArg } from '../../src/cli/kv/values.js';
 
 export default class RegisterCas extends ClusterCommand<typeof RegisterCas> {
@@ -22,10 +22,10 @@ export default class RegisterCas extends ClusterCommand<typeof RegisterCas> {
   static override mutating = true;
 
   async execute() {
-    const expect = await toRegisterExpectation(this.flags['expect-version'], this.flags['expect-value']);
-    const value = Buffer.from(await readValue(this.args.value));
+    const condition = await toRegisterCondition(this.flags['expect-version'], this.flags['expect-value']);
+    const value = await readValue(this.args.value);
     const client = await this.session();
-    const response = await client.register.compareAndWrite(expect, value);
+    const response = await client.register.cas(condition, value);
     if (!response.swapped) this.fail(notSwapped('the register', response.version));
     return registerWriteOutput(response, client.clientId, response.swapped);
   }

@@ -15,9 +15,9 @@ export default class RegisterRead extends ClusterCommand<typeof RegisterRead> {
 
   async execute() {
     const client = await this.connect();
-    const response = await client.register.read(this.flags.consistency);
-    this.warnOfOldData(client);
-    const { value: bytes = new Uint8Array(), version = 0, modifiedIndex = 0 } = response.value ?? {};
+    const { consistency } = this.flags;
+    const { value: bytes, version, modifiedIndex } = await client.register.read({ consistency });
+    this.warnOfOldData();
     const { data: value, dataEncoding: valueEncoding } = encodeBytes(bytes);
     const content = this.flags.raw ? bytes : value && printable(valueEncoding === 'utf8' ? value : bytes);
     return { data: { value, valueEncoding, bytes: bytes.length, version, modifiedIndex }, text: '', content };

@@ -16,7 +16,7 @@ export default class RegisterWrite extends ClusterCommand<typeof RegisterWrite> 
   static override mutating = true;
 
   async execute() {
-    const value = Buffer.from(await readValue(this.args.value));
+    const value = await readValue(this.args.value);
     const client = await this.session();
     return registerWriteOutput(await client.register.write(value), client.clientId, true);
   }

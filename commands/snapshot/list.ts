@@ -13,7 +13,7 @@ export default class SnapshotList extends SnapshotsCommand<typeof SnapshotList> 
   static override args = { ids: idArg({ description: 'ids or names of the nodes [default: all]', multiple: true }) };
 
   async execute() {
-    const client = await this.connect();
+    const client = await this.ownCluster();
     return this.onEachNode(this.args.ids ?? [], async (id) => (await client.listSnapshots(id)).snapshots);
   }
 }

@@ -22,7 +22,7 @@ export default class SnapshotTrigger extends SnapshotsCommand<typeof SnapshotTri
   async execute() {
     const named = this.args.ids ?? [];
     if (named.length > 0 && this.flags.all) throw usageError('give either nodes or --all');
-    const client = await this.connect();
+    const client = await this.ownCluster();
     const ids = named.length > 0 || this.flags.all ? named : [(await client.leader()).leader.id];
     return this.onEachNode(ids, async (id) => {
       const { snapshot } = await client.triggerSnapshot(id, this.flags['keep-entries']);

@@ -22,13 +22,13 @@ import { mayPassAfterStart } from './store/watch.js';
 /** Which events to watch. */
 export interface WatchOptions {
   /** Start after this sequence number. Default: only future events. */
-  readonly since?: number;
+  readonly since?: number | undefined;
   /** If empty or absent: all types except audit records. */
   readonly types?: readonly EventType[];
   /** Called when the watch switches to another node. */
-  readonly onMove?: (address: string, reason: RaftctlError) => void;
+  readonly onMove?: ((address: string, reason: RaftctlError) => void) | undefined;
   /** Called once when no node has answered for `timeoutMs`, or only nodes without a leader. The watch keeps waiting. */
-  readonly onOutage?: (reason: RaftctlError) => void;
+  readonly onOutage?: ((reason: RaftctlError) => void) | undefined;
 }
 
 /** The node at which a watch has ended, and why. */

@@ -1,9 +1,9 @@
 /**
  * The client. Only this folder finds leaders and retries calls. It enforces no cluster rules and prints nothing.
  *
- * The files in this folder take and return the messages of the protocol, which the command line shows in full. Start at
- * `client.ts`. `library/` is the entry `raftctl/client`: it checks a program's arguments, calls this client, and returns
- * plain data. `store/` has the calls that use etcd's messages. `routing/` delivers each call:
+ * Start at `library/client.ts`. `library/` is the entry `raftctl/client`: the class `Client` checks arguments, and
+ * returns plain data. The files in this folder are functions over a `ClientContext`, which take and return the messages
+ * of the protocol. `store/` has those that use etcd's messages. `routing/` delivers each call:
  *
  *     calls.ts ─► survey.ts, no-leader.ts          find the leader, or explain its absence
  *        └──────► connection.ts, status-error.ts   send the request, and convert its error
@@ -24,9 +24,8 @@ export type {
   StateHashPhase,
 } from '../gen/raftctl/v1/cluster.js';
 export type { EventType, HistoryEvent } from '../gen/raftctl/v1/history.js';
-export type { KvExpectation, KvPair } from '../gen/raftctl/v1/kv.js';
 export type { TransferLeaderResponse } from '../gen/raftctl/v1/leader.js';
-export type { GetLogInfoResponse, ListEntriesResponse } from '../gen/raftctl/v1/log.js';
+export type { GetLogInfoResponse } from '../gen/raftctl/v1/log.js';
 export type {
   CatchUp,
   ChangeMembersRequest,
@@ -45,13 +44,13 @@ export type {
   Tombstone,
   UpdateMemberRequest,
 } from '../gen/raftctl/v1/member.js';
-export { CommandKind, type ProposeResponse } from '../gen/raftctl/v1/proposal.js';
-export type { RegisterExpectation } from '../gen/raftctl/v1/register.js';
 export type { SaveSnapshotResponse } from '../gen/raftctl/v1/snapshot.js';
-export type { OnOutage } from './changes-client.js';
-export { Client, createClient, type LeaderSight } from './client.js';
 export type { ClusterSight, ClusterView, ClusterWatchOptions, NodeView, Stranger } from './cluster-view.js';
-export type { BatchItem, BatchOutcome } from './propose-stream.js';
+export type { LeaderSight } from './leadership.js';
+export { type Client, createClient } from './library/client.js';
+export type { ClusterEvent, EventOptions, LeaderChange, LogEntry, LogPage } from './library/cluster-types.js';
+export type * from './library/data-types.js';
+export type { OnOutage } from './member-changes.js';
 export type { ClientOptions, TlsOptions } from './routing/options.js';
 export { hasHungUp, isTokenWithheld, seemsDown } from './routing/status-error.js';
 export { isJoining } from './routing/survey.js';
@@ -61,7 +60,7 @@ export type {
   KvKeys,
   KvOperation,
   KvOperationResult,
-  KvPair as PlainPair,
+  KvPair,
   KvTxn,
   KvTxnResult,
 } from './store/types.js';

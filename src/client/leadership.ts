@@ -1,5 +1,5 @@
 import { RaftctlError } from '../base/errors.js';
-import { Role } from '../gen/raftctl/v1/cluster.js';
+import { type NodeStatus, Role } from '../gen/raftctl/v1/cluster.js';
 import {
   LeaderServiceService,
   type PreferZoneRequest,
@@ -8,17 +8,55 @@ import {
   type TransferLeaderResponse,
 } from '../gen/raftctl/v1/leader.js';
 import { CommandKind, ProposalServiceService } from '../gen/raftctl/v1/proposal.js';
-import { proposeOnce } from './kv-client.js';
+import { proposeOnce } from './machine-calls.js';
 import { type Attempt, callLeader, unary } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
+import type { KnownLeader } from './routing/directory.js';
 import { getStatus } from './routing/survey.js';
+
+/** The leader and its own status. */
+export interface LeaderSight {
+  readonly leader: KnownLeader;
+  readonly status: NodeStatus;
+}
+
+/** Finds the leader. Waits if an election is in progress. */
+export function findLeader(context: ClientContext): Promise<LeaderSight> {
+  return callLeader(context, async (node, deadlineMs) => {
+    const status = await getStatus(node, deadlineMs);
+    if (status.role !== Role.LEADER) {
+      throw new RaftctlError('E_NOT_LEADER', `${node.address} is not the leader`, { retryable: true });
+    }
+    return { leader: { id: status.id, address: node.address, term: status.hardState?.term ?? 0 }, status };
+  });
+}
+
+/** Transfers the leadership, by default to the best voter. @param isOnce as for `moveLeadership` */
+export function transferLeader(
+  context: ClientContext,
+  target = 0,
+  maxLag?: number,
+  isOnce = false,
+): Promise<TransferLeaderResponse> {
+  return moveLeadership(context, unary(LeaderServiceService.transferLeader, { target, maxLag }), isOnce);
+}
+
+/** Makes the leader a follower, by a transfer if possible. It then does not campaign for `cooldownMs`. */
+export async function stepDown(
+  context: ClientContext,
+  cooldownMs?: number,
+  isOnce = false,
+): Promise<TransferLeaderResponse> {
+  const attempt = unary(LeaderServiceService.stepDown, { cooldownMs });
+  return { unchanged: false, ...(await moveLeadership(context, attempt, isOnce)) };
+}
 
 /**
  * Sends a transfer or a step-down to the leader.
  * @param isOnce act only once for the id of this client. An empty entry in its session records the term to end. A later
  * client with that id gets the same term, and so leaves a later leader alone.
  */
-export async function moveLeadership<Response extends StepDownResponse>(
+async function moveLeadership<Response extends StepDownResponse>(
   context: ClientContext,
   move: Attempt<Response>,
   isOnce: boolean,

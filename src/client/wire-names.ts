@@ -1,15 +1,6 @@
-import type {
-  ChangePhase,
-  ChangeResult,
-  CheckStatus,
-  EventType,
-  NodeStatus,
-  PeerProgress,
-  PromoteWhen,
-  Role,
-  SpaceLevel,
-  StateHashPhase,
-} from './index.js';
+import type { NodeStatus, PeerProgress, Role, StateHashPhase } from '../gen/raftctl/v1/cluster.js';
+import type { EventType } from '../gen/raftctl/v1/history.js';
+import type { ChangePhase, ChangeResult, CheckStatus, PromoteWhen, SpaceLevel } from '../gen/raftctl/v1/member.js';
 import type * as names from './library/cluster-types.js';
 import type { ChangePhase as PhaseName } from './library/member-types.js';
 

@@ -1,5 +1,4 @@
 import type {
-  Client,
   ClusterSight,
   ClusterView,
   ClusterWatchOptions,
@@ -10,13 +9,14 @@ import type {
   TransferLeaderResponse,
 } from '../client/index.js';
 import type { Roster, RosterMember } from '../planning/members/single-steps/goal.js';
+import type { RaftctlAdapter } from './raftctl/adapter.js';
 
 /**
- * The interface between commands and a cluster. `Client` is the adapter for raftctl's own nodes, and `EtcdCluster` the one for
- * etcd. An optional member is an ability that only some clusters have. Commands test for the ability, never for the kind.
+ * The interface between commands and a cluster: `RaftctlAdapter` for raftctl's own nodes, and `EtcdCluster` for etcd.
+ * An optional member is an ability that only some clusters have. Commands test for the ability, never for the kind.
  */
 export interface Adapter
-  extends Partial<Pick<Client, 'changes' | 'diagnostics' | 'identify' | 'listEvents' | 'watchEvents'>> {
+  extends Partial<Pick<RaftctlAdapter, 'changes' | 'diagnostics' | 'identify' | 'listEvents' | 'watchEvents'>> {
   /** Asks all members for their status. Needs no leader and no quorum. */
   view(): Promise<ClusterView>;
   /** Yields the view now and as it changes, until the signal is aborted. */

@@ -5,6 +5,7 @@ import History from '../../commands/history.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { toEventData } from '../../src/cli/status/events.js';
 import { timelineText } from '../../src/cli/status/history.js';
+import { toEvent } from '../../src/client/library/records.js';
 import {
   EventType,
   HistoryEvent,
@@ -124,5 +125,5 @@ test('history has commands and elections in one list', async () => {
 test('the timeline fits 80 columns, and keeps a claimed name with its mark', () => {
   const who = 'deploy@build-17.example.org (not verified)';
   const event = record(1, who, 'member replace', 'voters 1,2,3 -> 1,2,4', 'E_CHANGE_FAILED', 'dead disk');
-  expect(timelineText([toEventData(event)], { headers: true, width: 80 }).split('\n')).toMatchSnapshot();
+  expect(timelineText([toEventData(toEvent(event))], { headers: true, width: 80 }).split('\n')).toMatchSnapshot();
 });

@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, tes
 import { parseTxn } from '../../src/cli/kv/txn-input.js';
 import { keyNames, pairsTable } from '../../src/cli/kv/values.js';
 import { createClient } from '../../src/client/index.js';
-import { StoreClient } from '../../src/client/store/store-client.js';
+import { Kv } from '../../src/client/library/kv.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
 import { RunningDaemons } from '../daemon/running-daemons.js';
@@ -98,14 +98,14 @@ test('a prefix is deleted only after a confirmation, and only once', async () =>
 
 test('a prefix with too many keys is refused before the cluster works on it', async () => {
   await kv('put', 'many/1', 'x');
-  vi.spyOn(StoreClient.prototype, 'count').mockResolvedValueOnce(100_001);
+  vi.spyOn(Kv.prototype, 'count').mockResolvedValueOnce(100_001);
   const { stderr } = await kv('delete', '--prefix', 'many/', '--yes');
   expect(stderr).toMatchSnapshot();
   expect((await kv('get', 'many/1')).exitCode).toBe(0);
 });
 
 test('a deletion that could cause an election warns before it asks', async () => {
-  vi.spyOn(StoreClient.prototype, 'count').mockResolvedValueOnce(10_000).mockResolvedValueOnce(10_001);
+  vi.spyOn(Kv.prototype, 'count').mockResolvedValueOnce(10_000).mockResolvedValueOnce(10_001);
   expect((await kv('delete', '--prefix', 'many/')).stderr).not.toContain('warning');
   expect(await kv('delete', '--prefix', 'many/')).toMatchSnapshot({ exitCode: 11 });
 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseMoment, withinPeriod } from '../../src/cli/status/period.js';
+import { toDate } from '../../src/client/library/records.js';
 
 const nowMs = Date.parse('2026-03-01T00:30');
 const moment = (text: string) => parseMoment(text, nowMs);
@@ -33,7 +34,7 @@ test.each(['', 'z', 'soon', '2026-02-30', '2026-13-01', '25:00', '12/22/2026', '
 );
 
 test('an event without a time stays with the event before it', () => {
-  const events = [nowMs - 9000, 0, nowMs - 5000, 0, nowMs, 0].map((atMs, at) => ({ seq: at + 1, atMs }));
+  const events = [nowMs - 9000, 0, nowMs - 5000, 0, nowMs, 0].map((atMs, at) => ({ seq: at + 1, at: toDate(atMs) }));
   expect(events.filter(withinPeriod(moment('6s'), moment('1s'))).map(({ seq }) => seq)).toEqual([3, 4]);
 });
 

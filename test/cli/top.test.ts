@@ -6,6 +6,7 @@ import { plainStyle } from '../../src/cli/terminal/style.js';
 import { FullScreen } from '../../src/cli/top/full-screen.js';
 import { topScreen } from '../../src/cli/top/screen.js';
 import { commitRate, emptyState, press, sample, seeCluster, seeEvent, type TopState } from '../../src/cli/top/state.js';
+import { toEvent } from '../../src/client/library/records.js';
 import { EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { oneDown, steady } from './views.js';
 
@@ -18,7 +19,7 @@ function pressed(state: TopState, keys: string): TopState {
 
 function event(seq: number, text: string, fields: Partial<HistoryEvent> = {}) {
   const atMs = Date.UTC(2026, 8, 15, 10, 20, seq);
-  return toEventData(HistoryEvent.fromPartial({ seq, text, atMs, type: EventType.HEALTH, ...fields }));
+  return toEventData(toEvent(HistoryEvent.fromPartial({ seq, text, atMs, type: EventType.HEALTH, ...fields })));
 }
 
 describe('a frame of top', () => {

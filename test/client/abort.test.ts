@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { type Client, createClient } from '../../src/client/index.js';
 import { Runner } from '../../src/client/library/runner.js';
 import type { ClientContext } from '../../src/client/routing/context.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import {
   type AbortChangeRequest,
   AbortChangeResponse,
@@ -14,11 +14,11 @@ import { type FakeNode, startTrio } from './fake-node.js';
 
 describe('aborting a change', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
-  let client: Client;
+  let client: RaftctlAdapter;
 
   beforeEach(async () => {
     nodes = await startTrio();
-    client = createClient({ endpoints: [nodes[0].address], timeoutMs: 5000 });
+    client = new RaftctlAdapter({ endpoints: [nodes[0].address], timeoutMs: 5000 });
   });
   afterEach(() => {
     client.close();

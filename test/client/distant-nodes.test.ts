@@ -4,17 +4,16 @@ import { pipeline } from 'node:stream';
 import { describe, type TestContext, test, vi } from 'vitest';
 import { parseAddress } from '../../src/base/address.js';
 import { RaftctlError } from '../../src/base/errors.js';
-import { Client } from '../../src/client/client.js';
-import { ClientContext } from '../../src/client/routing/context.js';
-import { toSettings } from '../../src/client/routing/options.js';
+import type { Client } from '../../src/client/index.js';
 import { probe } from '../../src/client/routing/survey.js';
 import { roleName } from '../../src/client/wire-names.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { NodeStatus, PeerProgress, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { GetResponse } from '../../src/gen/raftctl/v1/kv.js';
 import { StepDownResponse, TransferLeaderResponse } from '../../src/gen/raftctl/v1/leader.js';
 import { ChangeMembersResponse, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import { DrainResponse } from '../../src/gen/raftctl/v1/node.js';
-import { CommandKind, ProposeStreamResponse } from '../../src/gen/raftctl/v1/proposal.js';
+import { ProposeStreamResponse } from '../../src/gen/raftctl/v1/proposal.js';
 import { type FakeNode, startTrio, withoutLeader } from './fake-node.js';
 
 const written = { index: 7, term: 2, version: 1 };
@@ -24,15 +23,15 @@ const never = () => new Promise<never>(() => {});
 async function start({ onTestFinished, expect }: TestContext) {
   const nodes = await startTrio();
   const options = { endpoints: [nodes[1].address], timeoutMs: 3_600_000, dialTimeoutMs: 600_000 };
-  const context = new ClientContext(toSettings(options));
-  const client = new Client(context);
+  const adapter = new RaftctlAdapter(options);
+  const { client, context } = adapter;
   for (const node of nodes) node.on('get', () => GetResponse.fromPartial({ pair: { value: node.status.name } }));
   onTestFinished(() => {
     client.close();
     for (const node of nodes) node.stop();
   });
-  const reader = async () => (await client.kv.get('key', 'local')).pair?.value;
-  return { nodes, client, context, directory: context.directory, reader, expect };
+  const reader = async () => (await client.kv.get('key', { consistency: 'local' }))?.value;
+  return { nodes, adapter, client, context, directory: context.directory, reader, expect };
 }
 
 /** Nodes 2 and 3 name node 3 as their leader. Node 1 does not notice, and never answers. */
@@ -105,14 +104,14 @@ describe.concurrent('distant nodes', () => {
     const applied = ProposeStreamResponse.fromPartial({ applied: [{ firstIndex: 7, results: [Buffer.of()] }] });
     nodes[0].onProposals = (call) => call.on('data', (request) => requests.push(request) && electThird(nodes));
     nodes[2].onProposals = (call) => call.on('data', (request) => requests.push(request) && call.write(applied));
-    const outcomes = client.proposeStream([{ kind: CommandKind.RAW, payload: Buffer.of(1) }]);
-    expect((await outcomes.next()).value).toMatchObject({ ok: { index: 7 } });
+    const outcomes = client.proposeStream([Buffer.of(1)], { raw: true });
+    expect((await outcomes.next()).value).toMatchObject({ ok: true, index: 7 });
     expect(requests).toEqual([requests[0], requests[0]]);
     await outcomes.return(undefined);
   });
 
   test('the watch of a change moves to the later leader', async (story) => {
-    const { nodes, client, expect } = await start(story);
+    const { nodes, adapter, expect } = await start(story);
     nodes[0].onStream('watchChange', async function* () {
       yield { event: ChangeMembersResponse.create() };
       await electThird(nodes);
@@ -121,7 +120,7 @@ describe.concurrent('distant nodes', () => {
       yield { event: ChangeMembersResponse.fromPartial({ phase: ChangePhase.DONE }) };
     });
     const phases = [];
-    for await (const { phase } of client.changes.watch()) phases.push(phase);
+    for await (const { phase } of adapter.changes.watch()) phases.push(phase);
     expect(phases).toEqual([ChangePhase.UNSPECIFIED, ChangePhase.DONE]);
   });
 
@@ -149,7 +148,7 @@ describe.concurrent('distant nodes', () => {
 
   test('a slow leader gets no extra call, and is not left for a leader of an earlier term', async (story) => {
     const { nodes, client, directory, expect } = await start(story);
-    await client.view();
+    await client.status();
     directory.leader = { id: 1, address: nodes[0].address, term: 5 };
     void electThird(nodes, 4);
     const asked = askedTwice(nodes[1]);
@@ -244,12 +243,11 @@ describe.concurrent('distant nodes', () => {
 
   test('a slow download leaves half of the timeout for a second node', async (story) => {
     const { nodes, expect } = await start(story);
-    const context = new ClientContext(toSettings({ endpoints: [nodes[1].address], timeoutMs: 10_000 }));
-    const client = new Client(context);
+    const { client, context } = new RaftctlAdapter({ endpoints: [nodes[1].address], timeoutMs: 10_000 });
     story.onTestFinished(() => client.close());
     context.directory.slowestRead = { downloadMs: 60_000, endedMs: performance.now() };
     nodes[1].on('get', never);
-    expect((await client.kv.get('key', 'local')).pair?.value).toMatch(/n[13]/);
+    expect((await client.kv.get('key', { consistency: 'local' }))?.value).toMatch(/n[13]/);
   });
 
   const lagging = [PeerProgress.fromPartial({ id: 2, match: 1, farBehind: true })];

@@ -1,17 +1,17 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { type Client, createClient } from '../../src/client/index.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { EventType, HistoryEvent, type WatchEventsRequest } from '../../src/gen/raftctl/v1/history.js';
 import { waitUntil } from '../wait-until.js';
 import { type FakeNode, startTrio, withoutLeader } from './fake-node.js';
 
 let nodes: [FakeNode, FakeNode, FakeNode];
-let client: Client;
+let client: RaftctlAdapter;
 const stop = () => new AbortController();
 
 beforeEach(async () => {
   nodes = await startTrio();
-  client = createClient({ endpoints: [nodes[0].address], timeoutMs: 3000 });
+  client = new RaftctlAdapter({ endpoints: [nodes[0].address], timeoutMs: 3000 });
 });
 afterEach(() => {
   client.close();

@@ -1,10 +1,10 @@
 import { Metadata, Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
-import { collectEntries } from '../../src/client/client.js';
-import { type Client, createClient } from '../../src/client/index.js';
+import { collectEntries } from '../../src/client/log.js';
 import { ClientContext } from '../../src/client/routing/context.js';
 import { toSettings } from '../../src/client/routing/options.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { type Changed, ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import { ListEntriesResponse, LogServiceService } from '../../src/gen/raftctl/v1/log.js';
@@ -46,10 +46,10 @@ class Stranger {
 
 describe('bad input: responses of a server', () => {
   let stranger: Stranger;
-  let client: Client;
+  let client: RaftctlAdapter;
   beforeEach(async () => {
     stranger = await new Stranger().start();
-    client = createClient({ endpoints: [stranger.address], timeoutMs: 1000 });
+    client = new RaftctlAdapter({ endpoints: [stranger.address], timeoutMs: 1000 });
   });
   afterEach(() => {
     client.close();
@@ -113,10 +113,10 @@ describe('bad input: responses of a server', () => {
 
 describe('bad input: addresses that a node reports', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
-  let client: Client;
+  let client: RaftctlAdapter;
   beforeEach(async () => {
     nodes = await startTrio();
-    client = createClient({ endpoints: [nodes[0].address], timeoutMs: 2000 });
+    client = new RaftctlAdapter({ endpoints: [nodes[0].address], timeoutMs: 2000 });
   });
   afterEach(() => {
     client.close();

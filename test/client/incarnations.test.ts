@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { type Client, createClient } from '../../src/client/index.js';
+import type { ClientOptions } from '../../src/client/index.js';
 import { Directory } from '../../src/client/routing/directory.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { afterThisTest } from '../clean-up.js';
@@ -10,10 +11,10 @@ const written = { index: 7, term: 1, version: 1 };
 
 describe('a client after a recovery', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
-  const open: Client[] = [];
+  const open: RaftctlAdapter[] = [];
 
-  function connect(options: Partial<Parameters<typeof createClient>[0]> = {}): Client {
-    const made = createClient({ endpoints: [nodes[1].address], timeoutMs: 5000, ...options });
+  function connect(options: Partial<ClientOptions> = {}): RaftctlAdapter {
+    const made = new RaftctlAdapter({ endpoints: [nodes[1].address], timeoutMs: 5000, ...options });
     open.push(made);
     return made;
   }
@@ -34,7 +35,7 @@ describe('a client after a recovery', () => {
     nodes[2].status = NodeStatus.fromPartial({ id: 3, clusterId, incarnation: 1 });
     nodes[0].on('put', () => written);
     for (let round = 0; round < 5; round++) {
-      await connect({ endpoints: nodes.map(({ address }) => address) }).kv.put('key', '1');
+      await connect({ endpoints: nodes.map(({ address }) => address) }).client.kv.put('key', '1');
     }
   });
 
@@ -49,7 +50,7 @@ describe('a client after a recovery', () => {
     expect((await writer.leader()).leader.id).toBe(1);
 
     isSlow = false;
-    await Promise.all([writer.kv.put('a', '1'), writer.kv.put('b', '1')]);
+    await Promise.all([writer.client.kv.put('a', '1'), writer.client.kv.put('b', '1')]);
     expect([old.requests('put').length, recovered.requests('put').length]).toEqual([0, 2]);
   });
 
@@ -73,7 +74,7 @@ describe('a client after a recovery', () => {
         await vi.waitUntil(() => nodes[0].requests('getStatus').length + nodes[0].requests(call).length > 1, 5000);
         return { status: nodes[2].status };
       });
-      const { kv } = connectToAll();
+      const { kv } = connectToAll().client;
       await (call === 'put' ? kv.put('key', '1') : kv.get('key'));
       expect(nodes.map((node) => node.requests(call).length)).toEqual([0, 0, 1]);
     });
@@ -82,16 +83,16 @@ describe('a client after a recovery', () => {
       split();
       nodes[2].on('getStatus', () => new Promise(() => {}));
       const endpoints = nodes.map(({ address }) => address);
-      await connect({ endpoints, timeoutMs: 3000, dialTimeoutMs: 3000 }).kv.put('key', '1');
+      await connect({ endpoints, timeoutMs: 3000, dialTimeoutMs: 3000 }).client.kv.put('key', '1');
       expect(nodes[0].requests('put')).toHaveLength(1);
     });
 
     test('a running client moves to node 3', async () => {
       const running = connectToAll();
       await running.view();
-      await running.kv.put('key', '1');
+      await running.client.kv.put('key', '1');
       split();
-      await expect.poll(() => running.kv.put('key', '2').then(() => nodes[2].requests('put').length)).toBe(1);
+      await expect.poll(() => running.client.kv.put('key', '2').then(() => nodes[2].requests('put').length)).toBe(1);
     });
 
     test('a quiet watch of events moves to node 3', async () => {
@@ -142,7 +143,7 @@ describe('a client after a recovery', () => {
         check.mock.calls.length === 0 ? new Promise(() => {}) : { status: recovered.status },
       );
       const options = { endpoints: [old.address, recovered.address], timeoutMs: 60_000, dialTimeoutMs: 60_000 };
-      await connect(options).kv.get('key', 'local');
+      await connect(options).client.kv.get('key', { consistency: 'local' });
       expect(nodes.map((node) => node.requests('get').length)).toEqual([0, 0, 1]);
     });
   });
@@ -157,7 +158,7 @@ describe('a client after a recovery', () => {
       return { status: nodes[0].status };
     });
     await late.view();
-    await late.kv.put('key', '1');
+    await late.client.kv.put('key', '1');
     expect(nodes[2].requests('put')).toEqual([]);
   });
 });

@@ -1,8 +1,10 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { type ClientOptions, createClient } from '../../src/client/index.js';
+import type { ClientOptions } from '../../src/client/index.js';
 import { silenceMs } from '../../src/client/routing/lookout.js';
+import { keepAlive } from '../../src/client/store/lease-calls.js';
 import { forwardedMax } from '../../src/client/store/renewals.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { LeaseKeepAliveResponse } from '../../src/gen/etcdserverpb/etcd.js';
 import { GetResponse } from '../../src/gen/raftctl/v1/kv.js';
 import { afterThisTest } from '../clean-up.js';
@@ -35,13 +37,16 @@ const renewalsAt = (node: FakeNode) => node.requests('leaseKeepAlive').length;
 
 /** Returns a function that holds a lease of one second, and rejects when it has ended. */
 async function connect(options: Partial<ClientOptions> = {}) {
-  const client = createClient({ endpoints: nodes.map(({ address }) => address), timeoutMs: 600_000, ...options });
+  const { client, context } = new RaftctlAdapter({
+    endpoints: nodes.map(({ address }) => address),
+    timeoutMs: 600_000,
+    ...options,
+  });
   afterThisTest(() => client.close());
   // A first answer makes the client remember the leader, as the grant of a lease does.
   nodes[0].on('get', () => GetResponse.create());
   await client.kv.get('key');
-  const { leases } = await client.store();
-  return (id = '7') => leases.keepAlive({ id, ttlSeconds: 1, sentMs: performance.now() }, () => {});
+  return (id = '7') => keepAlive(context, { id, ttlSeconds: 1, sentMs: performance.now() }, () => {});
 }
 
 /** Resolves when the leader gets the second renewal, which shows that the first one was confirmed. */
@@ -110,7 +115,7 @@ test.each([
 });
 
 test('a held lease is lost in a restore, because its keys may be gone', async () => {
-  const client = createClient({ endpoints: nodes.map(({ address }) => address) });
+  const { client, context } = new RaftctlAdapter({ endpoints: nodes.map(({ address }) => address) });
   afterThisTest(() => client.close());
   await client.leader();
   answerRenewals(nodes[0], async () => {
@@ -118,7 +123,7 @@ test('a held lease is lost in a restore, because its keys may be gone', async ()
     await client.leader();
     return 1;
   });
-  const held = (await client.store()).leases.keepAlive({ id: '7', ttlSeconds: 1, sentMs: performance.now() }, () => {});
+  const held = keepAlive(context, { id: '7', ttlSeconds: 1, sentMs: performance.now() }, () => {});
   await expect(held).rejects.toMatchObject({ code: 'E_NOT_FOUND', message: expect.stringContaining('restored') });
 });
 

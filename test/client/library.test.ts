@@ -46,25 +46,26 @@ test('keys are written, compared, listed and deleted, and every text reads back 
     '12345678901234567890',
     '['.repeat(500) + ']'.repeat(500),
   ]) {
-    const { version } = await kv.put('a', value);
-    expect(await kv.get('a')).toEqual({ key: 'a', value, version });
+    const { version, index } = await kv.put('a', value);
+    expect(await kv.get('a')).toEqual({ key: 'a', value, version, modifiedIndex: index });
     expect(await kv.cas('a', { value }, 'next')).toMatchObject({ swapped: true });
   }
+  const applied = { index: expect.any(Number), term: expect.any(Number), duplicate: false };
   const { version } = await kv.cas('b', { absent: true }, '1');
-  expect(await kv.cas('b', { absent: true }, '2')).toEqual({ swapped: false, version });
+  expect(await kv.cas('b', { absent: true }, '2')).toEqual({ swapped: false, version, ...applied });
   expect(await kv.cas('b', { version }, '3')).toMatchObject({ swapped: true });
   expect(await kv.cas('b', { version }, '4')).toMatchObject({ swapped: false });
   expect(await kv.list({ limit: 1 })).toMatchObject({ pairs: [{ key: 'a', value: 'next' }], more: true });
   expect(await kv.list({ after: 'a' })).toMatchObject({ pairs: [{ value: '3' }], more: false });
-  expect(await kv.delete('a')).toEqual({ deleted: true });
+  expect(await kv.delete('a')).toEqual({ deleted: true, ...applied });
   expect(await kv.get('a', { consistency: 'local' })).toBeUndefined();
 });
 
 test('the register takes text and bytes, and a snapshot can be saved', async () => {
   const { client } = await start('register');
   await client.register.write('one');
-  const { version } = await client.register.cas({ value: 'one' }, Buffer.from('two'));
-  expect(await client.register.read()).toEqual({ value: Buffer.from('two'), version });
+  const { version, index } = await client.register.cas({ value: 'one' }, Buffer.from('two'));
+  expect(await client.register.read()).toEqual({ value: Buffer.from('two'), version, modifiedIndex: index });
   expect(await client.propose('a', { raw: true })).toMatchObject({ duplicate: false });
   expect(await all(client.proposeStream(['b', 'c'], { raw: true }))).toMatchObject([
     { ok: true, position: 0 },

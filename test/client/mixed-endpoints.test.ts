@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { type Client, createClient } from '../../src/client/index.js';
 import { ClientContext } from '../../src/client/routing/context.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { NodeStatus, PeerLink, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { SaveSnapshotResponse } from '../../src/gen/raftctl/v1/snapshot.js';
 import { afterThisTest } from '../clean-up.js';
@@ -23,9 +23,9 @@ function serve<Nodes extends FakeNode[]>(nodes: Nodes): Nodes {
 }
 
 function connect(...nodes: FakeNode[]) {
-  const client = createClient({ endpoints: nodes.map(({ address }) => address), dialTimeoutMs: 60_000 });
-  afterThisTest(() => client.close());
-  return client;
+  const adapter = new RaftctlAdapter({ endpoints: nodes.map(({ address }) => address), dialTimeoutMs: 60_000 });
+  afterThisTest(() => adapter.close());
+  return adapter;
 }
 
 /** Makes the node the only voter of a cluster. */
@@ -53,13 +53,13 @@ describe('an endpoint at which a member is listed', () => {
     // A busy machine could miss the brief wait for such an endpoint.
     const patient = vi.spyOn(ClientContext.prototype, 'briefDeadline').mockReturnValue(performance.now() + 60_000);
     afterThisTest(() => patient.mockRestore());
-    const client = connect(...nodes);
-    await client.hasLeader();
-    expect(await client.view()).toMatchObject({
+    const adapter = connect(...nodes);
+    await adapter.hasLeader();
+    expect(await adapter.view()).toMatchObject({
       strangers: [{ id: 3 }],
       twoClustersError: { code: 'E_WRONG_CLUSTER' },
     });
-    expect((await errorOf(client.kv.put('key', '1'))).message).toContain('two clusters');
+    expect((await errorOf(adapter.client.kv.put('key', '1'))).message).toContain('two clusters');
     expect(nodes.flatMap((node) => node.requests('put'))).toEqual([]);
   });
 
@@ -69,28 +69,28 @@ describe('an endpoint at which a member is listed', () => {
     leadAlone(nodes[2], { clusterId: 'd'.repeat(32) });
     answerAfter(nodes[0], nodes[2]);
     for (const { status } of nodes) status.links = [PeerLink.fromPartial({ id: 3, connected: true })];
-    const client = connect(...nodes);
-    await client.leader();
-    await client.view();
-    expect((await errorOf(client.kv.put('key', '1'))).message).toContain('two clusters');
+    const adapter = connect(...nodes);
+    await adapter.leader();
+    await adapter.view();
+    expect((await errorOf(adapter.client.kv.put('key', '1'))).message).toContain('two clusters');
     nodes[2].status = member;
-    expect(await client.kv.put('key', '1')).toMatchObject(written);
+    expect(await adapter.client.kv.put('key', '1')).toMatchObject(written);
   });
 
   test('does not stop a write if it hangs', async () => {
     const nodes = serve(await startTrio());
     nodes[2].on('getStatus', () => Promise.withResolvers<object>().promise);
-    expect(await connect(...nodes).kv.put('key', '1')).toMatchObject(written);
+    expect(await connect(...nodes).client.kv.put('key', '1')).toMatchObject(written);
   });
 });
 
 describe('endpoints of two clusters', () => {
-  test.each<[string, (client: Client) => Promise<unknown>]>([
-    ['a read', (client) => client.kv.get('key')],
-    ['a local read', (client) => client.query(Buffer.of(), 'local')],
-    ['the member list', (client) => client.listMembers()],
-    ['the status of one node', (client) => client.nodeStatus(1)],
-    ['a watch of events', (client) => client.watchEvents({ since: 0 }, new AbortController().signal).next()],
+  test.each<[string, (adapter: RaftctlAdapter) => Promise<unknown>]>([
+    ['a read', (adapter) => adapter.client.kv.get('key')],
+    ['a local read', (adapter) => adapter.client.query(Buffer.of(), { consistency: 'local' })],
+    ['the member list', (adapter) => adapter.listMembers()],
+    ['the status of one node', (adapter) => adapter.nodeStatus(1)],
+    ['a watch of events', (adapter) => adapter.watchEvents({ since: 0 }, new AbortController().signal).next()],
   ])('stop %s', async (_, read) => {
     const nodes = serve([await FakeNode.start(1), await FakeNode.start(1)]);
     for (const [at, node] of nodes.entries()) leadAlone(node, { clusterId: String(at).repeat(32) });
@@ -102,7 +102,7 @@ describe('endpoints of two clusters', () => {
     for (const [at, node] of [own, other].entries()) leadAlone(node, { clusterId: String(at).repeat(32) });
     own.on('get', () => ({ index: 7 }));
     other.on('getStatus', () => new RaftctlError('E_STOPPED', 'the node is stopping'));
-    const { kv } = connect(own, other);
+    const { kv } = connect(own, other).client;
     await kv.put('key', '1');
     other.on('getStatus', () => ({ status: other.status }));
     await expect.poll(() => kv.get('key').catch(({ code }) => code)).toBe('E_WRONG_CLUSTER');
@@ -116,9 +116,9 @@ test('a backup comes from the restored cluster, although the old one answers fir
   const [restored, ...old] = serve([await FakeNode.start(4), ...(await startTrio())]);
   leadAlone(restored, { clusterId: old[0].status.clusterId, incarnation: 9 });
   answerAfter(old[0], restored);
-  const client = connect(...old, restored);
-  await client.hasLeader();
-  await (await client.saveSnapshot(false, '')).next();
+  const adapter = connect(...old, restored);
+  await adapter.hasLeader();
+  await (await adapter.saveSnapshot(false, '')).next();
   expect([restored, ...old].map((node) => node.requests('saveSnapshot').length)).toEqual([1, 0, 0, 0]);
 });
 
@@ -130,9 +130,9 @@ test('a question to an empty node does not wait for an endpoint that hangs', asy
 
 test('an empty node with the id of the leader does not take its place', async () => {
   const [wiped, leader, follower] = serve([await FakeNode.start(1), ...(await startTrio())]);
-  const client = connect(wiped, follower);
-  expect(await client.view()).toMatchObject({ leader: { address: leader.address }, strangers: [{ clusterId: '' }] });
-  await client.kv.put('key', '1');
+  const adapter = connect(wiped, follower);
+  expect(await adapter.view()).toMatchObject({ leader: { address: leader.address }, strangers: [{ clusterId: '' }] });
+  await adapter.client.kv.put('key', '1');
   expect([wiped, leader].map((node) => node.requests('put').length)).toEqual([0, 1]);
 });
 
@@ -140,12 +140,12 @@ test.each(['E_WRONG_CLUSTER', 'E_NOT_BOOTSTRAPPED'] as const)(
   'a client finds the new leader after %s at the address of the old one',
   async (code) => {
     const [first, second, third] = serve(await startTrio());
-    const client = connect(first, second);
-    await client.kv.put('key', '1');
+    const adapter = connect(first, second);
+    await adapter.client.kv.put('key', '1');
     first.status = NodeStatus.fromPartial({ id: 1, clusterId: code === 'E_WRONG_CLUSTER' ? 'd'.repeat(32) : '' });
     first.on('put', () => new RaftctlError(code, 'another node has this address'));
     for (const { status } of [second, third]) status.leader = 2;
-    await client.kv.put('key', '2');
+    await adapter.client.kv.put('key', '2');
     expect(second.requests('put')).toHaveLength(1);
   },
 );
@@ -161,19 +161,19 @@ test.each([
     status.links = [PeerLink.fromPartial({ id: 2, connected: true })];
   }
   const endpoints = [nodes[0].address, ...(isEndpoint ? [empty.address] : [])];
-  const client = createClient({ endpoints, discover: isAdvertised });
-  afterThisTest(() => client.close());
-  await client.view();
-  expect((await errorOf(client.drain(2))).exitCode).toBe(3);
+  const adapter = new RaftctlAdapter({ endpoints, discover: isAdvertised });
+  afterThisTest(() => adapter.close());
+  await adapter.view();
+  expect((await errorOf(adapter.client.drain(2))).exitCode).toBe(3);
   expect(empty.requests('drain')).toEqual([]);
 });
 
 test('without discovery, a member that is down is unreachable, and not unknown', async () => {
   const nodes = serve(await startTrio());
   nodes[2].stop();
-  const client = createClient({ endpoints: nodes.map(({ address }) => address), discover: false });
-  afterThisTest(() => client.close());
-  expect((await errorOf(client.nodeStatus(3))).code).toBe('E_CONN_REFUSED');
+  const adapter = new RaftctlAdapter({ endpoints: nodes.map(({ address }) => address), discover: false });
+  afterThisTest(() => adapter.close());
+  expect((await errorOf(adapter.nodeStatus(3))).code).toBe('E_CONN_REFUSED');
 });
 
 test('a view does not wait for the advertised address of a node that has answered through a tunnel', async () => {
@@ -184,7 +184,7 @@ test('a view does not wait for the advertised address of a node that has answere
   hung.on('getStatus', () => new Promise(() => askedHung.resolve()));
   second.on('getStatus', () => askedHung.promise.then(() => ({ status: second.status })));
   const endpoints = [leader, second, third].map(({ address }) => address);
-  const client = createClient({ endpoints, dialTimeoutMs: 600_000, timeoutMs: 600_000 });
-  afterThisTest(() => client.close());
-  expect((await client.view()).nodes.map(({ status }) => status?.id)).toEqual([1, 2, 3]);
+  const adapter = new RaftctlAdapter({ endpoints, dialTimeoutMs: 600_000, timeoutMs: 600_000 });
+  afterThisTest(() => adapter.close());
+  expect((await adapter.view()).nodes.map(({ status }) => status?.id)).toEqual([1, 2, 3]);
 });

@@ -1,6 +1,7 @@
 import { type ServerDuplexStream, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type BatchItem, type BatchOutcome, type Client, createClient } from '../../src/client/index.js';
+import { type BatchItem, type BatchOutcome, proposeStream } from '../../src/client/propose-stream.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { Changed, ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import {
   type Command,
@@ -13,17 +14,17 @@ import { type FakeNode, startTrio } from './fake-node.js';
 type Call = ServerDuplexStream<ProposeStreamRequest, ProposeStreamResponse>;
 
 let nodes: [FakeNode, FakeNode, FakeNode];
-let client: Client;
+let adapter: RaftctlAdapter;
 /** The applied sequences in log order. A repeated one is a duplicate. */
 let log: number[];
 
 beforeEach(async () => {
   nodes = await startTrio();
-  client = createClient({ endpoints: [nodes[0].address], timeoutMs: 20_000 });
+  adapter = new RaftctlAdapter({ endpoints: [nodes[0].address], timeoutMs: 20_000 });
   log = [];
 });
 afterEach(() => {
-  client.close();
+  adapter.close();
   for (const node of nodes) node.stop();
 });
 
@@ -70,7 +71,7 @@ test('a proposal that the stream itself has resent is not a duplicate', async ()
     });
   };
   const fresh = [1, 2, 3].map((index) => ({ ok: { index, duplicate: false } }));
-  expect(await all(client.proposeStream(items(3)))).toMatchObject(fresh);
+  expect(await all(proposeStream(adapter.context, items(3)))).toMatchObject(fresh);
 });
 
 test('many proposals go in few messages, and each has its outcome', async () => {
@@ -79,7 +80,7 @@ test('many proposals go in few messages, and each has its outcome', async () => 
     call.on('data', () => messages++);
     answerAll(call);
   };
-  expect(indexes(await all(client.proposeStream(items(5000))))).toEqual(inOrder(5000));
+  expect(indexes(await all(proposeStream(adapter.context, items(5000))))).toEqual(inOrder(5000));
   expect(messages).toBeLessThan(100);
 });
 
@@ -95,9 +96,9 @@ test('unanswered proposals are resent to the next leader and applied once', asyn
     });
   };
   nodes[1].onProposals = answerAll;
-  client.close();
-  client = createClient({ endpoints: nodes.map(({ address }) => address), timeoutMs: 20_000 });
-  expect(indexes(await all(client.proposeStream(items(1500))))).toEqual(inOrder(1500));
+  adapter.close();
+  adapter = new RaftctlAdapter({ endpoints: nodes.map(({ address }) => address), timeoutMs: 20_000 });
+  expect(indexes(await all(proposeStream(adapter.context, items(1500))))).toEqual(inOrder(1500));
   expect(new Set(log).size).toBe(1500);
 });
 
@@ -118,7 +119,7 @@ test('a leader hint redirects the stream, and a permanent refusal becomes an out
       call.write(ProposeStreamResponse.fromPartial({ applied, failed }));
     });
   };
-  expect(indexes(await all(client.proposeStream(items(3))))).toEqual([
+  expect(indexes(await all(proposeStream(adapter.context, items(3))))).toEqual([
     [2, 8],
     [0, 'E_TOO_LARGE'],
     [1, 'E_TOO_LARGE'],
@@ -134,10 +135,10 @@ test('an error does not say that nothing changed while an earlier proposal is un
       call.emit('error', { code: status.PERMISSION_DENIED, details: 'the token was removed' });
     });
   };
-  await expect(all(client.proposeStream(items(3)))).rejects.toMatchObject({
+  await expect(all(proposeStream(adapter.context, items(3)))).rejects.toMatchObject({
     code: 'E_OUTCOME_UNKNOWN',
     message: '1 proposal got no answer, and may or may not be applied',
-    hint: expect.stringContaining(client.clientId),
+    hint: expect.stringContaining(adapter.client.clientId),
   });
 });
 
@@ -145,11 +146,14 @@ test('a batch that is refused in several responses has changed nothing', async (
   nodes[0].onProposals = (call) => {
     call.on('data', async () => {
       call.write({ applied: [], failed: [{ firstTag: 0, count: 1, error: full }] });
-      await client.nodeStatus(1);
+      await adapter.nodeStatus(1);
       call.write({ applied: [], failed: [{ firstTag: 1, count: 2, error: full }] });
     });
   };
-  await expect(all(client.proposeStream(items(3)))).rejects.toMatchObject({ code: 'E_NO_SPACE', changed: 'no' });
+  await expect(all(proposeStream(adapter.context, items(3)))).rejects.toMatchObject({
+    code: 'E_NO_SPACE',
+    changed: 'no',
+  });
 });
 
 test('the window moves although the leader takes only a part of it, and refuses the rest first', async () => {
@@ -159,12 +163,12 @@ test('the window moves although the leader takes only a part of it, and refuses 
       const taken = commands.slice(0, 2).map(apply);
       if (commands.length > 2) call.write({ applied: [], failed: [{ firstTag: firstTag + 2, count: 9, error }] });
       // A round trip lets the client see the refusal alone.
-      await client.nodeStatus(1);
+      await adapter.nodeStatus(1);
       const results = taken.map(() => Buffer.of());
       call.write(ProposeStreamResponse.create({ applied: [{ firstTag, firstIndex: taken[0]!.index, results }] }));
     });
   };
-  expect(indexes(await all(client.proposeStream(items(5))))).toEqual(inOrder(5));
+  expect(indexes(await all(proposeStream(adapter.context, items(5))))).toEqual(inOrder(5));
 });
 
 test('outcomes do not wait for more input, and an input error comes after them', async () => {
@@ -176,10 +180,10 @@ test('outcomes do not wait for more input, and an input error comes after them',
     yield* items(1);
     throw new Error('the file ends in the middle of a line');
   }
-  const outcomes = client.proposeStream(slow());
+  const outcomes = proposeStream(adapter.context, slow());
   const seen = [await outcomes.next(), await outcomes.next()];
   // Ctrl-C must show the request id now too.
-  expect(client.unanswered).toMatchObject([{ hint: expect.stringContaining(client.clientId) }]);
+  expect(adapter.unanswered).toMatchObject([{ hint: expect.stringContaining(adapter.client.clientId) }]);
   next.resolve();
   seen.push(await outcomes.next());
   expect(seen.map(({ value }) => value?.position)).toEqual([0, 1, 2]);
@@ -194,7 +198,7 @@ test('a refusal does not say that nothing changed if the answer to an earlier at
       next.on('data', () => next.write({ applied: [], failed: [{ firstTag: 0, count: 1, error }] }));
     };
   };
-  expect(await all(client.proposeStream(items(1)))).toMatchObject([
+  expect(await all(proposeStream(adapter.context, items(1)))).toMatchObject([
     { failed: { code: 'E_TOO_LARGE', changed: 'unknown' } },
   ]);
 });

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { type Client, createClient } from '../../src/client/index.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { PeerLink } from '../../src/gen/raftctl/v1/cluster.js';
 import {
   ChangeMembersRequest,
@@ -14,15 +14,15 @@ import { errorOf, type FakeNode, startTrio, withoutLeader } from './fake-node.js
 const unknownToken = new RaftctlError('E_PERMISSION', 'the token is not one that this node knows');
 
 let nodes: [FakeNode, FakeNode, FakeNode];
-let client: Client;
+let adapter: RaftctlAdapter;
 
 beforeEach(async () => {
   nodes = await startTrio();
-  client = createClient({ endpoints: [nodes[1].address], timeoutMs: 1000 });
+  adapter = new RaftctlAdapter({ endpoints: [nodes[1].address], timeoutMs: 1000 });
 });
 afterEach(() => {
   vi.restoreAllMocks();
-  client.close();
+  adapter.close();
   for (const node of nodes) node.stop();
 });
 
@@ -35,7 +35,7 @@ describe('a leader that other nodes follow, and that does not serve this client'
   test('is reported as the leader, with its refusal', async () => {
     linkedToLeader(true);
     nodes[0].on('getStatus', () => unknownToken);
-    const view = await client.view();
+    const view = await adapter.view();
     expect([view.ledBy, view.leader, view.nodes[0]?.isRunning]).toEqual([{ id: 1, term: 1 }, undefined, true]);
     expect(view.absence).toMatchObject({
       code: 'E_PERMISSION',
@@ -46,7 +46,7 @@ describe('a leader that other nodes follow, and that does not serve this client'
   test('is named in the error of a write that cannot connect', async () => {
     linkedToLeader(true);
     nodes[0].stop();
-    const error = await errorOf(client.kv.put('key', '1'));
+    const error = await errorOf(adapter.client.kv.put('key', '1'));
     expect(error.code).toBe('E_CONN_REFUSED');
     expect(error.message).toMatch(/^node 1 leads, but does not serve this client: /);
   });
@@ -55,13 +55,13 @@ describe('a leader that other nodes follow, and that does not serve this client'
     linkedToLeader(true);
     nodes[0].stop();
     nodes[1].on('listMembers', () => ListMembersResponse.fromPartial({ members: [{ id: 2 }] }));
-    expect((await client.listMembers()).members).toMatchObject([{ id: 2 }]);
+    expect((await adapter.listMembers()).members).toMatchObject([{ id: 2 }]);
   });
 
   test('is dead if the nodes that name it have lost the connection to it', async () => {
     linkedToLeader(false);
     nodes[0].stop();
-    const view = await client.view();
+    const view = await adapter.view();
     expect([view.ledBy, view.absence?.code, view.nodes[0]?.isRunning]).toEqual([undefined, 'E_NO_LEADER', false]);
   });
 });
@@ -71,9 +71,9 @@ test('voters that only other nodes reach count for the quorum', async () => {
   nodes[0].stop();
   nodes[2].stop();
   nodes[1].status.links = [1, 3].map((id) => PeerLink.fromPartial({ id, connected: true }));
-  expect((await client.view()).absence?.code).toBe('E_NO_LEADER');
+  expect((await adapter.view()).absence?.code).toBe('E_NO_LEADER');
   nodes[1].status.links = [];
-  expect((await client.view()).absence?.code).toBe('E_NO_QUORUM');
+  expect((await adapter.view()).absence?.code).toBe('E_NO_QUORUM');
 });
 
 test('a clock that is set back does not make a call wait longer', async () => {
@@ -82,13 +82,13 @@ test('a clock that is set back does not make a call wait longer', async () => {
     vi.spyOn(Date, 'now').mockImplementation(() => now() - 3_600_000);
     return new RaftctlError('E_NO_LEADER', 'no leader', { retryable: true });
   });
-  expect((await errorOf(client.kv.put('key', '1'))).code).toBe('E_NO_LEADER');
+  expect((await errorOf(adapter.client.kv.put('key', '1'))).code).toBe('E_NO_LEADER');
 });
 
 test('a client that has seen a new leader does not return to the old one, which answers sooner', async () => {
   for (const { status } of nodes.slice(1))
     Object.assign(status, { leader: 2, hardState: { term: 2, vote: 2, commit: 0 } });
-  await client.view();
+  await adapter.view();
   const polledAgain = new Promise<void>((resolve) => {
     let polls = 0;
     nodes[0].on('getStatus', () => {
@@ -98,7 +98,7 @@ test('a client that has seen a new leader does not return to the old one, which 
   });
   for (const node of nodes) node.on('listMembers', () => ListMembersResponse.create({ configIndex: node.status.id }));
   for (const node of nodes.slice(1)) node.on('getStatus', () => polledAgain.then(() => ({ status: node.status })));
-  expect((await client.listMembers()).configIndex).toBe(2);
+  expect((await adapter.listMembers()).configIndex).toBe(2);
 });
 
 test.each([ChangePhase.DONE, ChangePhase.ABORTED])(
@@ -108,7 +108,7 @@ test.each([ChangePhase.DONE, ChangePhase.ABORTED])(
       yield { event: ChangeMembersResponse.create({ phase }) };
       await new Promise(() => {});
     });
-    const events = client.changes.watch('change');
+    const events = adapter.changes.watch('change');
     expect((await events.next()).value).toMatchObject({ phase });
     nodes[0].stop();
     expect((await events.next()).done).toBe(true);
@@ -135,7 +135,7 @@ describe('a caller that follows a change and loses the leader', () => {
     async (phase) => {
       resumeIn(phase);
       const seen = [];
-      for await (const event of client.changes.watch('change')) seen.push([event.phase, event.plan !== undefined]);
+      for await (const event of adapter.changes.watch('change')) seen.push([event.phase, event.plan !== undefined]);
       expect(seen).toEqual([
         [ChangePhase.CATCHING_UP, true],
         [phase, false],
@@ -152,7 +152,7 @@ describe('a caller that follows a change and loses the leader', () => {
       yield ChangeMembersResponse.create({ changeId, phase: ChangePhase.CATCHING_UP });
       if (joined.push(joinedChangeId) === 1) yield lost;
     });
-    for await (const _ of client.changeMembers(ChangeMembersRequest.create({ requestId: 'mine' })));
+    for await (const _ of adapter.changeMembers(ChangeMembersRequest.create({ requestId: 'mine' })));
     expect(joined).toEqual([undefined, named]);
   });
 
@@ -167,18 +167,18 @@ describe('a caller that follows a change and loses the leader', () => {
         ? new RaftctlError('E_NO_LEADER', 'not now', { changed, retryable: true })
         : done;
     });
-    await client.changeMembers(ChangeMembersRequest.create()).next();
+    await adapter.changeMembers(ChangeMembersRequest.create()).next();
     expect(flags).toEqual([undefined, expected]);
   });
 
   test('stops looking for the next leader as soon as the signal is aborted', async () => {
     resumeIn(ChangePhase.DONE);
-    client.close();
+    adapter.close();
     // The search would outlast this test.
-    client = createClient({ endpoints: [nodes[1].address], timeoutMs: 3_600_000, dialTimeoutMs: 3_600_000 });
+    adapter = new RaftctlAdapter({ endpoints: [nodes[1].address], timeoutMs: 3_600_000, dialTimeoutMs: 3_600_000 });
     const stop = new AbortController();
     const stopAndHang = () => new Promise<never>(() => stop.abort());
-    const events = client.changes.watch('change', stop.signal, () => {
+    const events = adapter.changes.watch('change', stop.signal, () => {
       for (const node of nodes) node.on('getStatus', stopAndHang);
     });
     await events.next();
@@ -188,18 +188,18 @@ describe('a caller that follows a change and loses the leader', () => {
   test('reports the outage between the events', async () => {
     resumeIn(ChangePhase.DONE);
     const seen: unknown[] = [];
-    const events = client.changes.watch('change', undefined, ({ code }) => seen.push(code));
+    const events = adapter.changes.watch('change', undefined, ({ code }) => seen.push(code));
     for await (const { phase } of events) seen.push(phase);
     expect(seen).toEqual([ChangePhase.CATCHING_UP, lost.code, ChangePhase.DONE]);
   });
 });
 
-test.each<[string, (client: Client) => Promise<unknown>]>([
-  ['updateMember', (client) => client.updateMember(UpdateMemberRequest.create({ id: 1, zone: 'paris' }))],
-  ['undrain', (client) => client.undrain(1)],
-  ['setElections', (client) => client.setElections(1, false)],
+test.each<[string, (adapter: RaftctlAdapter) => Promise<unknown>]>([
+  ['updateMember', (adapter) => adapter.updateMember(UpdateMemberRequest.create({ id: 1, zone: 'paris' }))],
+  ['undrain', (adapter) => adapter.client.undrain(1)],
+  ['setElections', (adapter) => adapter.client.setElections(1, 'enabled')],
 ])('%s is not sent again after a lost answer, because it could overwrite a later decision', async (method, call) => {
   nodes[0].on(method, () => new RaftctlError('E_STOPPED', 'stopping', { changed: 'unknown', retryable: true }));
-  expect((await errorOf(call(client))).code).toBe('E_OUTCOME_UNKNOWN');
+  expect((await errorOf(call(adapter))).code).toBe('E_OUTCOME_UNKNOWN');
   expect(nodes[0].requests(method)).toHaveLength(1);
 });

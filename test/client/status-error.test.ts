@@ -1,7 +1,7 @@
 import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { expect, onTestFinished, test } from 'vitest';
-import { createClient } from '../../src/client/index.js';
 import { fromStatus } from '../../src/client/routing/status-error.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { freePorts } from '../end-to-end/ports.js';
 
 const call = { address: '127.0.0.1:7401', path: '/raftctl.v1.KvService/Put', secured: true };
@@ -14,7 +14,7 @@ function failure(code: status, details: string): ServiceError {
 test('every client in a process learns that a stopped node refuses the connection', async () => {
   const address = `127.0.0.1:${await freePorts(1)}`;
   for (let count = 0; count < 3; count++) {
-    const client = createClient({ endpoints: [address] });
+    const client = new RaftctlAdapter({ endpoints: [address] });
     onTestFinished(() => client.close());
     await expect(client.identify(address)).rejects.toThrow('refused the connection');
   }

@@ -38,6 +38,20 @@ describe('raftctl/client', () => {
     await expect(remove()).rejects.toMatchObject({ code: 'E_TOO_LARGE', changed: 'no' });
   });
 
+  test.each([false, true])('a write returns what the key held only on request (lease: %s)', async (hasLease) => {
+    const { kv, leases } = await start();
+    const lease = hasLease ? (await leases.grant(600)).id : undefined;
+    const options = { lease, withPrevious: true };
+    expect(await kv.put('a', '1', options)).not.toHaveProperty('previous');
+    expect(await kv.put('a', '2', { lease })).not.toHaveProperty('previous');
+    expect(await kv.put('a', '3', options)).toMatchObject({ version: 4, previous: { value: '2', version: 3 } });
+    const previous = { value: '3', version: 4 };
+    expect(await kv.cas('a', { value: '2' }, '4', options)).toMatchObject({ swapped: false, version: 4, previous });
+    expect(await kv.cas('a', { value: '3' }, '4', options)).toMatchObject({ swapped: true, version: 5, previous });
+    expect(await kv.count({ prefix: '' })).toBe(1);
+    expect(await kv.delete('a', { withPrevious: true })).toMatchObject({ previous: { value: '4' } });
+  });
+
   test('a watch continues a list, and sees binary data and an expiry', async () => {
     const { kv, etcd } = await start();
     // A transaction that only reads must leave the session usable.
@@ -57,7 +71,7 @@ describe('raftctl/client', () => {
       { type: 'delete', key: 'a/brief', value: '', version: 5 },
     ]);
     expect(await kv.get('a/brief', { revision: 4 })).toEqual({ key: 'a/brief', value: 'x', version: 4 });
-    expect(await kv.deletePrefix('a/')).toEqual({ deleted: 2, revision: 6 });
+    expect(await kv.deletePrefix('a/')).toEqual({ deleted: 2, revision: 6, duplicate: false });
   });
 
   test('a watch gets all of a revision that arrives in fragments', async () => {
@@ -103,7 +117,11 @@ describe('raftctl/client', () => {
     const held = await leases.hold(6);
     const plain = await leases.grant(7);
     const { version } = await kv.cas('held', { absent: true }, '', { lease: held.id });
-    expect(await kv.cas('held', { absent: true }, '', { lease: plain.id })).toEqual({ swapped: false, version });
+    expect(await kv.cas('held', { absent: true }, '', { lease: plain.id })).toEqual({
+      swapped: false,
+      version,
+      duplicate: false,
+    });
     await kv.put('plain', '', { lease: plain.id });
     await first.stop();
     const events = kv.watch({ prefix: '' }, { fromRevision: version + 2 });

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import Status from '../../commands/status.js';
-import { type Client, createClient } from '../../src/client/index.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import { AuthServiceService, GetMemberIdsResponse } from '../../src/gen/raftctl/v1/auth.js';
 import { afterThisTest } from '../clean-up.js';
@@ -50,9 +50,9 @@ async function startNode(
 
 type Node = Awaited<ReturnType<typeof startNode>>;
 
-function connect(...nodes: { address: string }[]): Client {
+function connect(...nodes: { address: string }[]): RaftctlAdapter {
   const endpoints = nodes.map(({ address }) => address);
-  const client = createClient({
+  const client = new RaftctlAdapter({
     endpoints,
     token,
     tls: { ca: authority.cert },
@@ -64,7 +64,7 @@ function connect(...nodes: { address: string }[]): Client {
 }
 
 /** Calls each node, and returns for each whether it has the token. */
-async function receivers(client: Client, nodes: readonly Node[]): Promise<boolean[]> {
+async function receivers(client: RaftctlAdapter, nodes: readonly Node[]): Promise<boolean[]> {
   await Promise.allSettled(nodes.map(({ address }) => client.identify(address)));
   return nodes.map(({ hasToken }) => hasToken);
 }
@@ -193,7 +193,7 @@ test.each([
 
 test('if the endpoints have certificates of two clusters, neither gets the token', async () => {
   const nodes = [await startNode(1), await startNode(1, undefined, { clusterId: 'ee'.repeat(16) })];
-  await expect(connect(...nodes).kv.get('a')).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
+  await expect(connect(...nodes).client.kv.get('a')).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
   expect(nodes.map(({ hasToken }) => hasToken)).toEqual([false, false]);
 });
 
@@ -204,9 +204,9 @@ test('a real member tells, also if the token is the password of etcdctl', async 
   writeFileSync(clientTokens, tokenLine('admin', 'ci', token), { mode: 0o600 });
   const tls = authority.issueNode(join(daemons.folder, 'tls'), 1);
   const member = await daemons.start(1, { tls, clientTokens });
-  await connect(member).bootstrap({ name: 'test', voters: [{ id: 1, address: member.address }], learners: [] });
+  await connect(member).client.bootstrap({ name: 'test', voters: [{ id: 1, address: member.address }], learners: [] });
   const removed = await startNode(2);
-  await connect(removed, member).kv.put('a', '1');
+  await connect(removed, member).client.kv.put('a', '1');
 
   afterThisTest(() => void vi.unstubAllEnvs());
   vi.stubEnv('RAFTCTL_ENDPOINTS', '');

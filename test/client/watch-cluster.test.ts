@@ -1,15 +1,15 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { type Client, createClient } from '../../src/client/index.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { type FakeNode, startTrio } from './fake-node.js';
 
 let nodes: [FakeNode, FakeNode, FakeNode];
-let client: Client;
+let client: RaftctlAdapter;
 
 beforeEach(async () => {
   nodes = await startTrio();
-  client = createClient({ endpoints: [nodes[0].address], timeoutMs: 3000 });
+  client = new RaftctlAdapter({ endpoints: [nodes[0].address], timeoutMs: 3000 });
 });
 afterEach(() => {
   client.close();
@@ -60,7 +60,7 @@ test('the streams end when the caller aborts or stops iterating', async () => {
 test('a watch of many nodes makes Node print no warning', async () => {
   const warn = vi.spyOn(process, 'emitWarning');
   const dead = Array.from({ length: 12 }, (_, at) => `127.0.0.${at + 2}:1`);
-  const wide = createClient({ endpoints: [nodes[0].address, ...dead] });
+  const wide = new RaftctlAdapter({ endpoints: [nodes[0].address, ...dead] });
   onTestFinished(() => wide.close());
   nodes[0].onStream('watchStatus', () => busy(nodes[0]));
   let sights = 0;

@@ -6,7 +6,7 @@ import { ChannelCredentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
 import { DATA_FORMAT, features } from '../../src/base/peer-facts.js';
-import { createClient } from '../../src/client/index.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { type Daemon, startDaemon, type TlsFiles } from '../../src/daemon/index.js';
 import { nodeCertificate, readTlsFiles } from '../../src/daemon/tls-files.js';
 import {
@@ -79,16 +79,21 @@ describe('the certificate of a node', () => {
     const address = daemon.address.replace('127.0.0.1', 'localhost');
     const admin = authority.certify({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'ops' });
     const tls = { ca: Buffer.from(authority.cert), cert: Buffer.from(admin.cert), key: Buffer.from(admin.key) };
-    const client = createClient({ endpoints: [address], tls });
-    afterThisTest(() => client.close());
-    await client.bootstrap({ clusterId: testClusterId, name: 'test', voters: [{ id: 1, address }], learners: [] });
-    await client.kv.put('a', '1');
+    const adapter = new RaftctlAdapter({ endpoints: [address], tls });
+    afterThisTest(() => adapter.close());
+    await adapter.client.bootstrap({
+      clusterId: testClusterId,
+      name: 'test',
+      voters: [{ id: 1, address }],
+      learners: [],
+    });
+    await adapter.client.kv.put('a', '1');
     const problemWith = async (host: string) => {
       const { cert, key } = authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 1 }, 1, [host]);
       writeFileSync(files.cert, cert);
       writeFileSync(files.key, key);
       await daemon?.reloadCredentials();
-      return (await client.view()).leader?.credentialsProblem;
+      return (await adapter.view()).leader?.credentialsProblem;
     };
     expect(await problemWith('127.0.0.1')).toContain(`does not name ${address}`);
     expect(await problemWith('localhost')).toBeUndefined();
@@ -103,18 +108,18 @@ describe('the certificate of a node', () => {
     );
     const admin = authority.certify({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'ops' });
     const tls = { ca, cert: Buffer.from(admin.cert), key: Buffer.from(admin.key) };
-    const client = createClient({ endpoints: [daemon.address], tls });
+    const adapter = new RaftctlAdapter({ endpoints: [daemon.address], tls });
     const { cert, key } = authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 4 });
     const shown = ChannelCredentials.createSsl(ca, Buffer.from(key), Buffer.from(cert));
     const members = new MemberServiceClient(daemon.address, shown, ownConnection);
     try {
-      await client.bootstrap({
+      await adapter.client.bootstrap({
         clusterId: testClusterId,
         name: 'test',
         voters: [{ id: 1, address: daemon.address }],
         learners: [],
       });
-      await client.kv.put('a', '1');
+      await adapter.client.kv.put('a', '1');
       const announce = (certificateNames: string[]) =>
         unary(
           members,
@@ -126,7 +131,7 @@ describe('the certificate of a node', () => {
         );
       const verdict = async () => {
         const wanted = ChangeMembersRequest.fromPartial({ learners: { ids: [4] }, dryRun: true, requestId: 'r' });
-        for await (const { plan } of client.changeMembers(wanted)) {
+        for await (const { plan } of adapter.changeMembers(wanted)) {
           const check = plan?.checks.find(({ id }) => id === 'tls-identity');
           return check && `${CheckStatus[check.status]} ${check.message}`;
         }
@@ -141,7 +146,7 @@ describe('the certificate of a node', () => {
       await expect(announce(Array.from({ length: 300 }, () => 'DNS:a'))).rejects.toThrow(/abilities: must be at most/);
     } finally {
       members.close();
-      client.close();
+      adapter.close();
     }
   });
 });

@@ -1,7 +1,7 @@
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { createClient } from '../../src/client/index.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { assess } from '../../src/diagnosis/assess.js';
 import { applyRecovery, applyRestore, collectNode } from '../../src/offline/index.js';
@@ -27,7 +27,7 @@ async function start(...ids: number[]): Promise<void> {
 }
 
 function clientOf(id: number) {
-  const client = createClient({ endpoints: [node(id).address] });
+  const client = new RaftctlAdapter({ endpoints: [node(id).address] });
   afterThisTest(() => client.close());
   return client;
 }
@@ -66,7 +66,7 @@ beforeEach(async () => {
   [daemons, nodes] = [new RunningDaemons(), new Map()];
   await start(1, 2, 3, 4);
   const placed = (ids: number[]) => ids.map((id) => ({ id, address: node(id).address }));
-  await clientOf(1).bootstrap({ name: '', voters: placed([1, 4]), learners: placed([2, 3]) });
+  await clientOf(1).client.bootstrap({ name: '', voters: placed([1, 4]), learners: placed([2, 3]) });
   await write('old', 1, 4);
   const { index, term } = (await clientOf(1).triggerSnapshot(1, 0)).snapshot ?? {};
   await cp(join(dataDirOf(1), 'snapshots', `${index}-${term}.snap`), join(daemons.folder, 'backup.snap'));
@@ -120,7 +120,7 @@ describe.each([
     const isRefused = ({ id, error }: { id: number; error: string }) => id === 1 && error.includes('another data');
     const status = await daemons.until(node(2), ({ links }) => links.some(isRefused));
     expect(status.awaitedVoters).toContain(1);
-    expect(await clientOf(1).kv.get('paid')).toMatchObject({ pair: { value: '1' } });
+    expect(await clientOf(1).client.kv.get('paid')).toMatchObject({ value: '1' });
   });
 
   test.each([

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { resolveJoiner } from '../../src/cli/member/joiner.js';
-import { createClient } from '../../src/client/index.js';
 import * as library from '../../src/client/library/index.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
 import { ChangeMembersRequest, MemberServiceClient } from '../../src/gen/raftctl/v1/member.js';
@@ -19,14 +19,14 @@ beforeEach(() => {
 afterEach(() => daemons.close());
 
 function clientOf(...nodes: Daemon[]) {
-  const client = createClient({ endpoints: nodes.map(({ address }) => address) });
+  const client = new RaftctlAdapter({ endpoints: nodes.map(({ address }) => address) });
   afterThisTest(() => client.close());
   return client;
 }
 
 function bootstrap(first: Daemon, ...others: Daemon[]) {
   const voters = [first, ...others].map(({ address }, at) => ({ id: at + 1, address }));
-  return clientOf(first).bootstrap({ name: '', voters });
+  return clientOf(first).client.bootstrap({ name: '', voters });
 }
 
 describe('a fresh node that has found a cluster is not bootstrapped, and sends clients elsewhere', () => {
@@ -34,9 +34,9 @@ describe('a fresh node that has found a cluster is not bootstrapped, and sends c
     const fresh = await daemons.start(id, { dataDir: join(daemons.folder, 'fresh'), ...options });
     await daemons.until(fresh, ({ foundClusterAt }) => foundClusterAt.includes(seed.address));
     const hint = `raftctl doctor --endpoints ${seed.address}`;
-    await expect(clientOf(fresh).kv.get('a')).rejects.toMatchObject({ code: 'E_NOT_BOOTSTRAPPED', hint });
+    await expect(clientOf(fresh).client.kv.get('a')).rejects.toMatchObject({ code: 'E_NOT_BOOTSTRAPPED', hint });
     const plan = { name: '', voters: [{ id, address: fresh.address }] };
-    await expect(clientOf(fresh).bootstrap(plan)).rejects.toMatchObject({ code: 'E_REFUSED', hint });
+    await expect(clientOf(fresh).client.bootstrap(plan)).rejects.toMatchObject({ code: 'E_REFUSED', hint });
     const read = unary(daemons.clientOf(KVClient, fresh), KVService.range, everything);
     await expect(read).rejects.toThrow('there is no connection available');
   }
@@ -82,9 +82,12 @@ test('wiped members are not bootstrapped while a member that they remember is do
 
   const voters = [second, third].map(({ address }, at) => ({ id: at + 2, address }));
   const hint = `raftctl doctor --endpoints ${intact.address}`;
-  await expect(clientOf(wiped).bootstrap({ name: '', voters })).rejects.toMatchObject({ code: 'E_REFUSED', hint });
+  await expect(clientOf(wiped).client.bootstrap({ name: '', voters })).rejects.toMatchObject({
+    code: 'E_REFUSED',
+    hint,
+  });
   await expect(clientOf(wiped, second).view()).rejects.toMatchObject({ code: 'E_NOT_BOOTSTRAPPED', hint });
-  const alone = clientOf(wiped, second).bootstrap({ name: '', voters: voters.slice(0, 1) });
+  const alone = clientOf(wiped, second).client.bootstrap({ name: '', voters: voters.slice(0, 1) });
   await expect(alone).rejects.toThrow('may form a second cluster');
 });
 
@@ -202,24 +205,24 @@ test('a client tells a second bootstrap from the first, although both have one c
   const { clusterId } = await bootstrap(first, second, third);
   await Promise.all([first, second, third].map((daemon) => daemon.stop()));
   const twin = await daemons.start(1, { dataDir: join(daemons.folder, 'wiped'), listen: first.address });
-  await clientOf(twin).bootstrap({ name: '', clusterId, voters: [{ id: 1, address: twin.address }] });
+  await clientOf(twin).client.bootstrap({ name: '', clusterId, voters: [{ id: 1, address: twin.address }] });
   const intact = await daemons.start(2, { listen: second.address });
   await daemons.writeOnLeader([twin], 'a');
 
   const view = await clientOf(intact).view();
   expect(view).toMatchObject({ ledBy: undefined, strangers: [{ id: 1, clusterId }] });
   await daemons.start(3, { listen: third.address });
-  await clientOf(intact).kv.put('b', '1');
+  await clientOf(intact).client.kv.put('b', '1');
   const peers = [{ id: 1, name: '', address: twin.address, addedIndex: 0 }];
   await expect(clientOf(intact).checkJoiners(peers)).rejects.toThrow('another cluster with the same id');
-  await expect(clientOf(twin, intact).kv.put('b', '2')).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
+  await expect(clientOf(twin, intact).client.kv.put('b', '2')).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
 });
 
 test('the library refuses an address at which another node answers, and changes nothing', async () => {
   const [own, foreign] = await Promise.all([daemons.start(1), daemons.start(2)]);
   const { address } = foreign;
   await bootstrap(own);
-  await clientOf(foreign).bootstrap({ name: '', voters: [{ id: 2, address }] });
+  await clientOf(foreign).client.bootstrap({ name: '', voters: [{ id: 2, address }] });
   const client = library.createClient({ endpoints: [own.address] });
   afterThisTest(() => client.close());
 

@@ -8,7 +8,6 @@ import { createClient } from '../../src/client/index.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { CallMetrics } from '../../src/daemon/monitoring/call-metrics.js';
 import { KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
-import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { afterThisTest } from '../clean-up.js';
 import { dashboardQueries, rules } from '../monitoring/prometheus.js';
 import { RunningDaemons } from './running-daemons.js';
@@ -74,8 +73,8 @@ test('a caller that pipelines requests is cut off, because each page takes time 
 test('a node counts single and streamed writes, and a closed watch is not a failure', async () => {
   const node = await soleLeader({ proposalBytesMax: 1024 });
   await running.put(node, 'a');
-  const items = [1, 1, 2000].map((bytes) => ({ kind: CommandKind.RAW, payload: new Uint8Array(bytes) }));
-  for await (const _ of clientOf(node).proposeStream(items));
+  const items = [1, 1, 2000].map((bytes) => new Uint8Array(bytes));
+  for await (const _ of clientOf(node).proposeStream(items, { raw: true }));
   await expect
     .poll(() => scrape(node))
     .toMatchObject({

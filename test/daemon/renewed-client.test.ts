@@ -31,7 +31,7 @@ test.each([
   class Renewing extends ClusterCommand<typeof Renewing> {
     async execute() {
       const clients = hasSeveral ? await this.connectMany(2) : [await this.connect()];
-      const identify = () => Promise.all(clients.map((client) => client.identify(address)));
+      const identify = () => Promise.all(clients.map((client) => client.whoAmI()));
       await expect(identify()).rejects.toMatchObject({ exitCode: 3 });
       copyFileSync(renewed.key, key);
       copyFileSync(renewed.cert, cert);

@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { createClient } from '../../src/client/index.js';
 import { Channel } from '../../src/clusters/etcd/channel.js';
 import { fetchMetrics } from '../../src/clusters/etcd/metrics.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { isCertifiedBy } from '../../src/credentials/index.js';
 import { readTlsFiles } from '../../src/daemon/tls-files.js';
 import { HealthService } from '../../src/gen/grpc/health/v1/health.js';
@@ -48,9 +48,9 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 function connect(address: string, ca: string | undefined, name: string, chain = '') {
   const tls = { ...(ca && { ca: pem(ca) }), cert: pem(name) + chain, key: keyOf(name) };
-  const client = createClient({ endpoints: [address], tls, dialTimeoutMs: 20_000, timeoutMs: 20_000 });
-  afterThisTest(() => client.close());
-  return client;
+  const adapter = new RaftctlAdapter({ endpoints: [address], tls, dialTimeoutMs: 20_000, timeoutMs: 20_000 });
+  afterThisTest(() => adapter.close());
+  return adapter;
 }
 
 test('an intermediate authority without its root is enough for nodes and their clients, and its sibling is not trusted', async () => {
@@ -59,9 +59,9 @@ test('an intermediate authority without its root is enough for nodes and their c
   const nodes = await Promise.all([1, 2].map((id) => daemons.start(id, { tls: filesOf(`n${id}`, 'ours') })));
   const voters = nodes.map(({ address }, at) => ({ id: at + 1, address }));
   const { address } = nodes[0]!;
-  const client = connect(address, 'ours', 'ops');
-  await client.bootstrap({ name: 'test', voters, learners: [] });
-  await client.kv.put('a', '1');
+  const adapter = connect(address, 'ours', 'ops');
+  await adapter.client.bootstrap({ name: 'test', voters, learners: [] });
+  await adapter.client.kv.put('a', '1');
 
   const tls = { ca: pem('ours'), cert: pem('ops'), key: keyOf('ops') };
   const options = { endpoints: [], timeoutMs: 20_000, dialTimeoutMs: 20_000, discover: false, tls };

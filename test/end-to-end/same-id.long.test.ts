@@ -2,7 +2,7 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { MemberListData } from '../../src/cli/member/members.js';
-import { createClient } from '../../src/client/index.js';
+import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
 import { afterThisTest } from '../clean-up.js';
 import { InProcessCluster } from './in-process-cluster.js';
@@ -41,7 +41,7 @@ test('no command or hint gives a member the address of an empty node with its id
   expect(json.data).toMatchObject({ findings: [{ id: 'duplicate-id', what: expect.stringContaining(other) }] });
 
   // The leader refuses too, for callers that do not ask the new address.
-  const client = createClient({ endpoints: [cluster.address(1)] });
+  const client = new RaftctlAdapter({ endpoints: [cluster.address(1)] });
   afterThisTest(() => client.close());
   await expect.poll(async () => (await client.identify(other)).joinError).toContain('another data directory');
   const moving = client.updateMember(UpdateMemberRequest.create({ id: 1, address: other }));
@@ -93,7 +93,7 @@ test('a removed learner that still runs is not taken for the new member with its
   const { json } = await cluster.run(['doctor'], [5, ...voters]);
   expect(json.data).toMatchObject({ findings: [{ id: 'duplicate-id' }] });
   await cluster.succeed(['node', 'drain', '4'], [5, ...voters]);
-  const client = createClient({ endpoints: [cluster.address(1)] });
+  const client = new RaftctlAdapter({ endpoints: [cluster.address(1)] });
   afterThisTest(() => client.close());
   const statuses = await Promise.all([4, 5].map((place) => client.identify(cluster.address(place))));
   expect(statuses.map(({ drained }) => drained === true)).toEqual([true, false]);

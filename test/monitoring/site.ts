@@ -6,7 +6,6 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { createClient } from '../../src/client/index.js';
-import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { temporaryFolder } from '../end-to-end/binary.js';
 import { NodeProcess } from '../end-to-end/node-process.js';
 import { raftctl } from '../end-to-end/raftctl.js';
@@ -112,7 +111,7 @@ export class Site {
     const tls = { ca: pem('ca'), cert: pem('ops'), key: pem('ops-key') };
     const client = createClient({ endpoints: this.#endpoints, tls, timeoutMs: 3000 });
     const payload = new Uint8Array(100);
-    setInterval(() => Promise.allSettled([client.propose(CommandKind.RAW, payload), client.query(payload)]), 200);
+    setInterval(() => Promise.allSettled([client.propose(payload, { raw: true }), client.query(payload)]), 200);
   }
 
   #forward(from: Socket, to: Socket): void {

@@ -2,7 +2,6 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { median } from '../../bench/figures/median.js';
 import { keyOf, valueText } from '../../bench/generator/calls.js';
 import { MaintenanceService } from '../../src/gen/etcdserverpb/etcd.js';
-import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { network, type RegionCluster, type Scenario } from './cluster.js';
 
 const largeValue = valueText(680_000);
@@ -19,7 +18,9 @@ export const clientScenarios: Record<string, Scenario> = {
     async measure(cluster) {
       const client = cluster.system === 'etcd' ? undefined : cluster.client();
       const large = await medianMs(() => client?.kv.get('large') ?? cluster.call(5, 'read', 'large'));
-      const local = await medianMs(() => client?.kv.get('leader', 'local') ?? cluster.call(3, 'read-local', 'leader'));
+      const local = await medianMs(
+        () => client?.kv.get('leader', { consistency: 'local' }) ?? cluster.call(3, 'read-local', 'leader'),
+      );
       return { 'read of 680,000 bytes, ms': large, 'local read, ms': local };
     },
   },
@@ -61,9 +62,7 @@ async function download(cluster: RegionCluster): Promise<number> {
   if (cluster.system === 'etcd') {
     for await (const { blob } of cluster.channel(5).stream(MaintenanceService.snapshot, {})) bytes += blob.length;
   } else {
-    for await (const { part } of await cluster.client([5]).saveSnapshot(false, '')) {
-      if (part?.$case === 'chunk') bytes += part.value.length;
-    }
+    for await (const chunk of cluster.client([5]).saveSnapshot()) bytes += chunk.length;
   }
   return bytes;
 }
@@ -119,8 +118,8 @@ function writersOf(cluster: RegionCluster): Record<string, () => Promise<unknown
     'a write': () => plain.kv.put('key', '1'),
     'a write of a new client': () => cluster.client().kv.put('key', '1'),
     async 'a streamed write'() {
-      for await (const outcome of streaming.proposeStream([{ kind: CommandKind.RAW, payload: Buffer.of(1) }])) {
-        if ('failed' in outcome) throw outcome.failed;
+      for await (const outcome of streaming.proposeStream([Buffer.of(1)], { raw: true })) {
+        if (!outcome.ok) throw outcome.error;
       }
     },
   };

@@ -88,7 +88,13 @@ export const areas: readonly Area[] = [
     forbids: outside,
   },
   { path: 'src/client', imports: 'base credentials gen', packages: grpc },
-  { path: 'src/clusters', imports: 'base base/poll.ts client gen planning/members', packages: grpc },
+  { path: 'src/clusters/raftctl', imports: 'client gen' },
+  {
+    path: 'src/clusters',
+    imports: 'base base/poll.ts client gen planning/members',
+    types: 'clusters/raftctl',
+    packages: grpc,
+  },
   // `assess` reads the clock only if it is given no time.
   {
     path: 'src/diagnosis',
@@ -98,7 +104,8 @@ export const areas: readonly Area[] = [
   {
     path: 'src/cli',
     imports: 'base client clusters credentials diagnosis input planning/members planning/recovery',
-    types: 'daemon offline',
+    types: 'clusters/raftctl daemon offline',
+    onDemand: 'clusters/raftctl',
     packages: '@oclif/core chalk cli-table3 modern-tar yaml node:*',
   },
   { path: 'commands', imports: ofCommands, onDemand: 'offline', packages: '@oclif/core' },

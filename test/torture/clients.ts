@@ -1,12 +1,10 @@
 import { EventEmitter, once } from 'node:events';
-import {
-  type Client,
-  type ClientOptions,
-  createClient,
-  type KvExpectation,
-  RaftctlError,
-  type RegisterExpectation,
-} from '../../src/client/index.js';
+import { type ClientOptions, RaftctlError } from '../../src/client/index.js';
+import { proposeOnce, read } from '../../src/client/machine-calls.js';
+import { ClientContext } from '../../src/client/routing/context.js';
+import { toSettings } from '../../src/client/routing/options.js';
+import { KvServiceService as Kv, type KvExpectation } from '../../src/gen/raftctl/v1/kv.js';
+import { RegisterServiceService as Register, type RegisterExpectation } from '../../src/gen/raftctl/v1/register.js';
 import type { Answer } from '../linearizability/history.js';
 import type { Ask, KeyedCall, Outcome } from '../linearizability/workload.js';
 
@@ -16,7 +14,10 @@ export type MachineName = 'kv' | 'register';
 /** Call timeout, longer than most elections. */
 const callMs = 5000;
 
-/** Clients of the real library, each with its own session, and their statistics. */
+/**
+ * Clients, each with its own session, and their statistics. They call the functions under `Client`, because the history
+ * needs the log index of each read.
+ */
 export class Clients {
   /** Terms in which a write was acknowledged. */
   readonly terms = new Set<number>();
@@ -24,7 +25,7 @@ export class Clients {
   readonly errors = new Map<string, number>();
   /** One log line per failed call, on the same clock as the history. */
   readonly refusals: string[] = [];
-  readonly #clients: Client[] = [];
+  readonly #clients: ClientContext[] = [];
   readonly #events = new EventEmitter<{ term: [] }>();
 
   constructor(
@@ -34,7 +35,7 @@ export class Clients {
 
   /** Creates a client with linearizable reads. By default it calls the leader. */
   open(options: Partial<ClientOptions> = {}): Ask {
-    const client = createClient({ endpoints: this.endpoints, timeoutMs: callMs, ...options });
+    const client = new ClientContext(toSettings({ endpoints: this.endpoints, timeoutMs: callMs, ...options }));
     this.#clients.push(client);
     const make = this.machine === 'kv' ? askKv : askRegister;
     return async (process, call) => {
@@ -80,46 +81,49 @@ export class Clients {
 /** A result, with the term if the call was a write. */
 type TermedAnswer = Answer & { readonly term?: number };
 
-async function askKv({ kv }: Client, call: KeyedCall): Promise<TermedAnswer> {
+async function askKv(context: ClientContext, call: KeyedCall): Promise<TermedAnswer> {
   switch (call.f) {
     case 'read': {
-      const { pair, index } = await kv.get(call.key);
+      const { pair, index } = await read(context, Kv.get, { key: call.key });
       return { value: textOf(pair?.value), version: pair?.version ?? 0, index };
     }
     case 'write': {
-      const { prev, version, index, term } = await kv.put(call.key, JSON.stringify(call.value));
+      const { prev, version, index, term } = await proposeOnce(context, Kv.put, {
+        key: call.key,
+        value: JSON.stringify(call.value),
+      });
       return { prev: textOf(prev?.value), version, index, term };
     }
     case 'cas': {
-      const { prev, swapped, version, index, term } = await kv.compareAndSet(
-        call.key,
-        kvExpectation(call.from),
-        JSON.stringify(call.to),
-      );
+      const { prev, swapped, version, index, term } = await proposeOnce(context, Kv.compareAndSet, {
+        key: call.key,
+        expect: kvExpectation(call.from),
+        value: JSON.stringify(call.to),
+      });
       return { prev: textOf(prev?.value), swapped, version, index, term };
     }
     case 'delete': {
-      const { prev, index, term } = await kv.delete(call.key);
+      const { prev, index, term } = await proposeOnce(context, Kv.delete, { key: call.key });
       return { prev: textOf(prev?.value), version: 0, index, term };
     }
   }
 }
 
-async function askRegister({ register }: Client, call: KeyedCall): Promise<TermedAnswer> {
+async function askRegister(context: ClientContext, call: KeyedCall): Promise<TermedAnswer> {
   switch (call.f) {
     case 'read': {
-      const { value, index } = await register.read();
+      const { value, index } = await read(context, Register.read, {});
       return { value: bytesText(value), version: value?.version ?? 0, index };
     }
     case 'write': {
-      const { prev, version, index, term } = await register.write(bytesOf(call.value));
+      const { prev, version, index, term } = await proposeOnce(context, Register.write, { value: bytesOf(call.value) });
       return { prev: bytesText(prev), version, index, term };
     }
     case 'cas': {
-      const { prev, swapped, version, index, term } = await register.compareAndWrite(
-        registerExpectation(call.from),
-        bytesOf(call.to),
-      );
+      const { prev, swapped, version, index, term } = await proposeOnce(context, Register.compareAndWrite, {
+        expect: registerExpectation(call.from),
+        value: bytesOf(call.to),
+      });
       return { prev: bytesText(prev), swapped, version, index, term };
     }
     case 'delete':

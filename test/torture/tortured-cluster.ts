@@ -197,7 +197,7 @@ export class TorturedCluster {
   /** The leader's id, if a reachable node knows it. */
   async leader(): Promise<number | undefined> {
     return this.#client.leader().then(
-      ({ leader }) => leader.id,
+      ({ id }) => id,
       () => undefined,
     );
   }

@@ -19,7 +19,7 @@ export default class MemberChangeAbort extends ClusterCommand<typeof MemberChang
   static override mutating = true;
 
   async execute() {
-    const { data, error } = await abortChange(await this.connect(), this.args.id ?? '', this.flags, this.progress);
+    const { data, error } = await abortChange(await this.ownCluster(), this.args.id ?? '', this.flags, this.progress);
     this.fail(error);
     return changeStatusOutput(data, this.tableOptions.width);
   }

@@ -19,7 +19,7 @@ export default class MemberChangeLeave extends ClusterCommand<typeof MemberChang
   static override mutating = true;
 
   async execute() {
-    const client = await this.connect();
+    const client = await this.ownCluster();
     const { configIndex, confState } = await client.changes.leave(this.args.id ?? '');
     for (const warning of await silentVoterWarnings(client)) this.caution(warning);
     const data = toConfigData(configIndex, confState);

@@ -15,7 +15,7 @@ export default class MemberChangeList extends ClusterCommand<typeof MemberChange
   static override kind = 'ChangeList';
 
   async execute() {
-    const client = await this.connect();
+    const client = await this.ownCluster();
     const [records, hasLeader] = await Promise.all([client.changes.list(this.flags.limit), client.hasLeader()]);
     if (!hasLeader) {
       this.caution({ code: 'W_NO_LEADER', message: 'there is no leader, so recent changes may be missing' });

@@ -20,7 +20,7 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
   static override flags = promotionFlags;
 
   async execute() {
-    const client = await this.connect();
+    const client = await this.ownCluster();
     const repeat = await begunReversal(client, this.flags['request-id'], this.args.id);
     if (repeat !== undefined) {
       const { begun, undone } = repeat;

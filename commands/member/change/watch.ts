@@ -21,7 +21,7 @@ export default class MemberChangeWatch extends ClusterCommand<typeof MemberChang
   static override kind = 'ChangeStatus';
 
   async execute() {
-    const client = await this.connect();
+    const client = await this.ownCluster();
     const { data: before, end: ended } = await fetchChange(client, this.args.id ?? '');
     if (before.endedAt !== null) {
       this.answer(ended);

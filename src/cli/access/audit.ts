@@ -1,7 +1,7 @@
 import { Flags, type Interfaces } from '@oclif/core';
 import { unverifiedName } from '../../base/permissions.js';
 import { formatTime } from '../../base/units.js';
-import type { HistoryEvent } from '../../client/index.js';
+import type { ClusterEvent } from '../../client/index.js';
 import { nameFlag } from '../command/flags.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 
@@ -14,29 +14,29 @@ export const auditFilterFlags = {
 };
 
 /** Converts an audit record; undefined for other events. `node` is null for work on stopped nodes. */
-export function toAuditData({ seq, atMs, by, cause, node, reason, audit }: HistoryEvent) {
+export function toAuditData({ seq, at = new Date(0), by = '', cause, node, reason, audit }: ClusterEvent) {
   if (audit === undefined) return undefined;
   const { role, identity, from, target, result, requestId, times } = audit;
   return {
     seq,
-    ts: new Date(atMs).toISOString(),
+    ts: at.toISOString(),
     who: by,
-    role: role || null,
-    identity: identity || null,
+    role: role ?? null,
+    identity: identity ?? null,
     from,
     verb: cause,
     target,
     result,
-    reason: reason || null,
-    requestId: requestId || null,
-    times: times || 1,
-    node: node || null,
+    reason: reason ?? null,
+    requestId: requestId ?? null,
+    times,
+    node: node ?? null,
   };
 }
 
 /** Whether the flags select an event. A name also selects the callers that only claimed it. */
 export function matchesFilter(
-  { by, cause, audit }: HistoryEvent,
+  { by, cause, audit }: ClusterEvent,
   { who, verb }: Interfaces.InferredFlags<typeof auditFilterFlags>,
 ) {
   const isVerb = verb === undefined || (audit !== undefined && `${cause} `.startsWith(`${verb} `));

@@ -6,6 +6,7 @@ import { shellWord } from '../../base/shell-word.js';
 import type { Client, ClientOptions, ClusterSight, ClusterView, NodeStatus } from '../../client/index.js';
 import type { Adapter } from '../../clusters/adapter.js';
 import { notForEtcd, otherToolFor } from '../../clusters/etcd/other-tools.js';
+import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import type { Context } from '../files/contexts.js';
 import { beforeFatalSignal } from '../terminal/interrupted.js';
 import { escapeControl } from '../terminal/style.js';
@@ -43,7 +44,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   #cluster: ChosenCluster | undefined;
   /** The timeouts of etcdctl's variables, if they apply. */
   #timeouts: Readonly<Record<string, number | undefined>> = {};
-  #client: Client | undefined;
+  #own: RaftctlAdapter | undefined;
   #etcd: Adapter | undefined;
   readonly #cleanUps: (() => void)[] = [];
   /** Addresses of other clusters that already got a warning. */
@@ -79,14 +80,14 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   /** The cluster of this run, of any kind. */
   protected async adapter(options: Partial<ClientOptions> = {}): Promise<Adapter> {
-    return (await this.#openEtcd(options)) ?? this.connect(options);
+    return (await this.#openEtcd(options)) ?? this.ownCluster(options);
   }
 
   /** The adapter for etcd, if the cluster is known to be one. */
   async #openEtcd(options: Partial<ClientOptions> = {}): Promise<Adapter | undefined> {
     const { kind, credentials } = await this.chosenCluster();
     // Only TLS shows who receives a token. In plain text, etcd must be ruled out before the first call.
-    if (kind === undefined && !this.#client && this.#connectionFlags.insecure && credentials['token-file'])
+    if (kind === undefined && !this.#own && this.#connectionFlags.insecure && credentials['token-file'])
       await this.#detectEtcd();
     const cluster = await this.chosenCluster();
     if (this.#etcd !== undefined || cluster.kind !== 'etcd') return this.#etcd;
@@ -110,7 +111,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const { isEtcd } = await import('../../clusters/etcd/index.js');
     if (!(await isEtcd(await toEtcdOptions(this.#connectionFlags, cluster, () => {})))) return false;
     this.#cluster = { ...cluster, kind: 'etcd' };
-    this.#client = undefined;
+    this.#own = undefined;
     return true;
   }
 
@@ -146,7 +147,12 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   /** The client of this run, for what only raftctl's own nodes can do. @throws RaftctlError E_USAGE for etcd */
   protected async connect(options: Partial<ClientOptions> = {}): Promise<Client> {
-    if (this.#client !== undefined) return this.#client;
+    return (await this.ownCluster(options)).client;
+  }
+
+  /** The adapter around the client of `connect`. @throws RaftctlError E_USAGE for etcd */
+  protected async ownCluster(options: Partial<ClientOptions> = {}): Promise<RaftctlAdapter> {
+    if (this.#own !== undefined) return this.#own;
     const cluster = await this.chosenCluster();
     if (await this.#openEtcd()) throw notForEtcd(this.#name);
     if (this.verbose) this.#explain(cluster);
@@ -156,19 +162,19 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     };
     const chosen = await toClientOptions(this.#connectionFlags, cluster);
     const origin = { user: localUser(), command: this.#name };
-    const client = await this.#open({ ...chosen, origin, ...options, onRetry });
-    this.#client = client;
-    if (this.mutating) this.#cleanUps.push(beforeFatalSignal(() => reportUnanswered(client, this.suggest)));
-    return client;
+    const own = await this.#open({ ...chosen, origin, ...options, onRetry });
+    this.#own = own;
+    if (this.mutating) this.#cleanUps.push(beforeFatalSignal(() => reportUnanswered(own, this.suggest)));
+    return own;
   }
 
-  /** Opens a client that follows the renewal of its TLS files, and is closed with the command. */
-  async #open(options: ClientOptions): Promise<Client> {
+  /** Opens an adapter that follows the renewal of its TLS files, and is closed with the command. */
+  async #open(options: ClientOptions): Promise<RaftctlAdapter> {
     const { credentials } = await this.chosenCluster();
-    const client = await openClient(options);
-    if (options.tls) this.#cleanUps.push(watchTlsFiles(credentials, options.tls, (tls) => client.useTls(tls)));
-    this.#cleanUps.push(() => client.close());
-    return client;
+    const own = await openCluster(options);
+    if (options.tls) this.#cleanUps.push(watchTlsFiles(credentials, options.tls, (tls) => own.useTls(tls)));
+    this.#cleanUps.push(() => own.close());
+    return own;
   }
 
   /** Like `connect`, with `--request-id` as the session id, so that a second run counts as a retry. */
@@ -182,7 +188,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     if (await this.#openEtcd()) throw notForEtcd(this.#name);
     const cluster = await this.chosenCluster();
     const options = await toClientOptions(this.#connectionFlags, cluster);
-    return Promise.all(Array.from({ length: count }, () => this.#open(options)));
+    return Promise.all(Array.from({ length: count }, async () => (await this.#open(options)).client));
   }
 
   protected override knownNodes(): Promise<KnownNodes> {
@@ -199,9 +205,9 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const etcd = await this.#openEtcd();
     if (etcd !== undefined) return etcd.listMembers();
     const { node: _, ...options } = await toClientOptions(this.#connectionFlags, await this.chosenCluster());
-    const client = await this.#open(options);
+    const own = await this.#open(options);
     try {
-      const list = this.needsLeaderForNames ? client.listMembersOfLeader() : client.listMembers();
+      const list = this.needsLeaderForNames ? own.listMembersOfLeader() : own.listMembers();
       const { members, announced, removed } = await list;
       return { members, others: [...announced, ...removed.flatMap(({ member }) => member ?? [])] };
     } catch (thrown) {
@@ -260,7 +266,8 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   }
 
   /** Warns if the last local read came from a node without a leader, as in a region that is cut off. */
-  protected warnOfOldData({ nearest }: Client): void {
+  protected warnOfOldData(): void {
+    const nearest = this.#own?.nearest;
     if (nearest === undefined || nearest.hadLeader) return;
     const message = `node ${nearest.id} has no leader, so its data may be old`;
     this.caution({ code: 'W_NO_LEADER', message, nodes: [nearest.id] });
@@ -283,8 +290,8 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   /** Asks one node, by id or address, for its own status. */
   protected async ownView(node: number | string): Promise<NodeStatus> {
-    const client = await this.connect();
-    const status = await (typeof node === 'number' ? client.nodeStatus(node) : client.identify(node));
+    const own = await this.ownCluster();
+    const status = await (typeof node === 'number' ? own.nodeStatus(node) : own.identify(node));
     const { clusterId: wanted = status.clusterId, name } = this.context ?? {};
     if (status.clusterId !== '' && status.clusterId !== wanted) {
       throw new RaftctlError('E_WRONG_CLUSTER', `node ${status.id} does not belong to the cluster of context ${name}`, {
@@ -322,17 +329,17 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   }
 }
 
-function reportUnanswered({ unanswered }: Client, suggest: (hint: string) => string): void {
+function reportUnanswered({ unanswered }: RaftctlAdapter, suggest: (hint: string) => string): void {
   for (const hint of new Set(unanswered.map((change) => change.hint))) {
     process.stderr.write('interrupted: sent the change, and has no answer yet — it may or may not be applied\n');
     if (hint !== undefined) process.stderr.write(`hint: ${escapeControl(suggest(hint))}\n`);
   }
 }
 
-/** Creates a client. gRPC is loaded here, so that commands without a connection start faster. */
-export async function openClient(options: ClientOptions): Promise<Client> {
-  const { createClient } = await import('../../client/index.js');
-  return createClient(options);
+/** Opens raftctl's own nodes. gRPC is loaded here, so that commands without a connection start faster. */
+export async function openCluster(options: ClientOptions): Promise<RaftctlAdapter> {
+  const { RaftctlAdapter } = await import('../../clusters/raftctl/adapter.js');
+  return new RaftctlAdapter(options);
 }
 
 /** Whether a call to etcd would fail like this. The two kinds of cluster choose TLS and check keys differently. */

@@ -4,13 +4,14 @@ import { RaftctlError } from '../../base/errors.js';
 import { withShownIds } from '../../base/wide-ids.js';
 import { counted, formatBytes } from '../../base/words.js';
 import type { EventType, NodeView } from '../../client/index.js';
+import { toEvent } from '../../client/library/records.js';
 import type { Adapter } from '../../clusters/adapter.js';
 import type { Assessment } from '../../diagnosis/assess.js';
 import { diagnose } from '../../diagnosis/assess.js';
 import { toAuditData } from '../access/audit.js';
 import { documentText } from '../command/documents.js';
 import { writeWholeFile } from '../files/write-file.js';
-import { parseEventTypes, toHistory } from '../status/events.js';
+import { toHistory } from '../status/events.js';
 import { statusScreen } from '../status/screen.js';
 import { escapeControl, plainStyle } from '../terminal/style.js';
 import { fitSentence, usualWidth } from '../terminal/table.js';
@@ -45,14 +46,17 @@ export async function writeBundle(file: string, client: Adapter, cluster: Assess
   return { file, bytes: archive.length, files: Object.keys(files), missing };
 }
 
+// Importing the enum would load gRPC.
+const auditType: EventType.AUDIT = 9;
+
 function eventParts(client: Adapter, now: Date): Promise<Part>[] {
   const list = client.listEvents?.bind(client);
   if (list === undefined) return [];
-  const eventsOf = async (types: EventType[]) => (await list({ since: 0, types, limit: 0 })).events;
+  const eventsOf = async (types: EventType[]) => (await list({ since: 0, types, limit: 0 })).events.map(toEvent);
   return [
     fetchPart('the history', async () => ({ 'history.json': toHistory(await eventsOf([]), now.getTime()) })),
     fetchPart('the audit trail', async () => ({
-      'audit.json': (await eventsOf(parseEventTypes('audit'))).flatMap((event) => toAuditData(event) ?? []),
+      'audit.json': (await eventsOf([auditType])).flatMap((event) => toAuditData(event) ?? []),
     })),
   ];
 }

@@ -1,13 +1,13 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { counted } from '../../base/words.js';
 import type {
+  KvCondition,
   KvEvent,
-  KvExpectation,
   KvOperationResult,
-  KvPair,
   KvTxnResult,
-  PlainPair,
-  RegisterExpectation,
+  PreviousPair,
+  RegisterCondition,
+  WriteResult,
 } from '../../client/index.js';
 import type { Output } from '../command/base-command.js';
 import { stringifyWithRaw } from '../command/documents.js';
@@ -18,16 +18,8 @@ import { keyData, keyText, storedText, valueData, valueText } from './values.js'
 /** Marks a write that an earlier run with the same request id has applied. */
 export const APPLIED_BEFORE = ' (applied before)';
 
-interface WriteResponse {
-  readonly index: number;
-  readonly term: number;
-  /** After the write; 0 if the key does not exist. */
-  readonly version: number;
-  readonly duplicate: boolean;
-}
-
 /** `data` of `kv get`. `valueOmitted` marks a previous value that was too large for the response to a write. */
-export function toKvValueData(key: string, pair: (PlainPair & Partial<KvPair>) | undefined) {
+export function toKvValueData(key: string, pair: PreviousPair | undefined) {
   if (pair === undefined) return { key, value: null, found: false, version: 0, modifiedIndex: null };
   const { version, modifiedIndex = null } = pair;
   if (pair.valueOmitted) return { key, value: null, found: true, version, modifiedIndex, valueOmitted: true };
@@ -35,14 +27,9 @@ export function toKvValueData(key: string, pair: (PlainPair & Partial<KvPair>) |
 }
 
 /** Output of `kv put`, `kv delete` and `kv cas`: `greeting version 3 index 42`. */
-export function kvWriteOutput(
-  key: string,
-  response: WriteResponse & { readonly prev?: KvPair | undefined },
-  requestId: string,
-  applied: boolean,
-): Output {
+export function kvWriteOutput(key: string, response: WriteResult, requestId: string, applied: boolean): Output {
   const { index, term, version, duplicate } = response;
-  const prev = response.prev === undefined ? null : toKvValueData(key, response.prev);
+  const prev = response.previous === undefined ? null : toKvValueData(key, response.previous);
   const data = { key, index, term, requestId, version, applied, duplicate, prev };
   const result = version === 0 ? 'deleted' : `version ${version}`;
   const text = `${storedText(key)} ${result} index ${index}${duplicate ? APPLIED_BEFORE : ''}`;
@@ -97,14 +84,13 @@ interface ExpectFlags {
 }
 
 /** The condition of `kv cas`. @throws RaftctlError E_USAGE unless exactly one flag is given */
-export function toExpectation(flags: ExpectFlags): KvExpectation {
+export function toCondition(flags: ExpectFlags): KvCondition {
   const { 'expect-absent': absent, 'expect-version': version, 'expect-value': value } = flags;
   if ([absent, version !== undefined, value !== undefined].filter(Boolean).length !== 1) {
     throw usageError('give one of: --expect-absent, --expect-version N, --expect-value VALUE');
   }
-  if (version !== undefined) return { condition: { $case: 'version', value: version } };
-  if (value === undefined) return { condition: { $case: 'absent', value: true } };
-  return { condition: { $case: 'value', value } };
+  if (version !== undefined) return { version };
+  return value === undefined ? { absent: true } : { value };
 }
 
 /** The error of a failed compare-and-set. */
@@ -120,7 +106,7 @@ export function noSuchKey(key: string, revision?: number): RaftctlError {
 }
 
 /** Output of `register write` and `register cas`: `version 3 index 42`. */
-export function registerWriteOutput(response: WriteResponse, requestId: string, applied: boolean): Output {
+export function registerWriteOutput(response: WriteResult, requestId: string, applied: boolean): Output {
   const { index, term, version, duplicate } = response;
   const text = applied ? `version ${version} index ${index}${duplicate ? APPLIED_BEFORE : ''}` : '';
   return {
@@ -131,10 +117,9 @@ export function registerWriteOutput(response: WriteResponse, requestId: string, 
 }
 
 /** The condition of `register cas`. @throws RaftctlError E_USAGE unless exactly one is given */
-export async function toRegisterExpectation(version?: number, value?: string): Promise<RegisterExpectation> {
+export async function toRegisterCondition(version?: number, value?: string): Promise<RegisterCondition> {
   if ((version === undefined) === (value === undefined)) {
     throw usageError('give one of: --expect-version N, --expect-value DATA');
   }
-  if (version !== undefined) return { condition: { $case: 'version', value: version } };
-  return { condition: { $case: 'value', value: await readPayload(value ?? '') } };
+  return version === undefined ? { value: await readPayload(value ?? '') } : { version };
 }

@@ -3,7 +3,6 @@ import { stat } from 'node:fs/promises';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { strayFacts } from '../../base/pasted-text.js';
 import { formatBytes } from '../../base/words.js';
-import type { BatchItem, CommandKind } from '../../client/index.js';
 import { binaryFormatOf, wrongFormat } from '../../input/formats.js';
 import { inputChunks, inputName, readInputFile, STANDARD_INPUT } from '../../input/read-input.js';
 import { decodeText, isJson } from '../files/read-file.js';
@@ -65,7 +64,7 @@ export function encodeBytes(bytes: Uint8Array): { readonly data: string; readonl
 }
 
 /** One proposal, or many. */
-export type Proposals = BatchItem | BatchItem[] | AsyncIterable<BatchItem>;
+export type Proposals = Uint8Array | Uint8Array[] | AsyncIterable<Uint8Array>;
 
 /** Reads the input of `propose`. @throws RaftctlError E_USAGE unless exactly one source is given */
 export async function readProposals(
@@ -76,21 +75,16 @@ export async function readProposals(
     throw usageError('give one of: DATA, --batch FILE, --noop', 'raftctl propose --help');
   }
   if (batch !== undefined && count !== 1) throw usageError('--count does not repeat a --batch: give one of them');
-  if (batch !== undefined) return batchItems(batch);
+  if (batch !== undefined) return batchLines(batch);
   const payload = noop ? new Uint8Array() : await readPayload(data ?? '');
   if (payload.length === 0 && !noop) {
     throw usageError('there is nothing to propose: the data is empty', 'for an empty entry: raftctl propose --noop');
   }
-  const item: BatchItem = { kind: noop ? noOpKind : rawKind, payload };
-  return count === 1 ? item : Array.from({ length: count }, () => item);
+  return count === 1 ? payload : Array.from({ length: count }, () => payload);
 }
 
-// Importing the enum would load gRPC.
-const noOpKind: CommandKind.UNSPECIFIED = 0;
-const rawKind: CommandKind.RAW = 1;
-
-async function* batchItems(file: string): AsyncGenerator<BatchItem> {
-  for await (const { text } of readJsonLines(file)) yield { kind: rawKind, payload: Buffer.from(text) };
+async function* batchLines(file: string): AsyncGenerator<Uint8Array> {
+  for await (const { text } of readJsonLines(file)) yield Buffer.from(text);
 }
 
 /**

@@ -1,7 +1,8 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
 import { counted } from '../../base/words.js';
-import type { BatchItem, BatchOutcome, Client, ProposeResponse } from '../../client/index.js';
+import type { ProposeOptions, ProposeOutcome, ProposeResult } from '../../client/index.js';
+import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import type { Output } from '../command/base-command.js';
 import { isJson } from '../files/read-file.js';
 import { APPLIED_BEFORE } from './kv.js';
@@ -11,10 +12,15 @@ import { encodeBytes, type Proposals } from './payload.js';
  * Proposes one item, or many over one stream. The error is E_PARTIAL if only some were applied.
  * @throws RaftctlError if none was applied
  */
-export async function proposeAll(client: Client, items: Proposals): Promise<{ output: Output; error?: RaftctlError }> {
+export async function proposeAll(
+  cluster: RaftctlAdapter,
+  items: Proposals,
+  options: ProposeOptions,
+): Promise<{ output: Output; error?: RaftctlError }> {
+  const { client } = cluster;
   const tally = new Tally();
-  if ('payload' in items) tally.add({ position: 0, ok: await client.propose(items.kind, items.payload) });
-  else await proposeBatch(client, items, tally);
+  if (items instanceof Uint8Array) tally.add({ ok: true, position: 0, ...(await client.propose(items, options)) });
+  else await proposeBatch(cluster, items, options, tally);
   if (tally.last === undefined) {
     const error = tally.stop ?? tally.firstError ?? usageError('the batch is empty');
     throw error.changed === 'no' ? (tally.inDoubt ?? error) : error;
@@ -24,17 +30,22 @@ export async function proposeAll(client: Client, items: Proposals): Promise<{ ou
   return error === undefined ? { output } : { output, error };
 }
 
-async function proposeBatch(client: Client, items: Exclude<Proposals, BatchItem>, tally: Tally): Promise<void> {
-  let mark: ReturnType<Client['refusalMark']> | undefined;
+async function proposeBatch(
+  cluster: RaftctlAdapter,
+  items: Exclude<Proposals, Uint8Array>,
+  options: ProposeOptions,
+  tally: Tally,
+): Promise<void> {
+  let mark: ReturnType<RaftctlAdapter['refusalMark']> | undefined;
   let marking: Promise<void> | undefined;
   async function* withMark() {
     for await (const item of items) {
-      mark ??= client.refusalMark(item.payload);
+      mark ??= cluster.refusalMark(item);
       yield item;
     }
   }
   try {
-    for await (const outcome of client.proposeStream(withMark())) {
+    for await (const outcome of cluster.client.proposeStream(withMark(), options)) {
       tally.add(outcome);
       // The batch ends with an error in any case, and that one says more.
       if (tally.refusal !== undefined && tally.count > 0) marking ??= mark?.set().catch(() => {});
@@ -59,7 +70,7 @@ class Tally {
   /** Failed proposals whose result is no longer kept. */
   expired = 0;
   firstIndex = Infinity;
-  last: ProposeResponse | undefined;
+  last: ProposeResult | undefined;
   firstError: RaftctlError | undefined;
   inDoubt: RaftctlError | undefined;
   /** The first failure that is not an expiry. */
@@ -69,10 +80,10 @@ class Tally {
   #lastApplied = -1;
   #lastExpired = -1;
 
-  add(outcome: BatchOutcome): void {
+  add(outcome: ProposeOutcome): void {
     const { position } = outcome;
-    if ('failed' in outcome) {
-      const { failed } = outcome;
+    if (!outcome.ok) {
+      const failed = outcome.error;
       this.failed += 1;
       this.firstError ??= failed;
       if (failed.changed === 'unknown') this.inDoubt ??= failed;
@@ -80,11 +91,10 @@ class Tally {
       else [this.expired, this.#lastExpired] = [this.expired + 1, Math.max(this.#lastExpired, position)];
       return;
     }
-    const { ok } = outcome;
     this.count += 1;
-    if (ok.duplicate) this.duplicates += 1;
-    this.firstIndex = Math.min(this.firstIndex, ok.index);
-    if (this.last === undefined || ok.index > this.last.index) this.last = ok;
+    if (outcome.duplicate) this.duplicates += 1;
+    this.firstIndex = Math.min(this.firstIndex, outcome.index);
+    if (this.last === undefined || outcome.index > this.last.index) this.last = outcome;
     this.#lastApplied = Math.max(this.#lastApplied, position);
   }
 
@@ -124,7 +134,7 @@ function batchError({ count, failed, expired, refusal, stop }: Tally, requestId:
 }
 
 /** `firstIndex` is that of the earliest result that the cluster has kept. */
-function proposalOutput({ index, term, result: bytes }: ProposeResponse, tally: Tally, requestId: string): Output {
+function proposalOutput({ index, term, result: bytes }: ProposeResult, tally: Tally, requestId: string): Output {
   const { count, duplicates, firstIndex, failed, forgotten } = tally;
   const encoded = bytes.length === 0 ? undefined : encodeBytes(bytes);
   const result = { result: encoded?.data ?? null, resultEncoding: encoded?.dataEncoding ?? null };
@@ -139,7 +149,7 @@ function proposalOutput({ index, term, result: bytes }: ProposeResponse, tally: 
 
 /** The warning for a cluster with the state machine `kv`, on which a proposal has no effect. */
 export function noKeyChanged(items: Proposals) {
-  const command = ('payload' in items && kvCommandOf(items.payload)) || 'raftctl kv put KEY VALUE';
+  const command = (items instanceof Uint8Array && kvCommandOf(items)) || 'raftctl kv put KEY VALUE';
   const message = `no key changed: the state machine kv ignores these entries; to change a key: ${command}`;
   return { code: 'W_NO_KEY_CHANGED', message };
 }

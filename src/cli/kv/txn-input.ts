@@ -124,7 +124,8 @@ function parseOperation(line: string): KvOperation {
   if (flags.has('--prefix')) keys = { prefix: key };
   if (flags.has('--from-key')) keys = key.length === 0 ? { prefix: key } : { key, end: '\0' };
   if (verb !== 'get') return { op: 'delete', ...keys };
-  const [limit, revision] = ['--limit', '--rev'].map((name) => toNumber(flags.get(name) ?? '0'));
+  // As in etcdctl, 0 means no limit, and the current revision.
+  const [limit, revision] = ['--limit', '--rev'].map((name) => toNumber(flags.get(name) ?? '0') || undefined);
   return { op: 'get', ...keys, limit, revision };
 }
 

@@ -4,7 +4,7 @@ import * as Flags from '@oclif/core/flags';
 import { usageError } from '../../base/errors.js';
 import { KV_LIST_LIMIT_MAX } from '../../base/kv-limits.js';
 import { shellWord } from '../../base/shell-word.js';
-import type { Client, PlainPair } from '../../client/index.js';
+import type { Client, KvListOptions, KvPair } from '../../client/index.js';
 import { inputName } from '../../input/read-input.js';
 import { RawJson } from '../command/documents.js';
 import { parseDuration } from '../command/flag-values.js';
@@ -33,7 +33,7 @@ export const hexFlag = flagType('HEX', (text) => {
 });
 
 /** The flag of `kv list` that continues after a pair, in a form that can be typed. */
-export function afterFlagFor(pair: PlainPair): string {
+export function afterFlagFor(pair: KvPair): string {
   if (!pair.rawKey && escapeControl(pair.key) === pair.key && !/^-|\ufffd/.test(pair.key))
     return `--after ${shellWord(pair.key)}`;
   return `--after-hex ${Buffer.from(pair.rawKey ?? pair.key).toString('hex')}`;
@@ -51,7 +51,7 @@ export async function readValue(argument: string): Promise<string | Uint8Array> 
 }
 
 /** The key of a pair in a document. */
-export function keyData({ key, rawKey }: PlainPair) {
+export function keyData({ key, rawKey }: KvPair) {
   return rawKey ? { key: Buffer.from(rawKey).toString('base64'), keyEncoding: 'base64' } : { key, keyEncoding: 'utf8' };
 }
 
@@ -59,7 +59,7 @@ export function keyData({ key, rawKey }: PlainPair) {
 const jsonLevelsMax = 100;
 
 /** The value of a pair in a document. JSON is embedded, with every digit. */
-export function valueData({ value, rawValue }: PlainPair) {
+export function valueData({ value, rawValue }: KvPair) {
   if (rawValue) return { value: Buffer.from(rawValue).toString('base64'), valueEncoding: 'base64' };
   const isEmbedded = isJson(value) && !isDeeperThan(jsonLevelsMax, JSON.parse(value));
   return isEmbedded ? { value: new RawJson(value), valueEncoding: 'json' } : { value, valueEncoding: 'utf8' };
@@ -71,14 +71,12 @@ export function storedText(stored: string | Uint8Array): string {
 }
 
 /** The key of a pair, on one line that is safe to show. */
-export function keyText({ key, rawKey }: PlainPair): string {
+export function keyText({ key, rawKey }: KvPair): string {
   return storedText(rawKey ?? key);
 }
 
-type Kv = Client['kv'];
-
 /** The names of the keys of all pages, at one revision. With `-q`, a script would not notice that a list is cut. */
-export async function keyNames(kv: Kv, query: Parameters<Kv['list']>[0], limit = Infinity): Promise<string[]> {
+export async function keyNames(kv: Client['kv'], query: KvListOptions, limit = Infinity): Promise<string[]> {
   const names: string[] = [];
   for (let page = query; ;) {
     const { pairs, more, revision } = await kv.list({
@@ -93,7 +91,7 @@ export async function keyNames(kv: Kv, query: Parameters<Kv['list']>[0], limit =
 }
 
 /** The value of a pair, on one line that is safe to show. */
-export function valueText({ value, rawValue }: PlainPair): string {
+export function valueText({ value, rawValue }: KvPair): string {
   return storedText(rawValue ?? value);
 }
 
@@ -101,7 +99,7 @@ export function valueText({ value, rawValue }: PlainPair): string {
 const valueWidthMin = 20;
 
 /** The table of `kv list`. Values are cut to fit the width. */
-export function pairsTable(pairs: readonly PlainPair[], options: TableOptions): Promise<string> {
+export function pairsTable(pairs: readonly KvPair[], options: TableOptions): Promise<string> {
   const keyWidth = Math.max('KEY'.length, ...pairs.map((pair) => keyText(pair).length));
   const versionWidth = Math.max('VERSION'.length, ...pairs.map(({ version }) => String(version).length));
   const width = Math.max(valueWidthMin, (options.width ?? Infinity) - keyWidth - versionWidth - 4);

@@ -64,7 +64,7 @@ class KvLoad {
     const { clients, valueBytes, rate, readRatio } = this.settings;
     // The quotes are two of the bytes.
     const value = JSON.stringify('x'.repeat(valueBytes - 2));
-    const put: Call = (caller) => this.#kv(caller).put(this.prefix + caller, value, { omitPrev: true });
+    const put: Call = (caller) => this.#kv(caller).put(this.prefix + caller, value);
     await put(0).catch((thrown) => {
       this.#mayHaveKeys = thrown instanceof RaftctlError && thrown.changed === 'unknown';
       throw thrown;

@@ -48,13 +48,13 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
   /** A new node, from its address and `joinerFlags`. Fills in a missing id and name. */
   protected async joiner(node: Joiner, { id = node.id, name, zone }: Omit<Joiner, 'address'>): Promise<Member> {
     if (id !== (node.id ?? id)) throw usageError(`--id ${id} contradicts ${node.id}=${node.address}`);
-    return resolveJoiner(await this.connect(), { ...node, id, name, zone }, await this.#currentMembers());
+    return resolveJoiner(await this.ownCluster(), { ...node, id, name, zone }, await this.#currentMembers());
   }
 
   /** Changes the members to a target that is derived from the current ones. */
   protected async changeFrom(make: (members: ListMembersResponse) => ChangeTarget): Promise<Output> {
     const current = await this.#currentMembers();
-    const [newest] = await (await this.connect()).changes.list(1);
+    const [newest] = await (await this.ownCluster()).changes.list(1);
     return this.change(targetFrom(current, newest, make));
   }
 
@@ -65,7 +65,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
 
   /** Sends a request, and follows the change. */
   protected async send(request: ChangeMembersRequest): Promise<Output> {
-    const client = await this.connect();
+    const client = await this.ownCluster();
     if (this.verbose) this.progress(`request ${request.requestId}`);
     this.#startHint = await checkNewNodes(client, request);
     const asked = request.dryRun ? request : { ...request, refuseWarnings: !(await this.#isConfirmed(request)) };
@@ -79,7 +79,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
 
   /** Follows a change that was started earlier. */
   protected async resume({ id, request, from, to }: ChangeRecord): Promise<Output> {
-    const client = await this.connect();
+    const client = await this.ownCluster();
     const asked = { requestId: id, dryRun: false, explicitLeave: request?.explicitLeave ?? false };
     const { plan, last, ...end } = await this.#follow((...caller) => client.changes.watch(id, ...caller), asked);
     if (plan === undefined || last === undefined) return this.#fromRecord(id, end.detached);
@@ -134,14 +134,14 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
       return this.#fromRecord(id, false);
     } else if (newVoters.length > 0) {
       // A change succeeds even if a voter fails during it.
-      for (const warning of await silentVoterWarnings(await this.connect())) this.caution(warning);
+      for (const warning of await silentVoterWarnings(await this.ownCluster())) this.caution(warning);
     }
     return this.output(data);
   }
 
   /** Fetched once, so that a new id and the target are based on the same configuration. */
   async #currentMembers(): Promise<ListMembersResponse> {
-    this.#members ??= await (await this.connect()).listMembersOfLeader();
+    this.#members ??= await (await this.ownCluster()).listMembersOfLeader();
     return this.#members;
   }
 
@@ -155,7 +155,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
 
   /** Uses the cluster's record, if the events had no plan or the change did not succeed. */
   async #fromRecord(id: string, detached: boolean): Promise<Output> {
-    const { record } = await fetchChange(await this.connect(), id).catch(rethrowAfterChanges);
+    const { record } = await fetchChange(await this.ownCluster(), id).catch(rethrowAfterChanges);
     const end = endOf(record);
     // A change that waits for the operator is not an error.
     if (detached || end?.code !== 'E_PENDING') this.fail(end);
@@ -164,7 +164,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
 
   /** Only warns, so that a repeated command does not undo a later transfer. */
   async #warnOfOtherLeader(wanted: number): Promise<void> {
-    const { status } = await (await this.connect()).leader();
+    const { status } = await (await this.ownCluster()).leader();
     const { id, members, preferredZone, pinned } = status;
     const stays = !preferredZone || pinned || members.some((one) => one.id === id && one.zone === preferredZone);
     if (id === wanted && stays) return;
@@ -191,7 +191,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     this.requireReason(request.reason);
     if (this.#changeFlags.yes) return true;
     if (!canAsk()) return false;
-    const client = await this.connect();
+    const client = await this.ownCluster();
     const trial = { ...request, dryRun: true };
     for await (const event of client.changeMembers(trial)) {
       if (event.plan === undefined || event.unchanged) return false;

@@ -2,7 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { optional, RaftctlError, rethrowAfterChanges } from '../../base/errors.js';
 import { isLinkAlive } from '../../base/limits.js';
 import { formatDuration, nameIn } from '../../base/words.js';
-import type { ChangeRecord, Client } from '../../client/index.js';
+import type { ChangeRecord } from '../../client/index.js';
+import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { nodeName } from '../../planning/members/words.js';
 import { localUser } from '../command/connection.js';
 import { escapeControl } from '../terminal/style.js';
@@ -21,7 +22,7 @@ import { catchUpNumbers, quorumText, setsText } from './change-progress.js';
  * @returns the record, its status, and in `end` the error to exit with unless the change is done
  * @throws RaftctlError E_NOT_FOUND
  */
-export async function fetchChange(client: Client, id: string) {
+export async function fetchChange(client: RaftctlAdapter, id: string) {
   const answer = await askForChange(client, id);
   const record = answer.change;
   if (record === undefined) {
@@ -35,7 +36,7 @@ export async function fetchChange(client: Client, id: string) {
 }
 
 /** Any node can show a change. Only the leader can say that it does not exist, or that no later one is running. */
-async function askForChange({ changes }: Client, id: string) {
+async function askForChange({ changes }: RaftctlAdapter, id: string) {
   try {
     const answer = await changes.get(id);
     if (id !== '' || answer.fromLeader || answer.change?.endedMs === 0) return answer;
@@ -63,7 +64,7 @@ function abortObstacleFacts({ abortRequested, abortObstacle }: ChangeStatusData)
 }
 
 /** Keeps a stuck change waiting, because a failed promotion would end it. @throws RaftctlError E_REFUSED */
-export async function refuseStuckPromotion(client: Client, id: string): Promise<void> {
+export async function refuseStuckPromotion(client: RaftctlAdapter, id: string): Promise<void> {
   const { stuck, advice } = await client.changes.getFromLeader(id);
   if (!stuck) return;
   throw new RaftctlError('E_REFUSED', `change ${id} cannot promote its learners now, and keeps waiting`, {
@@ -73,7 +74,7 @@ export async function refuseStuckPromotion(client: Client, id: string): Promise<
 }
 
 /** A warning for each voter that does not answer the leader. Empty if no leader answers. */
-export async function silentVoterWarnings(client: Client) {
+export async function silentVoterWarnings(client: RaftctlAdapter) {
   const { links = [], members = [], confState } = (await optional(client.leader()))?.status ?? {};
   const effect = 'so the cluster tolerates fewer failures; see raftctl status';
   return links
@@ -150,7 +151,7 @@ function age(startedAt: string): string {
 const pollIntervalMs = 500;
 
 /** Polls a change until it ends, and skips retryable errors. Unlike the event stream, this works without a leader. */
-export async function* pollChange(client: Client, id: string) {
+export async function* pollChange(client: RaftctlAdapter, id: string) {
   for (;;) {
     try {
       const change = await fetchChange(client, id);
@@ -176,7 +177,7 @@ interface AbortFlags {
  * @returns the status, and an error unless the change was aborted
  * @throws RaftctlError E_NOT_FOUND, or E_CONFLICT if the change has ended
  */
-export async function abortChange(client: Client, id: string, flags: AbortFlags, log: (line: string) => void) {
+export async function abortChange(client: RaftctlAdapter, id: string, flags: AbortFlags, log: (line: string) => void) {
   const { data: before } = await fetchChange(client, id);
   const { change, notedBy } = await client.changes.abort({ id: before.id, reason: flags.reason, by: localUser() });
   // A joint configuration without a change is already rolled back, and leaves no record.
@@ -197,7 +198,7 @@ export async function abortChange(client: Client, id: string, flags: AbortFlags,
 const stuckMs = 3000;
 
 /** Polls until the change ends, is stuck, or the timeout expires. */
-async function waitUntilSettled(client: Client, id: string, flags: AbortFlags, log: (line: string) => void) {
+async function waitUntilSettled(client: RaftctlAdapter, id: string, flags: AbortFlags, log: (line: string) => void) {
   const deadlineMs = performance.now() + (flags.wait ? flags['wait-timeout'] : 0);
   let lastText = '';
   let leaderSeenMs = performance.now();

@@ -2,13 +2,13 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import { replaceCommand } from '../../base/peer-facts.js';
 import {
   type ChangeMembersRequest,
-  type Client,
   isJoining,
   isTokenWithheld,
   type ListMembersResponse,
   type Member,
 } from '../../client/index.js';
 import { freshId } from '../../client/joiners.js';
+import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { memberIds, settledSets, wantedSets } from '../../planning/members/index.js';
 import type { ChangeTarget } from './change-flags.js';
 
@@ -26,13 +26,17 @@ export interface Joiner {
  * Completes a new member. A missing id comes from the node itself, or else from the member or announced node at
  * its address. Otherwise the node gets an unused id.
  * A replacement at the same address inherits the zone and the priority.
- * @throws RaftctlError E_CONFLICT if the node is a member that has lost its data; as `Client.checkJoiners` if it only
+ * @throws RaftctlError E_CONFLICT if the node is a member that has lost its data; as `RaftctlAdapter.checkJoiners` if it only
  * has the id of a member
  */
-export async function resolveJoiner(client: Client, given: Joiner, current: ListMembersResponse): Promise<Member> {
+export async function resolveJoiner(
+  cluster: RaftctlAdapter,
+  given: Joiner,
+  current: ListMembersResponse,
+): Promise<Member> {
   const { address } = given;
   const old = current.members.find((member) => member.id === given.replaces && member.address === address);
-  const status = await client.statusIfUp(address, given.id).catch((thrown: unknown) => {
+  const status = await cluster.statusIfUp(address, given.id).catch((thrown: unknown) => {
     // At the address of a member, the client sends its token only to a node that it expects there.
     if (!old || given.id !== undefined || !isTokenWithheld(thrown)) throw thrown;
     throw thrown.with({ hint: `give the id of the new node: ${replaceCommand(old.id, `ID=${address}`)}` });
@@ -40,7 +44,7 @@ export async function resolveJoiner(client: Client, given: Joiner, current: List
   const resident = current.members.find((member) => member.id !== given.replaces && member.address === address);
   const id = given.id ?? status?.id ?? resident?.id ?? announcedId(address, current) ?? freshId(current);
   const known = current.members.find((member) => member.id === id);
-  if (status && known && known.address !== address) await client.checkJoiners([{ id, address }]);
+  if (status && known && known.address !== address) await cluster.checkJoiners([{ id, address }]);
   if (status?.id === id && status.clusterId === '' && known?.address === address && !isJoining(status, known)) {
     throw new RaftctlError('E_CONFLICT', `node ${id} at ${address} is a member, but its data is gone`, {
       facts: [
@@ -61,13 +65,13 @@ export async function resolveJoiner(client: Client, given: Joiner, current: List
  * Asks the new nodes of `--peer` for their names. The leader knows a name only if the node was started with `--join`.
  * A name that is taken is ignored, because `--peer` cannot set another one.
  */
-export async function withOwnNames(client: Client, target: ChangeTarget): Promise<ChangeTarget> {
+export async function withOwnNames(cluster: RaftctlAdapter, target: ChangeTarget): Promise<ChangeTarget> {
   if (!target.peers?.length) return target;
-  const { members, confState } = await client.listMembersOfLeader();
+  const { members, confState } = await cluster.listMembersOfLeader();
   const staying = memberIds(wantedSets(settledSets(confState), target));
   const taken = new Set(members.filter(({ id }) => staying.includes(id)).map(({ name }) => name));
   const ownName = async ({ id, address }: Member) =>
-    members.some((member) => member.id === id) ? undefined : (await client.statusIfUp(address, id))?.name;
+    members.some((member) => member.id === id) ? undefined : (await cluster.statusIfUp(address, id))?.name;
   const names = await Promise.all(target.peers.map(ownName));
   const peers = target.peers.map((peer, at) => {
     const name = names[at];
@@ -81,13 +85,16 @@ const seedsMax = 3;
 
 /**
  * Checks the new nodes of a request, and returns lines that say how to start those that do not answer.
- * @throws RaftctlError as `Client.checkJoiners`
+ * @throws RaftctlError as `RaftctlAdapter.checkJoiners`
  */
-export async function checkNewNodes(client: Client, request: ChangeMembersRequest): Promise<string[]> {
+export async function checkNewNodes(cluster: RaftctlAdapter, request: ChangeMembersRequest): Promise<string[]> {
   const { peers, voters, acceptRisks } = request;
-  const silent = await client.checkJoiners(peers, acceptRisks);
+  const silent = await cluster.checkJoiners(peers, acceptRisks);
   if (silent.length === 0) return [];
-  const [{ members, announced, removed }, { clusterId }] = await Promise.all([client.listMembers(), client.whoAmI()]);
+  const [{ members, announced, removed }, { clusterId }] = await Promise.all([
+    cluster.listMembers(),
+    cluster.client.whoAmI(),
+  ]);
   const known = [...members, ...removed.flatMap(({ member }) => member ?? [])];
   const others = members.filter((member) => !silent.some(({ address }) => address === member.address));
   const staying = others.filter(({ id }) => voters?.ids.includes(id));

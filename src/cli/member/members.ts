@@ -1,14 +1,8 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { isoTime } from '../../base/units.js';
 import { nameOrDefault } from '../../base/words.js';
-import type {
-  Client,
-  ClusterView,
-  ListMembersResponse,
-  Member,
-  Tombstone,
-  UpdateMemberRequest,
-} from '../../client/index.js';
+import type { ClusterView, ListMembersResponse, Member, Tombstone, UpdateMemberRequest } from '../../client/index.js';
+import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { type ClusterStatusData, toStatusData } from '../../diagnosis/cluster-data.js';
 import { type ConfigData, setOf, toConfigData } from '../../diagnosis/configuration.js';
 import { fatalZone, idsIn } from '../../planning/members/placement/distances.js';
@@ -143,7 +137,7 @@ function memberText(data: MemberData | MemberListData['removed'][number]): strin
  * @throws RaftctlError E_USAGE, E_NOT_FOUND, E_WRONG_NODE
  */
 export async function updateMember(
-  client: Client,
+  client: RaftctlAdapter,
   request: UpdateMemberRequest,
   accept: (warning: Warning) => Promise<void>,
 ): Promise<Output> {
@@ -172,7 +166,7 @@ export async function updateMember(
  * Warns if a new zone for node `id` makes one zone a single point of failure, or takes the last voter from the
  * preferred zone. This needs no confirmation, because a zone only records where the node already is.
  */
-export async function zoneWarnings(client: Client, id: number, zone: string): Promise<Warning[]> {
+export async function zoneWarnings(client: RaftctlAdapter, id: number, zone: string): Promise<Warning[]> {
   const { status: before } = await client.leader();
   const after = { members: before.members.map((member) => (member.id === id ? { ...member, zone } : member)) };
   const voters = before.confState?.voters ?? [];

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
-import type { ChangeMembersRequest, Client } from '../../client/index.js';
+import type { ChangeMembersRequest } from '../../client/index.js';
 import type { Adapter } from '../../clusters/adapter.js';
+import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { documents } from '../../input/formats.js';
 import { sameSets, settledSets, wantedSets } from '../../planning/members/index.js';
 import { readDocument } from '../files/read-file.js';
@@ -16,7 +17,7 @@ import { isStepPlanFile, type StepPlanFile } from './single-steps/plan-file.js';
 type PlanFile = ReturnType<typeof toPlanFile>;
 
 /** Asks the leader for a plan. @param request a dry run */
-export async function makePlan(client: Client, request: ChangeMembersRequest) {
+export async function makePlan(client: RaftctlAdapter, request: ChangeMembersRequest) {
   const startHint = await checkNewNodes(client, request);
   for await (const event of client.changeMembers(request)) {
     if (event.plan === undefined) continue;
@@ -189,7 +190,10 @@ export async function requireCluster(cluster: Adapter, file: PlanFile | StepPlan
  * The result of a plan that was already applied. Undefined if it is new or still running.
  * @throws RaftctlError E_ABORTED, E_CHANGE_FAILED; E_CONFLICT if its id is taken, or the members have changed again
  */
-export async function earlierResult(client: Client, request: ChangeMembersRequest): Promise<ChangeData | undefined> {
+export async function earlierResult(
+  client: RaftctlAdapter,
+  request: ChangeMembersRequest,
+): Promise<ChangeData | undefined> {
   try {
     const { record } = await fetchChange(client, request.requestId);
     if (record.endedMs === 0) return undefined;

@@ -1,8 +1,9 @@
 import { Flags, type Interfaces } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { nodeList } from '../../base/words.js';
-import type { ChangeRecord, Client, ListMembersResponse, Member } from '../../client/index.js';
+import type { ChangeRecord, ListMembersResponse, Member } from '../../client/index.js';
 import { phaseNames, resultNames } from '../../client/wire-names.js';
+import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import {
   addressConflict,
   differingOptions,
@@ -209,7 +210,7 @@ export function plannedVerb(flags: TargetFlagValues) {
 }
 
 /** The target of `member plan`, for flags that `plannedVerb` accepts. */
-export async function plannedTarget(client: Client, flags: TargetFlagValues) {
+export async function plannedTarget(client: RaftctlAdapter, flags: TargetFlagValues) {
   const { voters, learners, add, promote, demote, remove, replace } = flags;
   if (voters ?? learners) return withOwnNames(client, targetOf(flags));
   const current = await client.listMembersOfLeader();
@@ -230,7 +231,7 @@ export function asFlags({ voters, learners }: TargetSets, peers: readonly Member
  * The waiting change that `member promote` releases, if there is one.
  * @throws RaftctlError E_CONFLICT if it promotes a different set, or if it contradicts the flags
  */
-export async function waitingChange(client: Client, ids: readonly number[], flags: PlanFlagValues) {
+export async function waitingChange(client: RaftctlAdapter, ids: readonly number[], flags: PlanFlagValues) {
   // A command that asks to wait may be a repeat of the one that began the change.
   if ((flags['promote-when']?.when ?? 'ready') !== 'ready') return undefined;
   const [newest] = await client.changes.list(1);

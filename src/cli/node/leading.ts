@@ -1,12 +1,9 @@
-import type { Client, ClientOptions, TransferLeaderResponse } from '../../client/index.js';
+import type { Client, ClientOptions, LeaderChange } from '../../client/index.js';
 import type { Output } from '../command/base-command.js';
 
 /** Output of `leader transfer` and `leader step-down`. `to` is null if there is no new leader yet. */
-export function transferOutput(
-  response: Omit<TransferLeaderResponse, 'unchanged'> & { unchanged?: boolean },
-  name = String(response.to),
-): Output {
-  const { from, to, term, elapsedMs: ms, unchanged = false } = response;
+export function transferOutput(response: LeaderChange, name = String(response.to)): Output {
+  const { from, to, term, elapsedMs: ms, unchanged } = response;
   const result = unchanged ? 'unchanged' : to === 0 ? 'stepped-down' : 'transferred';
   const data = { from, to: to || null, term, ms, result };
   if (to === 0) return { data, text: `node ${from} stepped down in term ${term}` };
@@ -23,7 +20,7 @@ export function sessionOf(command: string, requestId: string | undefined): Parti
 
 /** Pauses or resumes elections on a node. */
 export async function setElections(client: Client, id: number, paused: boolean): Promise<Output> {
-  const { unchanged, leader } = await client.setElections(id, paused);
+  const { unchanged, leader } = await client.setElections(id, paused ? 'paused' : 'enabled');
   const text = `elections are ${unchanged ? 'already ' : ''}${paused ? 'paused' : 'enabled'} on node ${id}`;
-  return { data: { id, paused, unchanged, leader: leader || null }, text, names: [`node/${id}`] };
+  return { data: { id, paused, unchanged, leader: leader ?? null }, text, names: [`node/${id}`] };
 }

@@ -1,6 +1,6 @@
 import type { Interfaces } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
-import type { Client } from '../../client/index.js';
+import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { newClusterId } from '../../credentials/index.js';
 import {
   type NewCluster,
@@ -8,7 +8,7 @@ import {
   type RestorePlan,
   replacesCluster,
 } from '../../planning/recovery/index.js';
-import { openClient } from '../command/cluster-command.js';
+import { openCluster } from '../command/cluster-command.js';
 import { type ChosenCluster, chooseCluster, isClusterNamed, toClientOptions } from '../command/connection.js';
 import type { Warning } from '../command/documents.js';
 import { wholeClusterFlags } from '../command/flags.js';
@@ -85,12 +85,12 @@ async function probeAll(cluster: ChosenCluster, flags: ProbeFlags): Promise<Prob
   const { endpoints } = cluster;
   const connection = { ...flags, endpoints, timeout: flags['dial-timeout'], 'no-discover': true };
   const { token: _, clusterId: __, ...options } = await toClientOptions(connection, cluster);
-  const client = await openClient(options);
+  const client = await openCluster(options);
   const answers = await Promise.all(endpoints.map((address) => probe(client, address))).finally(() => client.close());
   return merge(answers);
 }
 
-async function probe(client: Client, address: string): Promise<Probed> {
+async function probe(client: RaftctlAdapter, address: string): Promise<Probed> {
   try {
     const { id, clusterId, incarnation, leader } = await client.identify(address);
     const one = { address, node: id, clusterId: clusterId || null, incarnation, leader: leader || null, reason: null };

@@ -1,6 +1,7 @@
 import { isoTime, orUnknown } from '../../base/units.js';
 import { formatBytes } from '../../base/words.js';
 import type { Member } from '../../client/index.js';
+import { toEvent } from '../../client/library/records.js';
 import { configText, toConfigData } from '../../diagnosis/configuration.js';
 import type { InspectedSnapshot, ReadableRecord } from '../../offline/snapshot-files.js';
 import type { Output } from '../command/base-command.js';
@@ -84,7 +85,7 @@ function fieldsOf(content: ReadableRecord['content']): object {
     }
     case 'event': {
       // `type` already holds the type of the record.
-      const { type: event, ...fields } = toEventData(content.event);
+      const { type: event, ...fields } = toEventData(toEvent(content.event));
       return { event, ...fields };
     }
     default:

@@ -17,7 +17,7 @@ export abstract class SnapshotsCommand<C extends typeof Command> extends Cluster
 
   /** Asks the given nodes in parallel, or all nodes if none is given. One failure does not hide the other results. */
   protected async onEachNode(given: readonly number[], ask: (id: number) => Promise<SnapshotInfo[]>): Promise<Output> {
-    const client = await this.connect();
+    const client = await this.ownCluster();
     const nodes = given.length > 0 ? [] : (await client.view()).nodes;
     const ids = [...new Set(given), ...nodes.map(({ id }) => id)];
     const askIfRunning = (id: number) => {

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
-import { formatTime, isoTime, orUnknown } from '../../base/units.js';
-import type { EventType, HistoryEvent } from '../../client/index.js';
+import { formatTime, orUnknown } from '../../base/units.js';
+import type { ClusterEvent } from '../../client/index.js';
 import { eventTypeNames } from '../../client/wire-names.js';
 import { toConfigData } from '../../diagnosis/configuration.js';
 import { closest } from '../command/errors.js';
@@ -21,24 +21,24 @@ export function watchNotices(print: (line: string) => void) {
 }
 
 /** Converts an event for JSON output. */
-export function toEventData(event: HistoryEvent) {
+export function toEventData(event: ClusterEvent) {
   return {
     /** The same on all nodes, so a watcher can resume on any of them. */
     seq: event.seq,
     /** Its approximate position in the log. */
     index: event.seq,
     /** By the cluster's time. */
-    ts: isoTime(event.atMs),
-    type: eventTypeNames[event.type],
+    ts: event.at?.toISOString() ?? null,
+    type: event.type,
     term: event.term,
-    node: event.node || null,
+    node: event.node ?? null,
     /** A stable word for programs. */
     cause: event.cause,
     detail: event.text,
-    changeId: event.changeId || null,
-    config: event.confState === undefined ? null : toConfigData(event.seq, event.confState),
-    who: event.by || null,
-    reason: event.reason || null,
+    changeId: event.changeId ?? null,
+    config: event.configuration === undefined ? null : toConfigData(event.seq, event.configuration),
+    who: event.by ?? null,
+    reason: event.reason ?? null,
     /** The votes that a leader had when it won. More may have arrived later. */
     votes: event.votes.length === 0 ? null : event.votes,
     /** For the type `audit`. Then `cause` is the command. */
@@ -49,21 +49,22 @@ export function toEventData(event: HistoryEvent) {
             from: event.audit.from,
             target: event.audit.target,
             result: event.audit.result,
-            times: event.audit.times || 1,
+            times: event.audit.times,
           },
   };
 }
 
 /** Converts a list of events. An event that starts a leadership gets its duration as `heldMs`. */
-export function toHistory(events: readonly HistoryEvent[], nowMs: number) {
+export function toHistory(events: readonly ClusterEvent[], nowMs: number) {
   const starts = events
-    .filter(({ type, node }) => eventTypeNames[type] === 'leader' && node !== 0)
+    .filter(({ type, node }) => type === 'leader' && node !== undefined)
     .filter(({ term }, at, all) => term !== all[at - 1]?.term);
   return events.map((event) => {
     const at = starts.indexOf(event);
-    const endMs = starts[at + 1]?.atMs ?? nowMs;
-    const isKnown = at >= 0 && event.atMs !== 0 && endMs !== 0;
-    return { ...toEventData(event), heldMs: isKnown ? Math.max(0, endMs - event.atMs) : null };
+    const [startMs, next] = [event.at?.getTime(), starts[at + 1]];
+    const endMs = next === undefined ? nowMs : next.at?.getTime();
+    const isKnown = at >= 0 && startMs !== undefined && endMs !== undefined;
+    return { ...toEventData(event), heldMs: isKnown ? Math.max(0, endMs - startMs) : null };
   });
 }
 
@@ -81,31 +82,28 @@ export function detailOf({ type, node, detail }: EventData): string {
   return type === 'member' ? `node ${node} ${detail}` : detail;
 }
 
-const typeNames = Object.values(eventTypeNames).slice(1);
+/** Every type of event, including `audit`. */
+export const allEventTypes = Object.values(eventTypeNames).filter((name) => name !== 'unknown');
 
 /** Parses a comma-separated list of types. @throws RaftctlError E_USAGE for an unknown type */
-export function parseEventTypes(text: string): EventType[] {
-  const names = Object.values<string>(eventTypeNames);
+function parseEventTypes(text: string): typeof allEventTypes {
   return text.split(',').map((word) => {
-    const type = names.indexOf(word);
-    if (type > 0) return type as EventType;
-    const near = closest(word, typeNames);
+    const type = allEventTypes.find((name) => name === word);
+    if (type !== undefined) return type;
+    const near = closest(word, allEventTypes);
     throw new RaftctlError('E_USAGE', `there are no events of type "${word}"`, {
-      facts: [`there are: ${typeNames.join(', ')}`],
+      facts: [`there are: ${allEventTypes.join(', ')}`],
       ...(near && { hint: `did you mean ${near}?` }),
     });
   });
 }
-
-/** Every type of event, including `audit`. */
-export const allEventTypes = parseEventTypes(typeNames.join(','));
 
 /** `--type`. */
 export const eventTypeFlag = flagType(
   'TYPE,…',
   parseEventTypes,
 )({
-  description: `only these types: ${typeNames.join(', ')}`,
+  description: `only these types: ${allEventTypes.join(', ')}`,
 });
 
 /** For commands that stream `what`. @throws RaftctlError E_USAGE for a format that holds only one document */

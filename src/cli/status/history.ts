@@ -1,7 +1,7 @@
 import type { Command, Interfaces } from '@oclif/core';
 import { formatIds, formatTime, orUnknown } from '../../base/units.js';
 import { counted, formatDuration } from '../../base/words.js';
-import type { EventType } from '../../client/index.js';
+import type { EventOptions } from '../../client/index.js';
 import { auditFilterFlags, matchesFilter } from '../access/audit.js';
 import { ClusterCommand } from '../command/cluster-command.js';
 import { numberFlag } from '../command/flags.js';
@@ -23,16 +23,16 @@ type Selection = Interfaces.InferredFlags<typeof historyFlags>;
 /** Base class of the commands that list past events. */
 export abstract class HistoryCommand<C extends typeof Command> extends ClusterCommand<C> {
   /** Fetches all events of these types, and selects among them. */
-  protected async select(types: EventType[], flags: Selection) {
+  protected async select(types: EventOptions['types'], flags: Selection) {
     const isWithin = withinPeriod(flags.since, flags.until);
-    const listed = await (await this.connect()).listEvents({ since: 0, types, limit: 0 });
-    const { events, oldest, forgotten = 0, completeSinceMs = 0 } = listed;
+    const listed = await (await this.connect()).history({ types });
+    const { events, oldest, forgotten = 0, completeSince } = listed;
     const found = events.filter(isWithin).filter((event) => matchesFilter(event, flags));
     const older = found.length - flags.limit;
     const message = `${counted(older, 'older event')} left out: --limit ${found.length} shows all`;
     if (older > 0) this.note({ code: 'W_MORE', message });
     const { seq: afterSeq = Infinity, firstMs = Infinity } = flags.since ?? {};
-    const hasGaps = afterSeq < forgotten || firstMs < completeSinceMs;
+    const hasGaps = afterSeq < forgotten || firstMs < (completeSince?.getTime() ?? 0);
     const gaps = `this period may have gaps: the cluster has deleted some events up to number ${forgotten}`;
     if (hasGaps) this.note({ code: 'W_FORGOTTEN', message: gaps });
     if (this.format === 'table' || this.wide) {

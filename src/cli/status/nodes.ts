@@ -2,8 +2,9 @@ import { RaftctlError } from '../../base/errors.js';
 import { describeLoss, lossHint } from '../../base/peer-facts.js';
 import { formatOffset, formatShare, orUnknown } from '../../base/units.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
-import type { Client, ClusterView, GetLogInfoResponse, NodeStatus, SnapshotInfo } from '../../client/index.js';
+import type { ClusterView, GetLogInfoResponse, NodeStatus, SnapshotInfo } from '../../client/index.js';
 import { roleName } from '../../client/wire-names.js';
+import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { type NodeData, serviceText, toLoadData, toLogData, toStatusData } from '../../diagnosis/cluster-data.js';
 import { configText, toConfigData } from '../../diagnosis/configuration.js';
 import { flapsText } from '../../diagnosis/network-rules.js';
@@ -13,7 +14,7 @@ import { factsText } from '../terminal/style.js';
 import { type Columns, renderColumns, renderTable, type TableOptions } from '../terminal/table.js';
 
 /** The output of `node show`: one node's own view. */
-export async function nodeOutput(status: NodeStatus, client: Client, options: TableOptions): Promise<Output> {
+export async function nodeOutput(status: NodeStatus, client: RaftctlAdapter, options: TableOptions): Promise<Output> {
   // A node that cannot describe its log is still worth showing.
   const log = await client.logInfo(status.id).catch(() => undefined);
   const data = toNodeDetailData(status, log);

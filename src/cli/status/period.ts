@@ -1,5 +1,5 @@
 import { usageError } from '../../base/errors.js';
-import type { HistoryEvent } from '../../client/index.js';
+import type { ClusterEvent } from '../../client/index.js';
 import { durationMsOf, parseWholeNumber } from '../command/flag-values.js';
 import { flagType } from '../command/flags.js';
 
@@ -53,13 +53,13 @@ export const untilFlag = momentFlag({ description: 'up to and including this tim
  * Returns a filter for events, which must come oldest first. An event without a time has that of the one before it.
  * @throws RaftctlError E_USAGE if the period ends before it starts
  */
-export function withinPeriod(since?: Moment, until?: Moment): (event: Pick<HistoryEvent, 'seq' | 'atMs'>) => boolean {
+export function withinPeriod(since?: Moment, until?: Moment): (event: Pick<ClusterEvent, 'seq' | 'at'>) => boolean {
   const { seq: afterSeq = 0, firstMs = -Infinity } = since ?? {};
   const { seq: lastSeq = Infinity, lastMs = Infinity } = until ?? {};
   if (firstMs > lastMs || afterSeq > lastSeq) throw usageError('--until is before --since', 'swap the two values');
   let timeMs = 0;
-  return ({ seq, atMs }) => {
-    timeMs = atMs || timeMs;
+  return ({ seq, at }) => {
+    timeMs = at?.getTime() ?? timeMs;
     return seq > afterSeq && seq <= lastSeq && timeMs >= firstMs && timeMs <= lastMs;
   };
 }

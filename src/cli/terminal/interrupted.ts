@@ -57,6 +57,15 @@ export class LineWriter {
     this.gone = closed.signal;
   }
 
+  /** Yields the items of a watch, and ends without an error when stdout is closed. */
+  async *whileOpen<Item>(watch: (signal: AbortSignal) => AsyncIterable<Item>): AsyncGenerator<Item> {
+    try {
+      yield* watch(this.gone);
+    } catch (thrown) {
+      if (!this.gone.aborted) throw thrown;
+    }
+  }
+
   /** Resolves once another line may be written. */
   async write(line: string): Promise<void> {
     if (this.gone.aborted || process.stdout.write(`${line}\n`)) return;

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { RaftctlError } from '../../base/errors.js';
+import { toEvent } from '../../client/library/records.js';
 import type { Adapter } from '../../clusters/adapter.js';
 import { pause } from '../load/index.js';
 import { toEventData } from '../status/events.js';
@@ -35,7 +36,7 @@ export async function runTop(client: Adapter, watch: Adapter['watch'], style: St
     for await (const view of watch(stop.signal)) state = seeCluster(state, view, new Date());
   };
   const followEvents = async () => {
-    for await (const event of eventsOf(client, stop.signal)) state = seeEvent(state, toEventData(event));
+    for await (const event of eventsOf(client, stop.signal)) state = seeEvent(state, toEventData(toEvent(event)));
   };
 
   const screen = new FullScreen(process.stdout, process.stdin, onKey, draw);

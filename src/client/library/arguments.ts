@@ -126,7 +126,7 @@ export function keys(fields: Fields = {}): Check {
 }
 
 const operationChecks = {
-  get: keys({ op: text, limit: count, revision: integer(1) }),
+  get: keys({ op: text, limit: integer(1), revision: integer(1) }),
   put: object({ op: text, key: textOrBytes, value: textOrBytes, lease: leaseId }, ['key', 'value']),
   delete: keys({ op: text }),
 };

@@ -1,8 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import { RaftctlError } from '../../base/errors.js';
 import { type ChangeMembersRequest, type ChangeMembersResponse, PromoteWhen } from '../../gen/raftctl/v1/member.js';
-import { isMissingAddress } from '../changes-client.js';
-import type { Client as WireClient } from '../client.js';
+import { checkJoiners } from '../joiners.js';
+import {
+  abortChange,
+  changeMembers,
+  getChange,
+  isMissingAddress,
+  leaveJoint,
+  listChanges,
+  promoteChange,
+  watchChange,
+} from '../member-changes.js';
+import type { ClientContext } from '../routing/context.js';
 import * as check from './arguments.js';
 import type { CallOptions } from './data-types.js';
 import type {
@@ -31,38 +41,38 @@ export class Changes {
 
   /** The recorded changes, newest first. Needs no leader. */
   async list(options: CallOptions = {}): Promise<ChangeRecord[]> {
-    return (await this.#runner.read(options, {}, (wire) => wire.changes.list())).map(toRecord);
+    return (await this.#runner.read(options, {}, (context) => listChanges(context))).map(toRecord);
   }
 
   /** One change, by default the newest. Needs no leader. @throws RaftctlError E_NOT_FOUND */
   async get(id = '', options: CallOptions = {}): Promise<ChangeRecord> {
     check.text(id, 'id');
-    return toRecord((await this.#runner.read(options, {}, (wire) => wire.changes.get(id))).change);
+    return toRecord((await this.#runner.read(options, {}, (context) => getChange(context, id))).change);
   }
 
   /** Waits until a change is done. @throws RaftctlError E_NOT_FOUND, E_CHANGE_FAILED, E_ABORTED, E_PENDING */
   async wait(id = '', options: ChangeOptions = {}): Promise<ChangeProgress> {
     check.text(id, 'id');
-    return follow(this.#runner, options, [], (wire, signal) => wire.changes.watch(id, signal));
+    return follow(this.#runner, options, [], (context, signal) => watchChange(context, id, signal));
   }
 
   /** Rolls a change back. @throws RaftctlError E_NOT_FOUND; E_CONFLICT if it has already ended */
   async abort(id = '', options: CallOptions = {}): Promise<AbortResult> {
     check.text(id, 'id');
-    const { notedBy } = await this.#runner.call(options, {}, (wire) => wire.changes.abort({ id }));
+    const { notedBy } = await this.#runner.call(options, {}, (context) => abortChange(context, { id }));
     return { notedBy };
   }
 
   /** Continues a change with `promoteWhen: 'manual'`. @throws RaftctlError E_CONFLICT if it is not waiting */
   async promote(id = '', options: CallOptions = {}): Promise<ChangeRecord> {
     check.text(id, 'id');
-    return toRecord(await this.#runner.call(options, {}, (wire) => wire.changes.promote({ id })));
+    return toRecord(await this.#runner.call(options, {}, (context) => promoteChange(context, { id })));
   }
 
   /** Leaves the joint configuration of a change with `explicitLeave`. @throws RaftctlError E_NOT_JOINT */
   async leave(id = '', options: CallOptions = {}): Promise<AppliedConfiguration> {
     check.text(id, 'id');
-    const { configIndex, confState } = await this.#runner.call(options, {}, (wire) => wire.changes.leave(id));
+    const { configIndex, confState } = await this.#runner.call(options, {}, (context) => leaveJoint(context, id));
     return { configIndex, ...toConfiguration(confState) };
   }
 }
@@ -73,18 +83,18 @@ export async function runChange(runner: Runner, change: MemberChange, options: C
   const restsIn: ChangePhase[] = [];
   if (change.explicitLeave) restsIn.push('joint');
   if (change.promoteWhen === 'manual') restsIn.push('ready');
-  return follow(runner, options, restsIn, (wire, signal) => openChange(wire, request, signal));
+  return follow(runner, options, restsIn, (context, signal) => openChange(context, request, signal));
 }
 
 /** Plans or starts a change. Hints that name flags of the command line are replaced. */
 export async function* openChange(
-  wire: WireClient,
+  context: ClientContext,
   request: ChangeMembersRequest,
   signal: AbortSignal,
 ): AsyncGenerator<ChangeMembersResponse> {
-  await wire.checkJoiners(request.peers, request.acceptRisks);
+  await checkJoiners(context, request.peers, request.acceptRisks);
   try {
-    yield* wire.changeMembers(request, signal);
+    yield* changeMembers(context, request, { signal, onOutage: undefined });
   } catch (thrown) {
     if (thrown instanceof RaftctlError && thrown.code === 'E_OUTCOME_UNKNOWN') {
       const requestId = JSON.stringify(request.requestId);

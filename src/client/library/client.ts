@@ -1,23 +1,42 @@
 import { createSecureContext } from 'node:tls';
 import { messageOf, RaftctlError, refuseOldNode, usageError } from '../../base/errors.js';
 import { checkCertifiedKey } from '../../credentials/index.js';
+import { AuthServiceService as Auth } from '../../gen/raftctl/v1/auth.js';
 import { EventType } from '../../gen/raftctl/v1/history.js';
-import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
-import type { BootstrapNode, BootstrapPlan, BootstrapResult } from '../bootstrap.js';
-import type { Client as WireClient } from '../client.js';
+import { CommandKind, ProposalServiceService as Proposals } from '../../gen/raftctl/v1/proposal.js';
+import { type BootstrapNode, type BootstrapPlan, type BootstrapResult, bootstrap } from '../bootstrap.js';
+import { viewCluster, watchCluster } from '../cluster-view.js';
+import { listEvents, watchEvents } from '../events.js';
+import { checkJoiners } from '../joiners.js';
+import { findLeader, preferZone, stepDown, transferLeader } from '../leadership.js';
+import { readLog } from '../log.js';
+import { proposeOnce, read } from '../machine-calls.js';
+import { listMembers, updateMember } from '../member-changes.js';
+import { drain, nodeStatus, setElections, undrain } from '../node-calls.js';
+import { proposeStream } from '../propose-stream.js';
+import { callAny, unary } from '../routing/calls.js';
 import { ClientContext } from '../routing/context.js';
 import type { KnownLeader } from '../routing/directory.js';
 import { type ClientOptions, type TlsOptions, toSettings } from '../routing/options.js';
+import { saveSnapshot } from '../snapshot.js';
 import { eventTypeNames } from '../wire-names.js';
 import * as check from './arguments.js';
 import { Changes, memberFields, openChange, runChange, toRequest } from './changes.js';
 import type {
   ClusterEvent,
   ClusterStatus,
+  DrainResult,
+  ElectionsResult,
   EventOptions,
+  EventWatchOptions,
+  History,
   Identity,
   LeaderChange,
+  LogOptions,
+  LogPage,
+  NodeChange,
   NodeStatus,
+  Permission,
   PreferZoneOptions,
   SnapshotOptions,
   StepDownOptions,
@@ -42,7 +61,8 @@ import type {
   Membership,
   MemberUpdate,
 } from './member-types.js';
-import { toClusterStatus, toConfiguration, toEvent, toMember, toNodeStatus, toPlan } from './results.js';
+import { toDate, toEvent, toLogPage, toLogRange } from './records.js';
+import { toClusterStatus, toConfiguration, toMember, toNodeStatus, toPlan } from './results.js';
 import { Runner } from './runner.js';
 
 /**
@@ -59,7 +79,7 @@ export function createClient(options: ClientOptions): Client {
     throw usageError('options.token must be ASCII text without spaces or line ends');
   }
   const settings = toSettings(options, 'a new call is a new write: read before you repeat it');
-  return new Client(new Runner(new ClientContext(settings)));
+  return new Client(new ClientContext(settings));
 }
 
 /**
@@ -75,11 +95,15 @@ export class Client {
   readonly register: Register;
   /** Running and past membership changes. */
   readonly changes: Changes;
+  /** If a later client has this id and sends the same writes, they count as retries. */
+  readonly clientId: string;
   readonly #runner: Runner;
 
   /** Use `createClient`. @hidden */
-  constructor(runner: Runner) {
+  constructor(context: ClientContext) {
+    const runner = new Runner(context);
     this.#runner = runner;
+    this.clientId = context.sessions.clientId;
     this.kv = new Kv(runner);
     this.leases = new Leases(runner);
     this.register = new Register(runner);
@@ -88,8 +112,8 @@ export class Client {
 
   /** Proposes a command in the state machine's own encoding, and resolves when it is applied. Strings are UTF-8. */
   propose(command: string | Uint8Array, options: ProposeOptions = {}): Promise<ProposeResult> {
-    return this.#runner.call(options, proposeFields, (wire) =>
-      wire.propose(kindOf(options), check.toBytes(command, 'command')),
+    return this.#runner.call(options, proposeFields, (context) =>
+      proposeOnce(context, Proposals.propose, { kind: kindOf(options), payload: check.toBytes(command, 'command') }),
     );
   }
 
@@ -101,9 +125,9 @@ export class Client {
     async function* items() {
       for await (const command of commands) yield { kind: kindOf(options), payload: check.toBytes(command, 'command') };
     }
-    return this.#runner.stream<ProposeOutcome>(options, proposeFields, async function* (wire) {
+    return this.#runner.stream<ProposeOutcome>(options, proposeFields, async function* (context) {
       check.iterable(commands, 'commands');
-      for await (const outcome of wire.proposeStream(items())) {
+      for await (const outcome of proposeStream(context, items())) {
         const { position } = outcome;
         yield 'ok' in outcome ? { ok: true, position, ...outcome.ok } : { ok: false, position, error: outcome.failed };
       }
@@ -112,20 +136,20 @@ export class Client {
 
   /** Sends a query in the state machine's own encoding. Strings are UTF-8. */
   query(query: string | Uint8Array, options: ReadOptions = {}): Promise<QueryResult> {
-    return this.#runner.read(options, check.readFields, (wire) =>
-      wire.query(check.toBytes(query, 'query'), options.consistency),
+    return this.#runner.read(options, check.readFields, (context) =>
+      read(context, Proposals.query, { query: check.toBytes(query, 'query') }, options.consistency),
     );
   }
 
   /** Asks all nodes for their status. Needs no leader and no quorum. */
   async status(options: CallOptions = {}): Promise<ClusterStatus> {
-    return toClusterStatus(await this.#runner.read(options, {}, (wire) => wire.view()));
+    return toClusterStatus(await this.#runner.read(options, {}, (context) => viewCluster(context)));
   }
 
   /** Yields the status now and after every change. @throws RaftctlError if no node answers */
   watchStatus(options: CallOptions = {}): AsyncGenerator<ClusterStatus> {
-    return this.#runner.watch(options, {}, async function* (wire, signal) {
-      for await (const sight of wire.watch(signal)) {
+    return this.#runner.watch(options, {}, async function* (context, signal) {
+      for await (const sight of watchCluster(context, signal, {})) {
         if (sight instanceof RaftctlError) throw sight;
         yield toClusterStatus(sight);
       }
@@ -135,12 +159,12 @@ export class Client {
   /** One node's own status. @throws RaftctlError E_NOT_FOUND */
   async nodeStatus(id: number, options: CallOptions = {}): Promise<NodeStatus> {
     check.id(id, 'id');
-    return toNodeStatus(await this.#runner.read(options, {}, (wire) => wire.nodeStatus(id)));
+    return toNodeStatus(await this.#runner.read(options, {}, (context) => nodeStatus(context, id)));
   }
 
   /** Finds the leader. Waits if an election is in progress. */
   async leader(options: CallOptions = {}): Promise<KnownLeader> {
-    return (await this.#runner.read(options, {}, (wire) => wire.leader())).leader;
+    return (await this.#runner.read(options, {}, (context) => findLeader(context))).leader;
   }
 
   /**
@@ -150,19 +174,19 @@ export class Client {
   async bootstrap(plan: BootstrapPlan, options: CallOptions = {}): Promise<BootstrapResult> {
     checkPlan(plan, 'plan');
     if (plan.voters.length === 0) throw usageError('plan.voters must name a node');
-    return this.#runner.call(options, {}, (wire) => wire.bootstrap(plan));
+    return this.#runner.call(options, {}, (context) => bootstrap(context, plan));
   }
 
   /** The members as the leader knows them, or as any node does if there is no leader. */
   async listMembers(options: CallOptions = {}): Promise<Membership> {
-    const { configIndex, confState, members } = await this.#runner.read(options, {}, (wire) => wire.listMembers());
+    const { configIndex, confState, members } = await this.#runner.read(options, {}, (context) => listMembers(context));
     return { configIndex, ...toConfiguration(confState), members: members.map(toMember) };
   }
 
   /** Plans and checks a membership change, but does not start it. */
   planChange(change: MemberChange, options: CallOptions = {}): Promise<ChangePlan> {
-    return this.#runner.read(options, {}, async (wire, signal) => {
-      const { value } = await openChange(wire, toRequest(change, true), signal).next();
+    return this.#runner.read(options, {}, async (context, signal) => {
+      const { value } = await openChange(context, toRequest(change, true), signal).next();
       return toPlan(value?.plan);
     });
   }
@@ -185,57 +209,89 @@ export class Client {
     check.id(id, 'id');
     check.object(memberFields)(update, 'update');
     const request = { ...update, id, ifConfigIndex: 0, by: '', reason: '' };
-    return this.#runner.call(options, {}, async (wire) => {
-      if (request.address) await wire.checkJoiners([{ id, address: request.address }]);
-      return toMember((await wire.updateMember(request)).member);
+    return this.#runner.call(options, {}, async (context) => {
+      if (request.address) await checkJoiners(context, [{ id, address: request.address }]);
+      return toMember((await updateMember(context, request)).member);
     });
   }
 
   /** Transfers the leadership, by default to the best voter by zone, priority and round trips (Thesis §3.10). */
   async transferLeader(target?: number, options: CallOptions = {}): Promise<LeaderChange> {
     if (target !== undefined) check.id(target, 'target');
-    const { from, to, term, elapsedMs } = await this.#runner.call(options, {}, (wire) => wire.transferLeader(target));
-    return { from, to, term, elapsedMs };
+    return this.#runner.call(options, {}, (context) => transferLeader(context, target));
   }
 
   /** Keeps the leader in a zone, and moves the leadership there if a voter can take it. Null ends the preference. */
   preferZone(zone: string | null, options: PreferZoneOptions = {}): Promise<ZonePreference> {
-    return this.#runner.call(options, { reason: check.text }, (wire) => {
+    return this.#runner.call(options, { reason: check.text }, (context) => {
       if (zone !== null) check.text(zone, 'zone');
       if (zone === '') throw usageError('zone must not be empty; null ends the preference');
-      return wire.preferZone({ zone: zone ?? '', reason: options.reason ?? '' });
+      return preferZone(context, { zone: zone ?? '', reason: options.reason ?? '' });
     });
   }
 
   /** Makes the leader a follower, by a transfer if possible. */
   stepDown(options: StepDownOptions = {}): Promise<LeaderChange> {
-    return this.#runner.call(options, { cooldownMs: check.integer(0) }, (wire) => wire.stepDown(options.cooldownMs));
+    const fields = { cooldownMs: check.integer(0), once: check.boolean };
+    return this.#runner.call(options, fields, (context) => stepDown(context, options.cooldownMs, options.once));
   }
 
   /** Makes a node give up the leadership and stop campaigning. Resolves when it has no calls in flight. */
-  async drain(id: number, options: CallOptions = {}): Promise<void> {
+  async drain(id: number, options: CallOptions = {}): Promise<DrainResult> {
     check.id(id, 'id');
-    await this.#runner.call(options, {}, (wire) => wire.drain(id));
+    const { unchanged, leader, elapsedMs } = await this.#runner.call(options, {}, (context) => drain(context, id));
+    return { unchanged, leader: leader || undefined, elapsedMs };
   }
 
   /** Returns a drained node to service. */
-  async undrain(id: number, options: CallOptions = {}): Promise<void> {
+  async undrain(id: number, options: CallOptions = {}): Promise<NodeChange> {
     check.id(id, 'id');
-    await this.#runner.call(options, {}, (wire) => wire.undrain(id));
+    return this.#runner.call(options, {}, (context) => undrain(context, id));
+  }
+
+  /** Pauses or resumes campaigning on a node. A leader transfers the leadership before it pauses. */
+  async setElections(id: number, state: 'paused' | 'enabled', options: CallOptions = {}): Promise<ElectionsResult> {
+    check.id(id, 'id');
+    check.oneOf('paused', 'enabled')(state, 'state');
+    return this.#runner.call(options, {}, async (context) => {
+      const { unchanged, leader } = await setElections(context, id, state === 'paused');
+      return { unchanged, leader: leader || undefined };
+    });
   }
 
   /** The history of the cluster, oldest event first. */
-  listEvents(options: EventOptions = {}): Promise<ClusterEvent[]> {
-    return this.#runner.read(options, eventFields, async (wire) => {
-      const { events } = await wire.listEvents({ since: 0, limit: 0, ...toSelection(options) });
-      return events.map(toEvent);
+  async listEvents(options: EventOptions = {}): Promise<ClusterEvent[]> {
+    return (await this.history(options)).events;
+  }
+
+  /** Like `listEvents`, but also says whether events may be missing. */
+  history(options: EventOptions = {}): Promise<History> {
+    return this.#runner.read(options, eventFields, async (context) => {
+      const request = { since: options.since ?? 0, types: typesOf(options), limit: 0 };
+      const { events, oldest, forgotten, completeSinceMs } = await listEvents(context, request);
+      const completeSince = toDate(completeSinceMs);
+      return { events: events.map(toEvent), oldest: oldest || undefined, forgotten, completeSince };
     });
   }
 
   /** Yields each event of the history once. Switches to another node if one fails, and waits if all do. */
-  watchEvents(options: EventOptions = {}): AsyncGenerator<ClusterEvent> {
-    return this.#runner.watch(options, eventFields, async function* (wire, signal) {
-      for await (const event of wire.watchEvents(toSelection(options), signal)) yield toEvent(event);
+  watchEvents(options: EventWatchOptions = {}): AsyncGenerator<ClusterEvent> {
+    const fields = { ...eventFields, onMove: check.callback, onOutage: check.callback };
+    return this.#runner.watch(options, fields, async function* (context, signal) {
+      const events = watchEvents(context, { ...options, types: typesOf(options) }, signal);
+      for await (const event of events) yield toEvent(event);
+    });
+  }
+
+  /**
+   * Reads entries of one node's Raft log.
+   * @throws RaftctlError E_NOT_FOUND if they are compacted; E_TOO_LARGE above 256 MiB
+   */
+  readLog(options: LogOptions = {}): Promise<LogPage> {
+    const fields = { node: check.id, from: check.integer(1), to: check.integer(1), last: check.integer(1) };
+    return this.#runner.read(options, fields, async (context) => {
+      const { info, entries } = await readLog(context, (found) => toLogRange(options, found), options.node);
+      return toLogPage(info, entries);
     });
   }
 
@@ -244,10 +300,10 @@ export class Client {
    * @throws RaftctlError E_CORRUPT if the size is not the one that the node announced
    */
   saveSnapshot(options: SnapshotOptions = {}): AsyncGenerator<Uint8Array> {
-    async function* download(wire: WireClient) {
+    async function* download(context: ClientContext) {
       let announced: number | undefined;
       let bytes = 0;
-      for await (const { part } of await wire.saveSnapshot(options.stale ?? false, '', options.node)) {
+      for await (const { part } of await saveSnapshot(context, options.stale ?? false, '', options.node)) {
         if (part?.$case === 'snapshot') announced ??= part.value.bytes;
         if (part?.$case !== 'chunk') continue;
         bytes += part.value.length;
@@ -262,8 +318,17 @@ export class Client {
 
   /** The name and role of this client. */
   async whoAmI(options: CallOptions = {}): Promise<Identity> {
-    const { name, role, via } = await this.#runner.read(options, {}, (wire) => wire.whoAmI());
-    return { name, role, via };
+    const answer = await this.#runner.read(options, {}, (context) => callAny(context, unary(Auth.whoAmI, {})));
+    const { name, role, via, identity, from, expiresMs, nodeId, clusterId } = answer;
+    return { name, role, via, identity, from, expiresAt: toDate(expiresMs), node: nodeId, clusterId };
+  }
+
+  /** For each method, such as `raftctl.v1.KvService/Get`, whether this client may call it. */
+  canI(methods: readonly string[], options: CallOptions = {}): Promise<Permission[]> {
+    return this.#runner.read(options, {}, async (context) => {
+      check.listOf(check.text)(methods, 'methods');
+      return (await callAny(context, unary(Auth.canI, { methods: [...methods] }))).permissions;
+    });
   }
 
   /**
@@ -275,9 +340,10 @@ export class Client {
   }
 }
 
-const proposeFields = { raw: check.boolean };
+const proposeFields = { raw: check.boolean, noop: check.boolean };
 
-function kindOf({ raw }: ProposeOptions): CommandKind {
+function kindOf({ raw, noop }: ProposeOptions): CommandKind {
+  if (noop) return CommandKind.UNSPECIFIED;
   return raw ? CommandKind.RAW : CommandKind.MACHINE;
 }
 
@@ -286,9 +352,8 @@ const eventFields = {
   types: check.listOf(check.oneOf(...Object.values(eventTypeNames).filter((name) => name !== 'unknown'))),
 };
 
-function toSelection({ since, types = [] }: EventOptions) {
-  const numbers = types.map((type) => EventType[type.toUpperCase() as Uppercase<typeof type>]);
-  return { types: numbers, ...(since === undefined ? {} : { since }) };
+function typesOf({ types = [] }: EventOptions): EventType[] {
+  return types.map((type) => EventType[type.toUpperCase() as Uppercase<typeof type>]);
 }
 
 const checkNodes = check.listOf(

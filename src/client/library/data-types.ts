@@ -1,5 +1,5 @@
 import type { RaftctlError } from '../../base/errors.js';
-import type { ReadConsistency } from '../kv-client.js';
+import type { ReadConsistency } from '../machine-calls.js';
 import type { KvPair } from '../store/types.js';
 
 /** The last argument of every call. */
@@ -26,6 +26,8 @@ export interface KvListOptions extends ReadOptions {
   readonly after?: string | Uint8Array | undefined;
   /** Default and maximum: 1000. */
   readonly limit?: number | undefined;
+  /** List the keys as they were at this revision. With that of the first page, all pages show one state. */
+  readonly revision?: number | undefined;
 }
 
 /** The options of `kv.get`. */
@@ -34,8 +36,14 @@ export interface KvGetOptions extends ReadOptions {
   readonly revision?: number | undefined;
 }
 
-/** The lifetime of a key. Give at most one. A write without either makes the key permanent. */
-export interface KvWriteOptions extends CallOptions {
+/** The options of `kv.delete`. */
+export interface KvDeleteOptions extends CallOptions {
+  /** Return what the key held, as `previous`. */
+  readonly withPrevious?: boolean | undefined;
+}
+
+/** Give at most one of `ttlSeconds` and `lease`. A write without either makes the key permanent. */
+export interface KvWriteOptions extends KvDeleteOptions {
   /** Delete the key after this time. A new leader starts the time again. */
   readonly ttlSeconds?: number | undefined;
   /** Delete the key when the lease with this id ends. */
@@ -46,6 +54,10 @@ export interface KvWriteOptions extends CallOptions {
 export interface KvWatchOptions extends CallOptions {
   /** Inclusive. Default: the changes after a node has accepted the watch. */
   readonly fromRevision?: number | undefined;
+  /** Called when a node has accepted the watch, at first and after each loss. */
+  readonly onStart?: ((address: string, fromRevision: number) => void) | undefined;
+  /** Called when the watch has lost its node. */
+  readonly onLoss?: ((reason: RaftctlError) => void) | undefined;
 }
 
 /** One page of keys, in order. */
@@ -60,8 +72,26 @@ export interface KvPage {
 /** The condition of a compare-and-set. Version 0 means absent. Values are compared byte by byte. */
 export type KvCondition = { readonly version: number } | { readonly value: string } | { readonly absent: true };
 
+/** What the cluster reports of every write. */
+export interface Applied {
+  /** The index of the log entry. Absent for a write with a `lease`. */
+  readonly index?: number | undefined;
+  /** The term of that entry. */
+  readonly term?: number | undefined;
+  /** Whether an earlier client with the same `clientId` had applied it. The other fields are then those of that time. */
+  readonly duplicate: boolean;
+  /** Set only with `withPrevious`, and if the key existed. */
+  readonly previous?: PreviousPair | undefined;
+}
+
+/** What a key held before a write. */
+export interface PreviousPair extends KvPair {
+  /** Set if the value was too large for the response, or for the session that answers a retry. `value` is then empty. */
+  readonly valueOmitted?: boolean | undefined;
+}
+
 /** The result of a write. */
-export interface WriteResult {
+export interface WriteResult extends Applied {
   /** The version after the call; 0 if there is no value. */
   readonly version: number;
 }
@@ -73,7 +103,7 @@ export interface CasResult extends WriteResult {
 }
 
 /** The result of a deletion. */
-export interface DeleteResult {
+export interface DeleteResult extends Applied {
   /** Whether the key existed. */
   readonly deleted: boolean;
 }
@@ -84,6 +114,8 @@ export interface DeletePrefixResult {
   readonly deleted: number;
   /** The store's revision afterwards. */
   readonly revision: number;
+  /** Whether an earlier client with the same `clientId` had applied it. */
+  readonly duplicate: boolean;
 }
 
 /** The content of the register. */
@@ -91,6 +123,8 @@ export interface RegisterValue {
   readonly value: Uint8Array;
   /** 0 if the register was never written. */
   readonly version: number;
+  /** The log index of the last write, or 0. */
+  readonly modifiedIndex: number;
 }
 
 /** The condition of a compare-and-set on the register. */
@@ -100,6 +134,8 @@ export type RegisterCondition = { readonly version: number } | { readonly value:
 export interface ProposeOptions extends CallOptions {
   /** Send opaque bytes, and not a command in the state machine's encoding. */
   readonly raw?: boolean | undefined;
+  /** Commit an entry that changes nothing, for example to check that writes work. Pass an empty command. */
+  readonly noop?: boolean | undefined;
 }
 
 /** An applied command. */

@@ -13,7 +13,7 @@
 export type { ErrorCode } from '../../base/error-codes.js';
 export { type Changed, type ErrorDetails, type LeaderHint, RaftctlError } from '../../base/errors.js';
 export type { BootstrapNode, BootstrapPlan, BootstrapResult } from '../bootstrap.js';
-export type { ReadConsistency } from '../kv-client.js';
+export type { ReadConsistency } from '../machine-calls.js';
 export type { KnownLeader } from '../routing/directory.js';
 export type { ClientOptions, TlsOptions } from '../routing/options.js';
 export type * from '../store/types.js';

@@ -1,8 +1,12 @@
 import { usageError } from '../../base/errors.js';
 import type * as kv from '../../gen/raftctl/v1/kv.js';
-import type { RegisterExpectation } from '../../gen/raftctl/v1/register.js';
-import { hasWrites } from '../kv-client.js';
-import type { KvEvent, KvKeys, KvPair, KvTxn, KvTxnResult } from '../store/types.js';
+import { KvServiceService as KvService } from '../../gen/raftctl/v1/kv.js';
+import { type RegisterExpectation, RegisterServiceService as RegisterService } from '../../gen/raftctl/v1/register.js';
+import { hasWrites, proposeOnce, read } from '../machine-calls.js';
+import type { ClientContext } from '../routing/context.js';
+import { countKeys, deletePrefix, getAt, transact } from '../store/store-calls.js';
+import type { KvComparison, KvEvent, KvKeys, KvOperation, KvPair, KvTxn, KvTxnResult } from '../store/types.js';
+import { watchKeys } from '../store/watch.js';
 import * as check from './arguments.js';
 import type {
   CallOptions,
@@ -10,6 +14,7 @@ import type {
   DeletePrefixResult,
   DeleteResult,
   KvCondition,
+  KvDeleteOptions,
   KvGetOptions,
   KvListOptions,
   KvPage,
@@ -36,11 +41,11 @@ export class Kv {
    * @throws RaftctlError E_NO_REVISION for a compacted or future `revision`
    */
   get(key: string, options: KvGetOptions = {}): Promise<KvPair | undefined> {
-    return this.#runner.read(options, getFields, async (wire) => {
+    return this.#runner.read(options, getFields, async (context) => {
       check.text(key, 'key');
       const { revision, consistency } = options;
-      if (revision !== undefined) return (await wire.store()).getAt(key, revision, consistency);
-      const { pair } = await wire.kv.get(key, consistency);
+      if (revision !== undefined) return getAt(context, key, revision, consistency);
+      const { pair } = await read(context, KvService.get, { key }, consistency);
       return pair && toPair(pair);
     });
   }
@@ -50,34 +55,34 @@ export class Kv {
    * @throws RaftctlError E_TOO_LARGE; E_NOT_FOUND if the lease has ended
    */
   put(key: string, value: string | Uint8Array, options: KvWriteOptions = {}): Promise<WriteResult> {
-    return this.#runner.call(options, writeFields, async (wire) => {
+    return this.#runner.call(options, writeFields, async (context) => {
       checkWrite(key, value, options);
-      const { lease, ttlSeconds } = options;
+      const { lease, ttlSeconds, withPrevious } = options;
       if (lease !== undefined) {
-        const { revision } = await (await wire.store()).txn({ success: [{ op: 'put', key, value, lease }] });
-        return { version: revision };
+        const { swapped: _, ...written } = await putWithLease(context, [], { op: 'put', key, value, lease }, options);
+        return written;
       }
-      const { version } = await wire.kv.put(key, value, { omitPrev: true, ttlSeconds });
-      return { version };
+      const fields = { key, ...valueFields(value), omitPrev: withPrevious ? undefined : true, ttlSeconds };
+      const response = await proposeOnce(context, KvService.put, fields);
+      return { version: response.version, ...toApplied(response), ...previousOf(response, options) };
     });
   }
 
   /** Deletes a key if it exists. */
-  delete(key: string, options: CallOptions = {}): Promise<DeleteResult> {
-    return this.#runner.call(options, {}, async (wire) => {
+  delete(key: string, options: KvDeleteOptions = {}): Promise<DeleteResult> {
+    return this.#runner.call(options, { withPrevious: check.boolean }, async (context) => {
       check.text(key, 'key');
-      const { deleted } = await wire.kv.delete(key);
-      return { deleted };
+      const response = await proposeOnce(context, KvService.delete, { key });
+      return { deleted: response.deleted, ...toApplied(response), ...previousOf(response, options) };
     });
   }
 
   /** Deletes all keys with a prefix, in one revision. @throws RaftctlError E_TOO_LARGE above 100,000 keys */
   deletePrefix(prefix: string, options: CallOptions = {}): Promise<DeletePrefixResult> {
-    return this.#runner.call(options, {}, async (wire) => {
+    return this.#runner.call(options, {}, async (context) => {
       check.text(prefix, 'prefix');
       if (prefix === '') throw usageError('prefix must not be empty; use txn to delete all keys');
-      const { deleted, revision } = await (await wire.store()).deletePrefix(prefix);
-      return { deleted, revision };
+      return deletePrefix(context, prefix);
     });
   }
 
@@ -88,38 +93,47 @@ export class Kv {
     value: string | Uint8Array,
     options: KvWriteOptions = {},
   ): Promise<CasResult> {
-    return this.#runner.call(options, writeFields, async (wire) => {
+    return this.#runner.call(options, writeFields, async (context) => {
       checkWrite(key, value, options);
       const expected = toExpected(condition);
       const { lease, ttlSeconds } = options;
-      if (lease === undefined) {
-        const { swapped, version } = await wire.kv.compareAndSet(key, { condition: expected }, value, ttlSeconds);
-        return { swapped, version };
+      if (lease !== undefined) {
+        const version = expected.$case === 'version' ? expected.value : 0;
+        const comparison = expected.$case === 'value' ? { key, value: expected.value } : { key, version };
+        return putWithLease(context, [comparison], { op: 'put', key, value, lease }, options);
       }
-      const { succeeded, revision, results } = await (await wire.store()).txn({
-        compare: [expected.$case === 'value' ? { key, value: expected.value } : { key, version: expected.value }],
-        success: [{ op: 'put', key, value, lease }],
-        failure: [{ op: 'get', key }],
-      });
-      return { swapped: succeeded, version: results[0]?.op === 'get' ? (results[0].pairs[0]?.version ?? 0) : revision };
+      const fields = { key, expect: { condition: expected }, ...valueFields(value), ttlSeconds };
+      const response = await proposeOnce(context, KvService.compareAndSet, fields);
+      const { swapped, version } = response;
+      return { swapped, version, ...toApplied(response), ...previousOf(response, options) };
     });
   }
 
   /** Compares keys, then runs one of two lists in one revision. A failed comparison is not an error. */
   txn(txn: KvTxn, options: CallOptions = {}): Promise<KvTxnResult> {
-    return this.#runner[hasWrites(txn) ? 'call' : 'read'](options, {}, async (wire) => {
+    return this.#runner[hasWrites(txn) ? 'call' : 'read'](options, {}, async (context) => {
       check.txn(txn, 'txn');
-      return (await wire.store()).txn(txn);
+      return transact(context, txn);
     });
   }
 
   /** Reads one page of keys, in order. */
   list(options: KvListOptions = {}): Promise<KvPage> {
-    const fields = { ...check.readFields, prefix: check.text, after: check.textOrBytes, limit: check.count };
-    return this.#runner.read(options, fields, async (wire) => {
-      const { prefix = '', after = '', limit = 0, consistency = 'quorum' } = options;
-      const { pairs, more, revision = 0 } = await wire.kv.list({ prefix, after, limit, consistency });
-      return { pairs: pairs.map(toPair), more, revision };
+    const fields = { ...getFields, prefix: check.text, after: check.textOrBytes, limit: check.count };
+    return this.#runner.read(options, fields, async (context) => {
+      const { prefix = '', after = '', limit = 0, revision, consistency } = options;
+      const cursor: Pick<kv.ListRequest, 'after' | 'rawAfter'> =
+        typeof after === 'string' ? { after } : { after: '', rawAfter: after };
+      const page = await read(context, KvService.list, { prefix, limit, revision, ...cursor }, consistency);
+      return { pairs: page.pairs.map(toPair), more: page.more, revision: page.revision ?? 0 };
+    });
+  }
+
+  /** The number of keys, without their values. */
+  count(keys: KvKeys, options: CallOptions = {}): Promise<number> {
+    return this.#runner.read(options, {}, async (context) => {
+      check.keys()(keys, 'keys');
+      return countKeys(context, keys);
     });
   }
 
@@ -128,9 +142,10 @@ export class Kv {
    * @throws RaftctlError E_NO_REVISION if the next revision has been compacted
    */
   watch(keys: KvKeys, options: KvWatchOptions = {}): AsyncGenerator<KvEvent> {
-    return this.#runner.watch(options, { fromRevision: check.integer(1) }, async function* (wire, signal) {
+    const fields = { fromRevision: check.integer(1), onStart: check.callback, onLoss: check.callback };
+    return this.#runner.watch(options, fields, async function* (context, signal) {
       check.keys()(keys, 'keys');
-      yield* (await wire.store()).watch(keys, { fromRevision: options.fromRevision }, signal);
+      yield* watchKeys(context, keys, options, signal);
     });
   }
 }
@@ -146,32 +161,33 @@ export class Register {
 
   /** Reads the value and its version. */
   read(options: ReadOptions = {}): Promise<RegisterValue> {
-    return this.#runner.read(options, check.readFields, async (wire) => {
-      const { value = new Uint8Array(), version = 0 } = (await wire.register.read(options.consistency)).value ?? {};
-      return { value, version };
+    return this.#runner.read(options, check.readFields, async (context) => {
+      const response = await read(context, RegisterService.read, {}, options.consistency);
+      const { value = new Uint8Array(), version = 0, modifiedIndex = 0 } = response.value ?? {};
+      return { value, version, modifiedIndex };
     });
   }
 
   /** Replaces the value. */
   write(value: string | Uint8Array, options: CallOptions = {}): Promise<WriteResult> {
-    return this.#runner.call(options, {}, async (wire) => {
-      const { version } = await wire.register.write(check.toBytes(value, 'value'));
-      return { version };
+    return this.#runner.call(options, {}, async (context) => {
+      const response = await proposeOnce(context, RegisterService.write, { value: check.toBytes(value, 'value') });
+      return { version: response.version, ...toApplied(response) };
     });
   }
 
   /** Replaces the value if the condition holds. A mismatch is not an error: `swapped` is false. */
   cas(condition: RegisterCondition, value: string | Uint8Array, options: CallOptions = {}): Promise<CasResult> {
-    return this.#runner.call(options, {}, async (wire) => {
-      const expect = toRegisterExpectation(condition);
-      const { swapped, version } = await wire.register.compareAndWrite(expect, check.toBytes(value, 'value'));
-      return { swapped, version };
+    return this.#runner.call(options, {}, async (context) => {
+      const fields = { expect: toRegisterExpectation(condition), value: check.toBytes(value, 'value') };
+      const response = await proposeOnce(context, RegisterService.compareAndWrite, fields);
+      return { swapped: response.swapped, version: response.version, ...toApplied(response) };
     });
   }
 }
 
 const getFields = { ...check.readFields, revision: check.integer(1) };
-const writeFields = { ttlSeconds: check.count, lease: check.leaseId };
+const writeFields = { ttlSeconds: check.count, lease: check.leaseId, withPrevious: check.boolean };
 
 function checkWrite(key: string, value: string | Uint8Array, { lease, ttlSeconds }: KvWriteOptions): void {
   check.text(key, 'key');
@@ -180,13 +196,43 @@ function checkWrite(key: string, value: string | Uint8Array, { lease, ttlSeconds
     throw usageError('options must not have both lease and ttlSeconds');
 }
 
-function toPair({ key, value, version, rawKey, rawValue }: kv.KvPair): KvPair {
-  return { key, value, version, ...(rawKey && { rawKey }), ...(rawValue && { rawValue }) };
+/** Only a transaction can name a lease. */
+async function putWithLease(
+  context: ClientContext,
+  compare: readonly KvComparison[],
+  put: KvOperation & { op: 'put' },
+  { withPrevious }: KvWriteOptions,
+): Promise<CasResult> {
+  const get = { op: 'get', key: put.key } as const;
+  const txn = { compare, success: withPrevious ? [get, put] : [put], failure: compare.length === 0 ? [] : [get] };
+  const { succeeded, revision, results, duplicate } = await transact(context, txn);
+  const previous = results[0]?.op === 'get' ? results[0].pairs[0] : undefined;
+  const version = succeeded ? revision : (previous?.version ?? 0);
+  return { swapped: succeeded, version, duplicate, ...(withPrevious && previous && { previous }) };
+}
+
+function valueFields(value: string | Uint8Array) {
+  return typeof value === 'string' ? { value } : { value: '', rawValue: value };
+}
+
+function toApplied({ index, term, duplicate }: { index: number; term: number; duplicate: boolean }) {
+  return { index, term, duplicate };
+}
+
+function previousOf({ prev }: { prev?: kv.KvPair | undefined }, { withPrevious }: KvDeleteOptions) {
+  return withPrevious && prev
+    ? { previous: { ...toPair(prev), ...(prev.valueOmitted && { valueOmitted: true }) } }
+    : {};
+}
+
+function toPair({ key, value, version, modifiedIndex, rawKey, rawValue }: kv.KvPair): KvPair {
+  return { key, value, version, modifiedIndex, ...(rawKey && { rawKey }), ...(rawValue && { rawValue }) };
 }
 
 function toExpected(condition: { version?: number; value?: string; absent?: true }) {
   check.oneField({ version: check.integer(0), value: check.text, absent: check.oneOf(true) })(condition, 'condition');
-  const { version = 0, value } = condition;
+  const { version = 0, value, absent } = condition;
+  if (absent) return { $case: 'absent' as const, value: true };
   return value === undefined ? { $case: 'version' as const, value: version } : { $case: 'value' as const, value };
 }
 

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { grantLease, keepAlive, renewLease, revokeLease } from '../store/lease-calls.js';
 import type { Lease } from '../store/types.js';
 import * as check from './arguments.js';
 import type { CallOptions } from './data-types.js';
@@ -31,7 +32,7 @@ export class Leases {
     const lost = new AbortController();
     const { signal } = lost;
     const lose = (reason: unknown) => lost.abort(reason);
-    this.#runner.call({ signal }, {}, async (wire) => (await wire.store()).leases.keepAlive(granted, lose)).catch(lose);
+    this.#runner.call({ signal }, {}, (context) => keepAlive(context, granted, lose)).catch(lose);
     const release = (limits?: CallOptions) => {
       lose(new RaftctlError('E_STOPPED', `lease ${granted.id} was released`));
       return this.revoke(granted.id, limits);
@@ -48,17 +49,17 @@ export class Leases {
   /** Gives a lease its full time again. @throws RaftctlError E_NOT_FOUND if it has ended */
   async renew(id: string, options: CallOptions = {}): Promise<void> {
     check.leaseId(id, 'id');
-    await this.#runner.call(options, {}, async (wire) => (await wire.store()).leases.renew(id));
+    await this.#runner.call(options, {}, (context) => renewLease(context, id));
   }
 
   /** Ends a lease if it exists, and deletes its keys in one revision. */
   async revoke(id: string, options: CallOptions = {}): Promise<void> {
     check.leaseId(id, 'id');
-    await this.#runner.call(options, {}, async (wire) => (await wire.store()).leases.revoke(id));
+    await this.#runner.call(options, {}, (context) => revokeLease(context, id));
   }
 
   #grant(ttlSeconds: number, options: CallOptions) {
     check.count(ttlSeconds, 'ttlSeconds');
-    return this.#runner.call(options, {}, async (wire) => (await wire.store()).leases.grant(ttlSeconds));
+    return this.#runner.call(options, {}, (context) => grantLease(context, ttlSeconds));
   }
 }

@@ -1,12 +1,12 @@
 /** Converts the messages of the protocol to plain data. Enums become names, and "0 for none" becomes undefined. */
 import { ConfState } from '../../gen/raft/v1/raft.js';
 import type * as cluster from '../../gen/raftctl/v1/cluster.js';
-import type { HistoryEvent } from '../../gen/raftctl/v1/history.js';
 import * as member from '../../gen/raftctl/v1/member.js';
 import type { ClusterView } from '../cluster-view.js';
-import { checkNames, eventTypeNames, phaseNames, resultNames, roleName } from '../wire-names.js';
-import type { ClusterEvent, ClusterStatus, NodeStatus } from './cluster-types.js';
+import { checkNames, phaseNames, resultNames, roleName } from '../wire-names.js';
+import type { ClusterStatus, NodeStatus } from './cluster-types.js';
 import type { ChangePlan, ChangeProgress, ChangeRecord, Configuration, Member } from './member-types.js';
+import { toDate } from './records.js';
 
 export function toConfiguration({ voters, learners, votersOutgoing } = ConfState.create()): Configuration {
   return { voters, learners, votersOutgoing };
@@ -17,7 +17,7 @@ export function toMember({ id, name, address, zone, priority = 0 } = member.Memb
 }
 
 export function toNodeStatus(status: cluster.NodeStatus): NodeStatus {
-  const { id, log, drained = false, electionsPaused = false, version, uptimeMs } = status;
+  const { id, log, drained = false, electionsPaused = false, cooldownMs = 0, version, uptimeMs } = status;
   return {
     id,
     role: roleName(status),
@@ -28,6 +28,7 @@ export function toNodeStatus(status: cluster.NodeStatus): NodeStatus {
     appliedIndex: log?.applied ?? 0,
     drained,
     electionsPaused,
+    cooldownMs,
     version,
     uptimeMs,
   };
@@ -49,32 +50,6 @@ export function toClusterStatus(view: ClusterView): ClusterStatus {
       status: status && toNodeStatus(status),
       error,
     })),
-  };
-}
-
-export function toEvent({
-  seq,
-  atMs,
-  type,
-  cause,
-  text,
-  node,
-  term,
-  changeId,
-  by,
-  reason,
-}: HistoryEvent): ClusterEvent {
-  return {
-    seq,
-    at: toDate(atMs),
-    type: eventTypeNames[type] ?? 'unknown',
-    cause,
-    text,
-    node: node || undefined,
-    term,
-    changeId: changeId || undefined,
-    by: by || undefined,
-    reason: reason || undefined,
   };
 }
 
@@ -119,8 +94,4 @@ export function toRecord(record = member.ChangeRecord.create()): ChangeRecord {
     startedAt: new Date(startedMs),
     endedAt: toDate(endedMs),
   };
-}
-
-function toDate(unixMs: number): Date | undefined {
-  return unixMs === 0 ? undefined : new Date(unixMs);
 }

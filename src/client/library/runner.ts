@@ -1,13 +1,13 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type Changed, RaftctlError } from '../../base/errors.js';
 import { untilAborted } from '../../base/until-aborted.js';
-import { Client as WireClient } from '../client.js';
 import { type ClientContext, closedError } from '../routing/context.js';
 import * as check from './arguments.js';
 import type { CallOptions } from './data-types.js';
 
-type Run<T> = (wire: WireClient, signal: AbortSignal) => Promise<T>;
-export type Open<Item> = (wire: WireClient, signal: AbortSignal) => AsyncGenerator<Item>;
+/** The context has the call's timeout and signal. */
+type Run<T> = (context: ClientContext, signal: AbortSignal) => Promise<T>;
+export type Open<Item> = (context: ClientContext, signal: AbortSignal) => AsyncGenerator<Item>;
 
 interface StreamTraits {
   readonly defaultTimeoutMs?: number;
@@ -50,8 +50,8 @@ export class Runner {
   async #call<T>(options: CallOptions, fields: check.Fields, run: Run<T>, changed: Changed): Promise<T> {
     const { stop, release } = this.#begin(options, fields, changed);
     try {
-      const wire = new WireClient(this.context.limitedBy(stop.signal, options.timeoutMs));
-      return await untilAborted(stop.signal, () => run(wire, stop.signal));
+      const context = this.context.limitedBy(stop.signal, options.timeoutMs);
+      return await untilAborted(stop.signal, () => run(context, stop.signal));
     } finally {
       release();
     }
@@ -78,7 +78,7 @@ export class Runner {
       release();
     });
     try {
-      items = open(new WireClient(this.context.limitedBy(stop.signal)), stop.signal);
+      items = open(this.context.limitedBy(stop.signal), stop.signal);
       const read = items.next.bind(items);
       for (;;) {
         const next = await untilAborted(stop.signal, read);

@@ -7,6 +7,8 @@ export interface KvPair {
    * fencing token.
    */
   readonly version: number;
+  /** The log index of the last write. Absent in transactions and watches, and from `get` with a `revision`. */
+  readonly modifiedIndex?: number | undefined;
   /** Set only if the key is not UTF-8. `key` then has replacement characters. */
   readonly rawKey?: Uint8Array | undefined;
   /** Set only if the value is not UTF-8. `value` is then empty. */

@@ -11,9 +11,9 @@ export interface KeyWatchOptions {
   /** Inclusive. Default: only future changes. */
   readonly fromRevision?: number | undefined;
   /** Called when a node has accepted the watch, at first and after each loss. */
-  readonly onStart?: (address: string, fromRevision: number) => void;
+  readonly onStart?: ((address: string, fromRevision: number) => void) | undefined;
   /** Called when the watch has lost its node. */
-  readonly onLoss?: (reason: RaftctlError) => void;
+  readonly onLoss?: ((reason: RaftctlError) => void) | undefined;
 }
 
 /**

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { expect, test } from 'vitest';
-import { createClient as createWireClient } from '../../../src/client/index.js';
 import { createClient } from '../../../src/client/library/index.js';
+import { RaftctlAdapter } from '../../../src/clusters/raftctl/adapter.js';
 import { ForwardChannels } from '../../../src/daemon/relay/forward-channels.js';
 import { ForwardStream } from '../../../src/daemon/relay/forward-stream.js';
 import { assess } from '../../../src/diagnosis/assess.js';
@@ -67,7 +67,7 @@ test('a founder that has lost its directory makes another cluster, which the old
   const second = await startJournal(nodeOptions({ id: 2, join: [first.address] }));
   const [client, wire] = [
     createClient({ endpoints: [first.address] }),
-    createWireClient({ endpoints: [second.address] }),
+    new RaftctlAdapter({ endpoints: [second.address] }),
   ];
   afterThisTest(() => Promise.all([client.close(), wire.close()]));
   await client.changeMembers({ voters: [2], learners: [1] });

@@ -1,3 +1,4 @@
+/** Members and their changes. An empty id of a change means the running one, or else the last one. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { normalizeMemberAddress } from '../base/address.js';
 import { optional, RaftctlError, rethrowAfterChanges } from '../base/errors.js';
@@ -49,101 +50,127 @@ const finalPhases = new Set<ChangePhase>([ChangePhase.DONE, ChangePhase.ABORTED]
 /** How often a stream is opened if the caller has no signal to stop it. */
 const opensMax = 10;
 
-/** Inspects and controls membership changes. An empty id means the running change, or else the last one. */
-export class ChangesClient {
-  constructor(private readonly context: ClientContext) {}
+/** The member list of the leader, or of any node if there is no leader. */
+export function listMembers(context: ClientContext): Promise<member.ListMembersResponse> {
+  return callAny(context, unary(Members.listMembers, {}));
+}
 
-  /** The recorded changes, newest first. Needs no leader. @param limit 0: all */
-  async list(limit = 0): Promise<readonly ChangeRecord[]> {
-    return (await callAny(this.context, unary(Members.listChanges, { limit }))).changes;
-  }
+/** Sets the name, address, zone or priority of a member. */
+export function updateMember(
+  context: ClientContext,
+  request: member.UpdateMemberRequest,
+): Promise<member.UpdateMemberResponse> {
+  return callLeader(context, unary(Members.updateMember, request), { idempotent: false, hint: 'raftctl member list' });
+}
 
-  /** One change. Needs no leader, but only a leader reports acknowledgements. @throws RaftctlError E_NOT_FOUND */
-  get(id = ''): Promise<member.GetChangeResponse> {
-    return callAny(this.context, unary(Members.getChange, { id }));
-  }
+/** The recorded changes, newest first. Needs no leader. @param limit 0: all */
+export async function listChanges(context: ClientContext, limit = 0): Promise<readonly ChangeRecord[]> {
+  return (await callAny(context, unary(Members.listChanges, { limit }))).changes;
+}
 
-  /** Like `get`, but needs a leader unless the settings name a node. */
-  getFromLeader(id: string): Promise<member.GetChangeResponse> {
-    return callLeader(this.context, unary(Members.getChange, { id }));
-  }
+/** One change. Needs no leader, but only a leader reports acknowledgements. @throws RaftctlError E_NOT_FOUND */
+export function getChange(context: ClientContext, id = ''): Promise<member.GetChangeResponse> {
+  return callAny(context, unary(Members.getChange, { id }));
+}
 
-  /** Yields the state of a change and then its events, until it ends or the signal is aborted. */
-  watch(id = '', signal?: AbortSignal, onOutage?: OnOutage): AsyncGenerator<member.ChangeMembersResponse> {
-    async function* open(node: Connection, stop: AbortSignal): ChangeEvents {
-      for await (const { event } of node.serverStream(Members.watchChange, { id }, Infinity, stop)) {
-        if (event !== undefined) yield event;
-      }
+/** Like `get`, but needs a leader unless the settings name a node. */
+export function getChangeFromLeader(context: ClientContext, id: string): Promise<member.GetChangeResponse> {
+  return callLeader(context, unary(Members.getChange, { id }));
+}
+
+/** Yields the state of a change and then its events, until it ends or the signal is aborted. */
+export function watchChange(
+  context: ClientContext,
+  id = '',
+  signal?: AbortSignal,
+  onOutage?: OnOutage,
+): AsyncGenerator<member.ChangeMembersResponse> {
+  async function* open(node: Connection, stop: AbortSignal): ChangeEvents {
+    for await (const { event } of node.serverStream(Members.watchChange, { id }, Infinity, stop)) {
+      if (event !== undefined) yield event;
     }
-    return followLeader(this.context, open, { signal, onOutage });
   }
+  return followLeader(context, open, { signal, onOutage });
+}
 
-  /**
-   * Aborts a change. Without a leader, every reachable node notes the request, so that the next leader has it.
-   * @throws RaftctlError E_NOT_FOUND; E_CONFLICT if the change has already ended
-   */
-  async abort({ id = '', reason = '', by = '' }: Partial<member.AbortChangeRequest> = {}): Promise<AbortOutcome> {
-    const request = { id: id || (await this.#runningId()), reason, by };
-    const { settings, directory } = this.context;
+/**
+ * Aborts a change. Without a leader, every reachable node notes the request, so that the next leader has it.
+ * @throws RaftctlError E_NOT_FOUND; E_CONFLICT if the change has already ended
+ */
+export async function abortChange(
+  context: ClientContext,
+  { id = '', reason = '', by = '' }: Partial<member.AbortChangeRequest> = {},
+): Promise<AbortOutcome> {
+  const request = { id: id || (await runningId(context)), reason, by };
+  const { settings, directory } = context;
+  try {
+    const write = { idempotent: true, hint: statusHint };
+    const { change, notedOnly } = await callLeader(context, unary(Members.abortChange, request), write);
+    if (!notedOnly) return { change, notedBy: [] };
+    if (settings.node !== undefined) return { change, notedBy: [settings.node] };
+    // This node has lost its quorum, and another one may be the next leader.
+    directory.leader = undefined;
+    return await noteEverywhere(
+      context,
+      request,
+      new RaftctlError('E_NO_LEADER', 'no node accepted the abort request'),
+    );
+  } catch (thrown) {
+    if (!(thrown instanceof RaftctlError)) throw thrown;
+    if (leaderlessCodes.has(thrown.code)) return noteEverywhere(context, request, thrown);
+    if (thrown.code === 'E_CONFLICT' && thrown.changed === 'unknown') {
+      // An earlier attempt lost its response, and may have ended the change itself.
+      const { change } = await getChange(context, request.id);
+      if (change?.result === ChangeResult.ABORTED) return { change, notedBy: [] };
+    }
+    throw thrown;
+  }
+}
+
+/** Promotes the new voters of a waiting change. @throws RaftctlError E_NOT_FOUND; E_CONFLICT if it is not waiting */
+export async function promoteChange(
+  context: ClientContext,
+  request: Partial<member.PromoteChangeRequest> = {},
+): Promise<ChangeRecord | undefined> {
+  const { id = '', reason = '', by = '' } = request;
+  // Without an id, a retry could promote a later change.
+  const write = { idempotent: id !== '', hint: statusHint };
+  return (await callLeader(context, unary(Members.promoteChange, { id, reason, by }), write)).change;
+}
+
+/** Leaves a joint configuration manually. @throws RaftctlError E_NOT_JOINT; E_CONFLICT if another change owns it */
+export async function leaveJoint(context: ClientContext, id = ''): Promise<member.LeaveJointResponse> {
+  const changeId = id || (await runningId(context));
+  // A leader that is being removed hands over during this call. The id lets its successor recognize the retry.
+  const write = { idempotent: changeId !== '', hint: 'raftctl status' };
+  return callLeader(context, unary(Members.leaveJoint, { requestId: '', changeId }), write);
+}
+
+/** Empty if no change is running. */
+async function runningId(context: ClientContext): Promise<string> {
+  const [newest] = await listChanges(context, 1);
+  return newest?.result === ChangeResult.RUNNING ? newest.id : '';
+}
+
+/** Sends the request to every reachable node. Throws `failure` if none accepts it. */
+async function noteEverywhere(
+  context: ClientContext,
+  request: member.AbortChangeRequest,
+  failure: RaftctlError,
+): Promise<AbortOutcome> {
+  const calls = answersOf(await survey(context, Infinity)).map(async ({ address, status: { id } }) => {
     try {
-      const write = { idempotent: true, hint: statusHint };
-      const { change, notedOnly } = await callLeader(this.context, unary(Members.abortChange, request), write);
-      if (!notedOnly) return { change, notedBy: [] };
-      if (settings.node !== undefined) return { change, notedBy: [settings.node] };
-      // This node has lost its quorum, and another one may be the next leader.
-      directory.leader = undefined;
-      return await this.#noteEverywhere(request, new RaftctlError('E_NO_LEADER', 'no node accepted the abort request'));
+      return { id, ...(await context.connect(address).unary(Members.abortChange, request, context.dialDeadline())) };
     } catch (thrown) {
-      if (!(thrown instanceof RaftctlError)) throw thrown;
-      if (leaderlessCodes.has(thrown.code)) return this.#noteEverywhere(request, thrown);
-      if (thrown.code === 'E_CONFLICT' && thrown.changed === 'unknown') {
-        // An earlier attempt lost its response, and may have ended the change itself.
-        const { change } = await this.get(request.id);
-        if (change?.result === ChangeResult.ABORTED) return { change, notedBy: [] };
-      }
-      throw thrown;
+      context.settings.onRetry?.(thrown instanceof RaftctlError ? thrown : failure);
+      return [];
     }
-  }
-
-  /** Promotes the new voters of a waiting change. @throws RaftctlError E_NOT_FOUND; E_CONFLICT if it is not waiting */
-  async promote(request: Partial<member.PromoteChangeRequest> = {}): Promise<ChangeRecord | undefined> {
-    const { id = '', reason = '', by = '' } = request;
-    // Without an id, a retry could promote a later change.
-    const write = { idempotent: id !== '', hint: statusHint };
-    return (await callLeader(this.context, unary(Members.promoteChange, { id, reason, by }), write)).change;
-  }
-
-  /** Leaves a joint configuration manually. @throws RaftctlError E_NOT_JOINT; E_CONFLICT if another change owns it */
-  async leave(id = ''): Promise<member.LeaveJointResponse> {
-    const changeId = id || (await this.#runningId());
-    // A leader that is being removed hands over during this call. The id lets its successor recognize the retry.
-    const write = { idempotent: changeId !== '', hint: 'raftctl status' };
-    return callLeader(this.context, unary(Members.leaveJoint, { requestId: '', changeId }), write);
-  }
-
-  /** Empty if no change is running. */
-  async #runningId(): Promise<string> {
-    const [newest] = await this.list(1);
-    return newest?.result === ChangeResult.RUNNING ? newest.id : '';
-  }
-
-  /** Sends the request to every reachable node. Throws `failure` if none accepts it. */
-  async #noteEverywhere(request: member.AbortChangeRequest, failure: RaftctlError): Promise<AbortOutcome> {
-    const { context } = this;
-    const calls = answersOf(await survey(context, Infinity)).map(async ({ address, status: { id } }) => {
-      try {
-        return { id, ...(await context.connect(address).unary(Members.abortChange, request, context.dialDeadline())) };
-      } catch (thrown) {
-        context.settings.onRetry?.(thrown instanceof RaftctlError ? thrown : failure);
-        return [];
-      }
-    });
-    const responses = (await Promise.all(calls)).flat().sort((a, b) => a.id - b.id);
-    if (responses.length === 0) throw failure;
-    const accepted = responses.find(({ notedOnly }) => !notedOnly);
-    if (accepted !== undefined) return { change: accepted.change, notedBy: [] };
-    return { change: responses.find(({ change }) => change)?.change, notedBy: responses.map(({ id }) => id) };
-  }
+  });
+  const responses = (await Promise.all(calls)).flat().sort((a, b) => a.id - b.id);
+  if (responses.length === 0) throw failure;
+  const accepted = responses.find(({ notedOnly }) => !notedOnly);
+  if (accepted !== undefined) return { change: accepted.change, notedBy: [] };
+  return { change: responses.find(({ change }) => change)?.change, notedBy: responses.map(({ id }) => id) };
 }
 
 /** Starts a change and yields its events. Waits for new nodes that have not told the leader their addresses yet. */
@@ -167,7 +194,7 @@ export async function* changeMembers(
  */
 async function introduce(context: ClientContext, peers: readonly member.Member[]): Promise<void> {
   if (peers.length === 0) return;
-  const members = (await callAny(context, unary(Members.listMembers, {}))).members.map(({ id }) => id);
+  const members = (await listMembers(context)).members.map(({ id }) => id);
   const tell = async ({ id, address }: member.Member) => {
     const status = await statusIfUp(context, address, id);
     if (status?.id !== id || status.members.length > 0) return;

@@ -1,0 +1,74 @@
+/** The calls to the key-value store that use etcd's messages: past revisions, counts and transactions. */
+import { RaftctlError } from '../../base/errors.js';
+import { KV_TXN_OPS_MAX } from '../../base/kv-limits.js';
+import { KVService, RangeRequest, TxnRequest, TxnResponse } from '../../gen/etcdserverpb/etcd.js';
+import { KvServiceService } from '../../gen/raftctl/v1/kv.js';
+import { hasWrites, proposeOnce, type ReadConsistency } from '../machine-calls.js';
+import { callLeader, callNearest, unary } from '../routing/calls.js';
+import type { ClientContext } from '../routing/context.js';
+import { toPair, toRange, toTxnRequest, toTxnResult } from './messages.js';
+import type { KvKeys, KvPair, KvTxn, KvTxnResult } from './types.js';
+
+/** Reads a key as it was. @throws RaftctlError E_NO_REVISION for a compacted or future revision */
+export async function getAt(
+  context: ClientContext,
+  key: string,
+  revision: number,
+  consistency?: ReadConsistency,
+): Promise<KvPair | undefined> {
+  const serializable = consistency === 'local';
+  const request = RangeRequest.create({ ...toRange({ key }), revision: String(revision), serializable });
+  const read = (serializable ? callNearest : callLeader)(context, unary(KVService.range, request));
+  const { kvs } = await read.catch((thrown) => rethrowInOwnWords(thrown, `revision ${revision}`));
+  return kvs.map(toPair)[0];
+}
+
+export async function countKeys(context: ClientContext, keys: KvKeys): Promise<number> {
+  const request = RangeRequest.create({ ...toRange(keys), countOnly: true });
+  return (await callLeader(context, unary(KVService.range, request))).count;
+}
+
+export function transact(context: ClientContext, txn: KvTxn): Promise<KvTxnResult> {
+  return send(context, txn).catch((thrown) => rethrowInOwnWords(thrown, 'a revision that the transaction reads'));
+}
+
+/** A transaction without writes does not enter the log, so it must not use the session. */
+async function send(context: ClientContext, txn: KvTxn): Promise<KvTxnResult> {
+  const request = toTxnRequest(txn);
+  if (!hasWrites(txn)) {
+    return toTxnResult(await callLeader(context, unary(KVService.txn, request)), false);
+  }
+  const fields = { request: TxnRequest.encode(request).finish() };
+  const { response, duplicate } = await proposeOnce(context, KvServiceService.transact, fields);
+  return toTxnResult(TxnResponse.decode(response), duplicate);
+}
+
+export async function deletePrefix(context: ClientContext, prefix: string) {
+  const { results, revision, duplicate } = await transact(context, { success: [{ op: 'delete', prefix }] });
+  return { deleted: results[0]?.op === 'delete' ? results[0].deleted : 0, revision, duplicate };
+}
+
+/** The store refuses in etcd's words, which do not say what to do. */
+function rethrowInOwnWords(thrown: unknown, revision: string): never {
+  if (!(thrown instanceof RaftctlError)) throw thrown;
+  const words: Record<string, readonly [message: string, hint: string]> = {
+    'mvcc: required revision is a future revision': [
+      `${revision} does not exist yet`,
+      'for the current revision: raftctl kv list --json',
+    ],
+    'mvcc: required revision has been compacted': [
+      `${revision} has been compacted`,
+      'read a later revision; old ones end with a compaction, a restore, or the --history of the nodes',
+    ],
+    'duplicate key given in txn request': [
+      'the transaction puts a key twice, or puts and deletes it',
+      'change each key once',
+    ],
+    'too many operations in txn request': [
+      `a part of the transaction has more than ${KV_TXN_OPS_MAX} items`,
+      'split it into several transactions',
+    ],
+  };
+  const [message, hint] = words[thrown.message] ?? [];
+  throw message === undefined ? thrown : new RaftctlError(thrown.code, message, { ...thrown, hint });
+}
