@@ -9,7 +9,8 @@ import { fileURLToPath } from 'node:url';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 
-if (Number.parseInt(process.versions.node, 10) < 26) stop(`raftctl needs Node 26 or newer; this is ${process.version}`);
+const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+if (major < 26 || (major === 26 && minor < 10)) stop(`raftctl needs Node 26.10 or newer; this is ${process.version}`);
 
 const lock = digest(readFileSync('package-lock.json'), process.version);
 once('installing packages', 'node_modules/.raftctl-installed', lock, () => {
