@@ -1,8 +1,8 @@
 /** Members and their changes. An empty id of a change means the running one, or else the last one. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { normalizeMemberAddress } from '../base/address.js';
+import { Subcode } from '../base/error-codes.js';
 import { optional, RaftctlError, rethrowAfterChanges } from '../base/errors.js';
-import { noKnownAddress } from '../base/peer-facts.js';
 import { untilAborted } from '../base/until-aborted.js';
 import type * as member from '../gen/raftctl/v1/member.js';
 import {
@@ -207,7 +207,7 @@ async function introduce(context: ClientContext, peers: readonly member.Member[]
 
 /** Whether the leader has refused a change because it knows no address of a new node. */
 export function isMissingAddress(thrown: unknown): thrown is RaftctlError {
-  return thrown instanceof RaftctlError && thrown.message.endsWith(noKnownAddress);
+  return thrown instanceof RaftctlError && thrown.subcode === Subcode.noKnownAddress;
 }
 
 /** Polls with dry runs, which leave no audit records. Returns whether the addresses have arrived. */

@@ -1,4 +1,5 @@
 /** The calls to the key-value store that use etcd's messages: past revisions, counts and transactions. */
+import { Subcode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { KV_TXN_OPS_MAX } from '../../base/kv-limits.js';
 import { KVService, RangeRequest, TxnRequest, TxnResponse } from '../../gen/etcdserverpb/etcd.js';
@@ -52,23 +53,17 @@ export async function deletePrefix(context: ClientContext, prefix: string) {
 function rethrowInOwnWords(thrown: unknown, revision: string): never {
   if (!(thrown instanceof RaftctlError)) throw thrown;
   const words: Record<string, readonly [message: string, hint: string]> = {
-    'mvcc: required revision is a future revision': [
-      `${revision} does not exist yet`,
-      'for the current revision: raftctl kv list --json',
-    ],
-    'mvcc: required revision has been compacted': [
+    [Subcode.futureRevision]: [`${revision} does not exist yet`, 'for the current revision: raftctl kv list --json'],
+    [Subcode.compacted]: [
       `${revision} has been compacted`,
       'read a later revision; old ones end with a compaction, a restore, or the --history of the nodes',
     ],
-    'duplicate key given in txn request': [
-      'the transaction puts a key twice, or puts and deletes it',
-      'change each key once',
-    ],
-    'too many operations in txn request': [
+    [Subcode.duplicateKey]: ['the transaction puts a key twice, or puts and deletes it', 'change each key once'],
+    [Subcode.tooManyOperations]: [
       `a part of the transaction has more than ${KV_TXN_OPS_MAX} items`,
       'split it into several transactions',
     ],
   };
-  const [message, hint] = words[thrown.message] ?? [];
+  const [message, hint] = words[thrown.subcode ?? ''] ?? [];
   throw message === undefined ? thrown : new RaftctlError(thrown.code, message, { ...thrown, hint });
 }
