@@ -148,7 +148,9 @@ describe('member change', () => {
     });
     const run = await change('--wait-timeout', '2s', '--request-id', changeId);
     expect(run).toMatchObject({ exitCode: 8, stderr: expect.stringContaining(`${changeId} may still be running`) });
-    expect(run.stderr).toMatchSnapshot();
+    // The cause is that of the last attempt: the broken stream, or the search for a leader after it.
+    const cause = /the leadership was lost|no leader, although enough voters may be there to elect one/;
+    expect(run.stderr.replace(cause, '<cause>')).toMatchSnapshot();
   });
 
   test('returns in the joint phase with --explicit-leave', async () => {
