@@ -13,9 +13,8 @@ const benchmarks: Readonly<Record<string, string>> = {
   membership: 'how long writes stall while the members change',
   watches: 'memory and processor time with 100,000 keys and 10,000 watches',
   copies: 'copies and allocations per written value',
-  optimisations: 'processor time per call with and without the optimisations that use private interfaces',
   core: 'the consensus core alone, in memory',
-  all: 'all of these except watches and optimisations, with their tables in one file',
+  all: 'all of these except watches, with their tables in one file',
 };
 
 await runCommand(async () => {

@@ -10,7 +10,7 @@
  *     limits, words, shell-word            thresholds and wording that nodes, planners and commands share
  *     pasted-text                          characters that a paste puts into a file
  *     logger, random                       injected dependencies
- *     poll, renewed-map, until-aborted     helpers for waiting, maps and promises
+ *     poll, until-aborted                  helpers for waiting
  *
  * Import the files directly, so that a command loads only what it uses.
  */

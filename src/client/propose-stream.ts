@@ -1,6 +1,5 @@
 import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
 import { RaftctlError } from '../base/errors.js';
-import { RenewedMap } from '../base/renewed-map.js';
 import { counted } from '../base/words.js';
 import { ErrorDetail } from '../gen/raftctl/v1/errors.js';
 import type {
@@ -92,7 +91,7 @@ interface OpenStream {
 /** A sliding window of proposals. It outlives the streams that carry them. */
 class Batch {
   /** Unanswered proposals by position. The position is also the tag on the wire. */
-  readonly #waiting = new RenewedMap<number, Command>();
+  readonly #waiting = new Map<number, Command>();
   #waitingBytes = 0;
   /** The first positions that are not yet answered, sent on the current stream, and read from the input. */
   #answered = 0;

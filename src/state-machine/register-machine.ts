@@ -6,7 +6,7 @@ import {
   RegisterValue,
 } from '../gen/raftctl/v1/register.js';
 import type { AppliedCommand, StateMachine, StateTxn, StateView } from '../node/ports.js';
-import { decode, encode, stateMemory, tryDecode } from '../wire/index.js';
+import { decode, encode, tryDecode } from '../wire/index.js';
 import { describeBytes } from './describe-bytes.js';
 
 const KEY = new TextEncoder().encode('register');
@@ -53,7 +53,7 @@ function run(txn: StateTxn, command: RegisterCommand | undefined, version: numbe
   if (command === undefined || !matches(command.expect, before)) {
     return { applied: false, prev, version: before.version };
   }
-  txn.put(KEY, encode(RegisterValue, { value: command.value, version, modifiedIndex: index }, stateMemory));
+  txn.put(KEY, encode(RegisterValue, { value: command.value, version, modifiedIndex: index }));
   return { applied: true, prev, version };
 }
 

@@ -1,3 +1,4 @@
+import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { status } from '@grpc/grpc-js';
 import { messageOf } from '../base/errors.js';
 import type { PeerFrame, SnapshotHeader } from '../gen/raftctl/v1/transport.js';
@@ -39,7 +40,7 @@ export function encodeFrame(frame: Frame): wire.Bytes {
 
 /** Decodes a frame without the gRPC prefix. */
 export const decodeFrame = safeDecoder<Frame>('frame', (bytes) => {
-  const reader = new wire.LightReader(bytes);
+  const reader = new BinaryReader(bytes);
   const isOnlyBatch = BATCH_ENVELOPES.every(
     (tag) => reader.pos < reader.len && reader.uint32() === tag && reader.uint32() === reader.len - reader.pos,
   );

@@ -1,6 +1,7 @@
+import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { Entry, Message } from '../gen/raft/v1/raft.js';
-import { decode, LightReader } from './decode.js';
-import { encode, entryMemory, fieldBytes, writeFieldHead } from './encode.js';
+import { decode } from './decode.js';
+import { encode, fieldBytes, writeFieldHead } from './encode.js';
 import { type Bytes, buffersOf, copyBytes, encodeSharing, Pieces, SHARED_BYTES_MIN } from './pieces.js';
 
 /** The tags of `PeerBatch.messages` and `Message.entries`: field number and wire type. */
@@ -59,13 +60,13 @@ function partsOf(message: Message) {
 }
 
 /** Decodes a PeerBatch. The entries are views of the input, not copies. @throws Error for malformed bytes */
-export function decodeBatch(input: Uint8Array | LightReader): Message[] {
-  const reader = input instanceof LightReader ? input : new LightReader(input);
+export function decodeBatch(input: Uint8Array | BinaryReader): Message[] {
+  const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
   const messages: Message[] = [];
   while (reader.pos < reader.len) {
     const tag = reader.uint32();
     if (tag !== MESSAGES_TAG) {
-      reader.pass(tag);
+      reader.skip(tag & 7, tag >>> 3);
       continue;
     }
     const length = reader.uint32();
@@ -76,7 +77,7 @@ export function decodeBatch(input: Uint8Array | LightReader): Message[] {
   return messages;
 }
 
-function decodeMessage(reader: LightReader, end: number): Message {
+function decodeMessage(reader: BinaryReader, end: number): Message {
   const start = reader.pos;
   const headEnd = endOfHead(reader, end);
   reader.pos = start;
@@ -93,12 +94,12 @@ function decodeMessage(reader: LightReader, end: number): Message {
 }
 
 /** The offset of the first entry, or the end of the message. */
-function endOfHead(reader: LightReader, end: number): number {
+function endOfHead(reader: BinaryReader, end: number): number {
   while (reader.pos < end) {
     const start = reader.pos;
     const tag = reader.uint32();
     if (tag === ENTRIES_TAG) return start;
-    reader.pass(tag);
+    reader.skip(tag & 7, tag >>> 3);
   }
   return end;
 }
@@ -109,7 +110,7 @@ const encodings = new WeakMap<Entry, Bytes>();
 export function entryBytes(entry: Entry): Bytes {
   const found = encodings.get(entry);
   if (found !== undefined) return found;
-  const bytes = encodeSharing(Entry, entry, entry.data, entryMemory);
+  const bytes = encodeSharing(Entry, entry, entry.data);
   encodings.set(entry, bytes);
   return bytes;
 }

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { BinaryWriter } from '@bufbuild/protobuf/wire';
-import { encode, type Memory, type MessageCodec } from './encode.js';
+import { encode, type MessageCodec } from './encode.js';
 
 /** Smaller buffers are copied, because a piece of their own would cost more. */
 export const SHARED_BYTES_MIN = 8192;
@@ -50,8 +50,8 @@ export function crc32Of(bytes: Bytes, previous: number): number {
  * Gives the same bytes as `encode`, but does not copy `field` if it is large.
  * @param field a field of the message itself, not of a nested one. It must not change afterwards.
  */
-export function encodeSharing<T>(codec: MessageCodec<T>, message: T, field: Uint8Array, memory: Memory): Bytes {
-  if (field.length < SHARED_BYTES_MIN) return encode(codec, message, memory);
+export function encodeSharing<T>(codec: MessageCodec<T>, message: T, field: Uint8Array): Bytes {
+  if (field.length < SHARED_BYTES_MIN) return encode(codec, message);
   const writer = new SharingWriter(field);
   const rest = codec.encode(message, writer).finish();
   return new Pieces([...writer.finished, rest]);

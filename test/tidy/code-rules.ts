@@ -68,8 +68,6 @@ const privateInterfaceFiles: Readonly<Record<string, string>> = {
   'src/server/connections/read-pacer.ts': 'Node has no public way to pause a socket that HTTP/2 reads',
   'src/server/connections/http2-streams.ts':
     'grpc-js hides its HTTP/2 server, has no option for its flow control, and crashes on a stream that is reset early',
-  'src/wire/decode.ts': 'extends the protobuf reader',
-  'src/wire/encode.ts': 'copies from the buffer of the protobuf writer, to save an allocation',
 };
 
 const privateAccess = [

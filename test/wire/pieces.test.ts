@@ -4,16 +4,7 @@ import { BinaryWriter } from '@bufbuild/protobuf/wire';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Entry } from '../../src/gen/raft/v1/raft.js';
-import {
-  buffersOf,
-  copyBytes,
-  crc32Of,
-  encodeSharing,
-  entryMemory,
-  joined,
-  Pieces,
-  SharingReader,
-} from '../../src/wire/index.js';
+import { buffersOf, copyBytes, crc32Of, encodeSharing, joined, Pieces, SharingReader } from '../../src/wire/index.js';
 import { SHARED_BYTES_MIN } from '../../src/wire/pieces.js';
 
 test('pieces have the length, the bytes and the checksum of the whole, even if some are empty', async () => {
@@ -33,7 +24,7 @@ test.each([
   [SHARED_BYTES_MIN, 'shared'],
 ])('a field of %d bytes is %s, and the message has its usual encoding', (length, fate) => {
   const entry = { ...Entry.create(), index: 2 ** 40, data: randomBytes(length), context: randomBytes(20) };
-  const encoded = encodeSharing(Entry, entry, entry.data, entryMemory);
+  const encoded = encodeSharing(Entry, entry, entry.data);
   expect(buffersOf(encoded).includes(entry.data)).toBe(fate === 'shared');
   expect(Buffer.compare(joined(encoded), Entry.encode(entry).finish())).toBe(0);
 });

@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.js';
 import { KvChange, KvLease, type KvPosition, KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
 import type { StateRange, StateTxn, StateView } from '../../node/ports.js';
-import { decode, encode, encodeSharing, stateMemory } from '../../wire/index.js';
+import { decode, encode, encodeSharing } from '../../wire/index.js';
 
 /**
  * The first byte of each record of the store. A value is stored once, in its change. A put adds one change, and replaces
@@ -81,7 +81,7 @@ export function readRevisions(view: StateView): KvRevisions {
 }
 
 export function writeRevisions(txn: StateTxn, revisions: KvRevisions): void {
-  txn.put(REVISIONS_KEY, encode(KvRevisions, revisions, stateMemory));
+  txn.put(REVISIONS_KEY, encode(KvRevisions, revisions));
 }
 
 /** The current version of a key; undefined if the key does not exist. */
@@ -92,9 +92,9 @@ export function readVersion(view: StateView, key: Uint8Array): KvVersion | undef
 
 /** Stores a change, and makes it the key's current one. Version 0 is a deletion. */
 export function writeVersion(txn: StateTxn, key: Uint8Array, value: Uint8Array, at: KvVersion, prev?: KvPosition) {
-  txn.put(changeKey(at), encodeSharing(KvChange, { key, value, at, prev }, value, stateMemory));
+  txn.put(changeKey(at), encodeSharing(KvChange, { key, value, at, prev }, value));
   if (at.version === 0) txn.delete(recordKey(Table.live, key));
-  else txn.put(recordKey(Table.live, key), encode(KvVersion, at, stateMemory));
+  else txn.put(recordKey(Table.live, key), encode(KvVersion, at));
 }
 
 /** A stored change. */
@@ -120,7 +120,7 @@ export function readLease(view: StateView, id: string): KvLease | undefined {
 }
 
 export function writeLease(txn: StateTxn, lease: KvLease): void {
-  txn.put(leaseKey(Table.leases, lease.id), encode(KvLease, lease, stateMemory));
+  txn.put(leaseKey(Table.leases, lease.id), encode(KvLease, lease));
 }
 
 /** The leases in the order of their grants, from the one after `afterSerial` on. */

@@ -1,5 +1,4 @@
 import { RaftctlError } from '../../base/errors.js';
-import { RenewedMap } from '../../base/renewed-map.js';
 import { Consistency } from '../../gen/raftctl/v1/proposal.js';
 import type { RawNode } from '../../raft/raw-node.js';
 import type { ReadState } from '../../raft/read-only.js';
@@ -229,7 +228,7 @@ type ReadIndexCore = Pick<RawNode, 'readIndex'>;
 /** The ReadIndex rounds in flight (Thesis §6.4). All reads that arrive in one turn share a round. */
 export class PendingReads {
   private arriving: ReadRound | undefined;
-  private readonly rounds = new RenewedMap<number, { round: ReadRound; startedMs: number; sentTick: number }>();
+  private readonly rounds = new Map<number, { round: ReadRound; startedMs: number; sentTick: number }>();
   private counter = 0;
 
   /** The round of a read that arrives now. */

@@ -1,9 +1,8 @@
 import { assert } from '../../base/assert.js';
 import type { RaftctlError } from '../../base/errors.js';
 import { DATA_FORMAT } from '../../base/peer-facts.js';
-import { RenewedMap } from '../../base/renewed-map.js';
 import { Command, CommandKind } from '../../gen/raftctl/v1/proposal.js';
-import { encode, entryMemory, fieldBytes, writeFieldHead } from '../../wire/index.js';
+import { encode, fieldBytes, writeFieldHead } from '../../wire/index.js';
 import type { Proposal, ProposalResult } from '../api.js';
 import { readU64, u64Bytes } from '../state/keyspace.js';
 import { SESSION_RESULTS_MAX, sessionProblem } from '../state/sessions.js';
@@ -22,7 +21,7 @@ const contextBytes = prefixBytes + 8;
  * A context has 20 bytes, big-endian: node id (8), boot nonce (4), counter (8).
  */
 export class PendingProposals {
-  private readonly waiting = new RenewedMap<number, readonly QueuedProposal[]>();
+  private readonly waiting = new Map<number, readonly QueuedProposal[]>();
   private readonly prefix = new Uint8Array(prefixBytes);
   private counter = 0;
 
@@ -125,11 +124,11 @@ export function encodeCommands(proposals: readonly Proposal[], timeMs?: number):
   assert(first !== undefined, 'an entry is for a proposal');
   const { kind, session, payload } = first;
   const format = DATA_FORMAT;
-  if (proposals.length === 1) return encode(Command, { kind, session, payload, timeMs, format }, entryMemory);
+  if (proposals.length === 1) return encode(Command, { kind, session, payload, timeMs, format });
   const head = encode(Command, { kind: CommandKind.BATCH, session, payload: NOTHING, timeMs, format });
   let batchBytes = 2;
   for (const { payload } of proposals) batchBytes += fieldBytes(payload.length);
-  const data = entryMemory.take(head.length + fieldBytes(batchBytes));
+  const data = Buffer.allocUnsafeSlow(head.length + fieldBytes(batchBytes));
   data.set(head);
   let at = writeFieldHead(data, head.length, Tag.payload, batchBytes);
   data[at++] = Tag.kind;

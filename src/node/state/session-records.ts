@@ -1,5 +1,5 @@
 import { BatchResults } from '../../gen/raftctl/v1/proposal.js';
-import { decode, encode, stateMemory } from '../../wire/index.js';
+import { decode, encode } from '../../wire/index.js';
 import type { ProposalResult } from '../api.js';
 import type { StateRecord, StateTxn, StateView } from '../ports.js';
 import { concatBytes, prefixed, readU64, u64Bytes } from './keyspace.js';
@@ -75,7 +75,7 @@ export function writeBatchResults(txn: StateTxn, client: Uint8Array, first: numb
     bytes += length;
     if (bytes < BATCH_RESULTS_BYTES && end < results.length) continue;
     const part = { index, term, results: results.slice(start, end), digests: digests.slice(start, end) };
-    txn.put(batchKey(client, first + position), encode(BatchResults, part, stateMemory));
+    txn.put(batchKey(client, first + position), encode(BatchResults, part));
     written.push(first + position);
     start = end;
     bytes = 0;

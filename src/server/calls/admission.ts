@@ -5,7 +5,6 @@ import { overloaded, RaftctlError } from '../../base/errors.js';
 import { FairShare } from '../../base/fair-share.js';
 import { permissionOf } from '../../base/permissions.js';
 import { poll } from '../../base/poll.js';
-import { RenewedMap } from '../../base/renewed-map.js';
 import type { Caller, Callers } from '../callers/callers.js';
 import type { Call, Rank } from './call.js';
 import { LargeResponses } from './large-responses.js';
@@ -69,7 +68,7 @@ interface AdmissionOptions {
 export class Admission {
   readonly largeResponses = new LargeResponses((from) => this.options.sentBytes(from));
   /** Open calls of clients and admins, oldest first. */
-  readonly #calls = new RenewedMap<Call, Call>();
+  readonly #calls = new Map<Call, Call>();
   /** Open calls of strangers, on unauthenticated and on authenticated connections. */
   readonly #strangers = new FairShare<Call>();
   readonly #logins = new FairShare<Call>();

@@ -1,7 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { codeOf, RaftctlError } from '../../base/errors.js';
 import { needsQuorumKey } from '../../base/permissions.js';
-import { RenewedMap } from '../../base/renewed-map.js';
 import type { Absence } from '../../node/api.js';
 import { absentError } from '../../node/health/absence.js';
 import { electionTimeoutMs } from '../../node/options.js';
@@ -25,9 +24,9 @@ export type Need = 'nothing' | 'membership' | 'entries';
  */
 export class Availability {
   /** The open reads and streams. */
-  readonly #calls = new RenewedMap<Call, Need>();
+  readonly #calls = new Map<Call, Need>();
   /** The open writes that require a leader. */
-  readonly #writes = new RenewedMap<Call, Call>();
+  readonly #writes = new Map<Call, Call>();
   #absence: Absence | undefined;
   #isCutOff = false;
   #lacksQuorum = false;

@@ -1,4 +1,3 @@
-import { RenewedMap } from '../../base/renewed-map.js';
 import { type Bytes, joined, Pieces } from '../../wire/index.js';
 import { countWhile, keyText } from '../database/sealed-record.js';
 import { RECENT_STATE_BYTES } from '../limits.js';
@@ -20,7 +19,7 @@ interface Held {
  * A write is *open* until `mark`, *due* until `seal`, and *settling* until `onSettled`.
  */
 export class Overlay {
-  readonly #held = new RenewedMap<string, Held>();
+  readonly #held = new Map<string, Held>();
   /** The keys of `#held`, sorted on demand. Most keys are settled before a range read needs them. */
   #order: SortedKeys | undefined;
   #open = new Map<string, Held>();
