@@ -1,6 +1,6 @@
 import { formatTime } from '../../base/units.js';
 import { formatBytes } from '../../base/words.js';
-import { type HealthData } from '../../diagnosis/health.js';
+import type { HealthData } from '../../diagnosis/health.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
 

@@ -1,7 +1,7 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { isWideId, standInFor, standInForName } from '../../base/wide-ids.js';
 import type { ClusterView } from '../../client/index.js';
-import { type Phase, type SavedPlan } from '../../diagnosis/assumption.js';
+import type { Phase, SavedPlan } from '../../diagnosis/assumption.js';
 import { documents } from '../../input/formats.js';
 import { inputName } from '../../input/read-input.js';
 import { ascending } from '../../planning/members/target.js';

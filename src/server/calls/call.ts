@@ -3,7 +3,7 @@ import type { ServerDuplexStream, sendUnaryData } from '@grpc/grpc-js';
 import type { ErrorCode } from '../../base/error-codes.js';
 import { type Changed, RaftctlError } from '../../base/errors.js';
 import { TIMEOUT_MS_MAX } from '../../base/limits.js';
-import { type CallPermits } from '../../kv/sliced-reads.js';
+import type { CallPermits } from '../../kv/sliced-reads.js';
 import type { Caller, IncomingCall } from '../callers/callers.js';
 import type { Status } from './error-status.js';
 
