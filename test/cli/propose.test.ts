@@ -57,10 +57,14 @@ test.each([
   ['is not JSON', 'oops', 'E_USAGE'],
   ['is too large', tooLarge, 'E_TOO_LARGE'],
 ])('a file whose last line %s is refused before its first write', async (_, line, code) => {
-  const { index } = (await propose('--noop')).data;
-  const { errors } = await propose(...file([1, '', 2, line]));
-  expect(errors).toMatchObject([{ code, changed: 'no', message: expect.stringContaining('line 4 of') }]);
-  expect((await propose('--noop')).data.index).toBe(index + 1);
+  const entriesAround = async () => {
+    const { index } = (await propose('--noop')).data;
+    const { errors } = await propose(...file([1, '', 2, line]));
+    expect(errors).toMatchObject([{ code, changed: 'no', message: expect.stringContaining('line 4 of') }]);
+    return (await propose('--noop')).data.index - index - 1;
+  };
+  // A new leader appends a few entries of its own.
+  await expect.poll(entriesAround).toBe(0);
 });
 
 test('a piped batch that stops half way says so, and its hint applies nothing twice', async () => {
