@@ -40,7 +40,7 @@ export default class KvDelete extends ClusterCommand<typeof KvDelete> {
 
   async #deletePrefix(prefix: string) {
     this.kind = 'KvPrefixDeletion';
-    // An unset shell variable must not empty the client.kv.
+    // An unset shell variable must not empty the store.
     if (prefix === '') throw usageError('the prefix is empty', 'to delete all keys, use del "" --prefix in kv txn');
     const client = await this.session();
     const count = await client.kv.count({ prefix });

@@ -12,17 +12,17 @@ import {
 } from '../../gen/etcdserverpb/etcd.js';
 import { isReadOnly } from '../../kv/store.js';
 import { type Handlers, unary } from '../calls/handler.js';
-import { pooledCodecs } from '../raftctl/kv-service.js';
+import { serverCodecs } from '../raftctl/kv-service.js';
 import type { EtcdContext } from './context.js';
 import { etcdError } from './errors.js';
 
 /** The frequent methods use the codecs of src/wire. */
 export const kvDefinition: KVService = {
   ...KVService,
-  range: { ...KVService.range, ...pooledCodecs(RangeRequest, RangeResponse) },
-  put: { ...KVService.put, ...pooledCodecs(PutRequest, PutResponse) },
-  deleteRange: { ...KVService.deleteRange, ...pooledCodecs(DeleteRangeRequest, DeleteRangeResponse) },
-  txn: { ...KVService.txn, ...pooledCodecs(TxnRequest, TxnResponse) },
+  range: { ...KVService.range, ...serverCodecs(RangeRequest, RangeResponse) },
+  put: { ...KVService.put, ...serverCodecs(PutRequest, PutResponse) },
+  deleteRange: { ...KVService.deleteRange, ...serverCodecs(DeleteRangeRequest, DeleteRangeResponse) },
+  txn: { ...KVService.txn, ...serverCodecs(TxnRequest, TxnResponse) },
 };
 
 /** etcd's KV service. The store validates the requests. */

@@ -18,7 +18,7 @@ import type { Call } from '../calls/call.js';
 import { callerError } from '../calls/error-status.js';
 import { type Handlers, watch } from '../calls/handler.js';
 import { serveRequests } from '../calls/request-stream.js';
-import { pooledCodecs } from '../raftctl/kv-service.js';
+import { serverCodecs } from '../raftctl/kv-service.js';
 import type { EtcdContext } from './context.js';
 
 /** A response takes no further revision after this many bytes. It is also the size of a fragment. */
@@ -37,7 +37,7 @@ type Context = Pick<EtcdContext, 'header' | 'logger'> & {
 };
 
 export const watchDefinition: WatchService = {
-  watch: { ...WatchService.watch, ...pooledCodecs(WatchRequest, WatchResponse) },
+  watch: { ...WatchService.watch, ...serverCodecs(WatchRequest, WatchResponse) },
 };
 
 /** etcd's Watch service. Each node serves it from its own store. It needs a leader only once after its start. */

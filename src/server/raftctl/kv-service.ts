@@ -33,17 +33,17 @@ import { badField, checkSession, decodeRequest, readConsistency } from '../calls
 /** Get and Put use the codecs of src/wire. The generated ones allocate a new buffer for each message. */
 export const kvDefinition: KvServiceService = {
   ...KvServiceService,
-  get: { ...KvServiceService.get, ...pooledCodecs(GetRequest, GetResponse) },
-  put: { ...KvServiceService.put, ...pooledCodecs(PutRequest, PutResponse) },
+  get: { ...KvServiceService.get, ...serverCodecs(GetRequest, GetResponse) },
+  put: { ...KvServiceService.put, ...serverCodecs(PutRequest, PutResponse) },
 };
 
 /** The server's half of a method definition, with the codecs of src/wire. */
-export function pooledCodecs<In, Out>(request: Parameters<typeof decode<In>>[0], response: MessageCodec<Out>) {
+export function serverCodecs<In, Out>(request: Parameters<typeof decode<In>>[0], response: MessageCodec<Out>) {
   return {
     requestDeserialize: (input: MessageInput) => decode(request, input),
     responseSerialize: (message: Out) => {
       const bytes = encode(response, message);
-      return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes);
+      return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     },
   };
 }
