@@ -34,7 +34,10 @@ function makeHome(name: string): string {
 
 test('the build leaves no compiled code, which another version of Node could not run', () => {
   const files = readdirSync(join(dirname(binary), '../dist/bundle'), { recursive: true, encoding: 'utf8' });
-  expect(files.filter((file) => /\.\w+$/.test(file) && !/\.cjs(\.map)?$/.test(file))).toEqual(['LICENSES.txt']);
+  expect(files.filter((file) => /\.\w+$/.test(file) && !/\.cjs(\.map)?$/.test(file))).toEqual([
+    'LICENSES.txt',
+    'schema.binpb',
+  ]);
 });
 
 test('Node keeps compiled code in a folder of the user', () => {
