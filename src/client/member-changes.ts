@@ -189,7 +189,7 @@ export async function* changeMembers(
 }
 
 /**
- * Tells new nodes the members, since a certificate alone does not show them who is one. A node that misses this still
+ * Sends the members to new nodes, because a certificate alone does not prove membership. A node that misses this still
  * learns it from its `--join`, or from two members.
  */
 async function introduce(context: ClientContext, peers: readonly member.Member[]): Promise<void> {

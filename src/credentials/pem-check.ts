@@ -124,7 +124,7 @@ function parse<T>(subject: string, read: () => T, file: Uint8Array = new Uint8Ar
   }
 }
 
-/** What happens to PEM on its way through a YAML file, a JSON string or a variable. */
+/** Damage that PEM text takes in a YAML file, a JSON string or a variable. */
 const pasteMarks = [
   [/^LS0tLS1CRUdJTi/, 'it is encoded once more, as in a Kubernetes secret; decode it with base64 -d'],
   [/-----\\[nr]/, 'its line ends are written as \\n; replace them with real ones'],

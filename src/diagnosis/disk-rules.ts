@@ -67,7 +67,7 @@ function shrinkAdvice({ name, storage, space }: NodeStatus): string[] {
   return [`or stop ${name}, and shrink its file with a DIR on another disk: ${command}`];
 }
 
-/** What takes the space of a node. */
+/** The uses of the disk space of a node. */
 function useOf({ storage, space, log, snapshots }: NodeStatus): string[] {
   const { stateBytes, reusableBytes = 0, pinnedBytes = 0 } = space ?? {};
   const database = `the database takes ${orUnknown(storage?.dbBytes ?? null, formatBytes)}`;

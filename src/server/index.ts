@@ -11,7 +11,7 @@
  * A handler is thin: it validates the request, makes one call to the node, and responds. The node decides whether the
  * cluster can do what is asked. The permission that each method needs is in base/permissions.ts.
  *
- * Each budget stands beside the code that enforces it. The table in docs/limits.md is generated from them.
+ * Each budget is defined in the file that enforces it. The table in docs/limits.md is generated from them.
  *
  * Read next: calls/dispatcher.ts, then raftctl/kv-service.ts as an example of a service.
  */
