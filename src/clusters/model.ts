@@ -1,0 +1,58 @@
+/** The interface between commands and clusters. A command asks for an ability, and never for a kind. */
+import type { RaftctlError } from '../base/errors.js';
+import type { TlsOptions } from '../client/index.js';
+import type { Advice, MemberId, Observation } from './observation.js';
+
+/** Where a cluster is, and how to talk to it. All files have been read. */
+export interface Target {
+  /** URLs with their scheme. */
+  readonly endpoints: readonly string[];
+  readonly tls?: TlsOptions | undefined;
+  /** Accept any certificate of a server. */
+  readonly skipVerify?: boolean | undefined;
+  /** It goes only to members of this cluster. */
+  readonly token?: string | undefined;
+  /** For a whole call, with its retries. */
+  readonly timeoutMs: number;
+  /** For one answer of one member. */
+  readonly dialTimeoutMs: number;
+  /** Whether addresses from the cluster's answers may be dialled too. */
+  readonly discover: boolean;
+  /** Refuse any other cluster. */
+  readonly clusterId?: string | undefined;
+  /** Settings from the product's own variables, such as `namespace` or `region`. */
+  readonly settings?: Readonly<Record<string, string | undefined>> | undefined;
+}
+
+/** An open cluster. Each optional member is an ability that only some kinds have. */
+export interface Cluster extends Disposable {
+  /** Asks every member. Needs no leader and no quorum. @throws RaftctlError if no member answers */
+  observe(options?: LookOptions): Promise<Observation>;
+  /** Yields an observation now and after each change. Without it, `observe` is polled. */
+  watch?(signal: AbortSignal): AsyncGenerator<Observation | RaftctlError>;
+  readonly advice: Advice;
+  readonly leadership?: Leadership;
+}
+
+export interface LookOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Also make the checks that take seconds or many requests, as `doctor` does. */
+  readonly isThorough?: boolean | undefined;
+}
+
+/** Moves the leadership, as far as the product can. Both calls wait for the result. */
+export interface Leadership {
+  /** @param to by default the most up-to-date voter @param maxLag in entries */
+  transfer?(to?: MemberId, maxLag?: number): Promise<Transfer>;
+  /** Lets the cluster choose the successor. */
+  stepDown?(): Promise<Transfer>;
+}
+
+export interface Transfer {
+  readonly from: MemberId;
+  readonly to: MemberId;
+  readonly term?: number | undefined;
+  readonly elapsedMs: number;
+  /** The wanted voter led already. */
+  readonly unchanged: boolean;
+}
