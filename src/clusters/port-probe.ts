@@ -1,0 +1,103 @@
+/** Looks at a member's port without sending a request: whether it listens, and which certificates it presents. */
+import { X509Certificate } from 'node:crypto';
+import { connect } from 'node:net';
+import { connect as connectTls, type DetailedPeerCertificate, type SecureContext } from 'node:tls';
+import { type Address, serverNameFor } from '../base/address.js';
+import type { Certificate } from './observation.js';
+
+export interface PortProbe {
+  /** `silent`: a timeout, no route or an unknown name. Beyond loopback, a firewall can also cause `refused`. */
+  readonly state: 'open' | 'refused' | 'silent';
+  /** The server's certificate first, then its issuers. Not verified. Empty if there was no handshake. */
+  readonly certificates: readonly Certificate[];
+  /** Why the port is not open, or presented no certificate. It follows the address: `refused the connection`. */
+  readonly problem?: string | undefined;
+}
+
+export interface ProbeOptions {
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+  /** Also begin a TLS handshake. */
+  readonly tls?:
+    | {
+        /** Its authorities complete the chain, and its certificate is offered to the server. */
+        readonly context?: SecureContext | undefined;
+        /** By default the host. */
+        readonly serverName?: string | undefined;
+        /** Bytes that make a shared port switch to TLS. */
+        readonly preamble?: Uint8Array | undefined;
+        /** The use of the server's own certificate. Default: `peer`. */
+        readonly use?: Certificate['use'] | undefined;
+      }
+    | undefined;
+}
+
+/** Never rejects. The chain is read even if it is not valid, or if the server then demands a client certificate. */
+export function probePort(address: Address, { timeoutMs, signal, tls }: ProbeOptions): Promise<PortProbe> {
+  const { promise, resolve } = Promise.withResolvers<PortProbe>();
+  let state: PortProbe['state'] = 'silent';
+  let certificates: Certificate[] = [];
+  let socket = connect(address);
+  const finish = (problem?: string) => {
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', giveUp);
+    socket.destroy();
+    resolve({ state, certificates, problem: certificates.length > 0 ? undefined : problem });
+  };
+  const giveUp = () => finish(state === 'open' ? 'did not answer a TLS handshake' : 'did not answer');
+  const fail = ({ code }: NodeJS.ErrnoException) => {
+    if (code === 'ECONNREFUSED') state = 'refused';
+    if (state === 'open') finish('presented no certificate');
+    else finish(state === 'refused' ? 'refused the connection' : `cannot be reached (${code})`);
+  };
+  const timer = setTimeout(giveUp, timeoutMs);
+  signal?.addEventListener('abort', giveUp);
+  socket.on('error', fail).once('connect', () => {
+    state = 'open';
+    if (tls === undefined) return finish();
+    if (tls.preamble) socket.write(tls.preamble);
+    const secure = connectTls({
+      socket,
+      secureContext: tls.context,
+      servername: serverNameFor(tls.serverName ?? address.host),
+      rejectUnauthorized: false,
+    });
+    socket = secure;
+    const readChain = () => {
+      const chain = chainOf(secure.getPeerCertificate(true), tls.use ?? 'peer');
+      if (chain.length > 0) certificates = chain;
+    };
+    // In TLS 1.2, a server that wants a client certificate fails the handshake. The keys are made before that.
+    secure.on('keylog', readChain).on('error', fail);
+    secure.once('secureConnect', () => {
+      readChain();
+      finish();
+    });
+  });
+  if (signal?.aborted) giveUp();
+  return promise;
+}
+
+/** The dates of a certificate from `getPeerCertificate(true)` and of its issuers. */
+export function chainOf(leaf: DetailedPeerCertificate | null, use: Certificate['use']): Certificate[] {
+  const chain = new Set<DetailedPeerCertificate>();
+  // A root is its own issuer.
+  for (let link = leaf; link?.raw !== undefined && !chain.has(link); link = link.issuerCertificate) chain.add(link);
+  return [...chain].map(({ raw }, at) => datesOf(new X509Certificate(raw), at === 0 ? use : 'authority'));
+}
+
+/** The dates of all certificates in a PEM file. Those after the first are its issuers. */
+export function certificatesIn(pem: string | Uint8Array | undefined, use: Certificate['use']): Certificate[] {
+  const text = Buffer.from(pem ?? '').toString();
+  const blocks = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  return blocks.map((block, at) => datesOf(new X509Certificate(block), at === 0 ? use : 'authority'));
+}
+
+function datesOf({ subject, validFromDate, validToDate }: X509Certificate, use: Certificate['use']): Certificate {
+  return {
+    use,
+    subject: subject?.replaceAll('\n', ', '),
+    startsMs: validFromDate.getTime(),
+    endsMs: validToDate.getTime(),
+  };
+}
