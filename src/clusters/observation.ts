@@ -3,14 +3,15 @@
  * the value `unknown`. It is never 0, and no rule reads it as "down" or as "fine".
  */
 import type { RaftctlError } from '../base/errors.js';
+import type { MemberId } from '../base/member-id.js';
+import type { ClockData, ClusterFigures, MemberFigures } from './figures.js';
 
-/** An id as people type it and as `--json` prints it: a number for raftctl's own nodes, and text for all others. */
-export type MemberId = number | string;
+export type { MemberId };
 
 /** A whole cluster as this client sees it, with or without a leader. */
 export interface Observation {
   /** The id is empty if the product does not tell one. */
-  readonly cluster: { readonly id: string; readonly name: string };
+  readonly cluster: { readonly id: string; readonly name: string; readonly incarnation?: number };
   /** The leader, by its own word or by that of a voter that hears it. A learner's word does not count. */
   readonly leader?: Leader | undefined;
   /**
@@ -18,6 +19,12 @@ export interface Observation {
    * `lost`: a voter says that it has no leader, and the voters that are not `down` make no majority.
    */
   readonly quorum: 'proven' | 'lost' | 'unknown';
+  /** Why the quorum is not proven, if the kind knows more than the liveness of the members shows. */
+  readonly outage?: Outage | undefined;
+  /** The error of `status` if no leader answers this client. By default it is made from the outage. */
+  readonly absence?: RaftctlError | undefined;
+  /** Alarms that stop writes although there is a quorum, such as `NOSPACE`. Each needs a finding too. */
+  readonly alarms?: readonly string[] | undefined;
   /** The voters whose majority is needed. A joint configuration has two sets. */
   readonly voterSets: readonly (readonly MemberId[])[];
   /** In the order in which they are shown. */
@@ -32,8 +39,39 @@ export interface Observation {
   readonly notChecked: readonly NotChecked[];
   /** Set if an endpoint leads to a second cluster, so that either may be meant. */
   readonly twoClustersError?: RaftctlError | undefined;
-  /** Further fields of `status --json`. */
+  /** Nodes of other clusters that answered at an endpoint, and are left out. Commands warn of them. */
+  readonly foreigners?: readonly { readonly address: string; readonly id: MemberId; readonly clusterId: string }[];
+  /** The checks `network` and `storage` of `cluster health`, if the kind has made them. */
+  readonly measurements?: readonly Measurement[] | undefined;
+  /** How far the time of the cluster is ahead of this machine's, if that is more than an error of reading. */
+  readonly clockAheadMs?: number | undefined;
+  readonly clocks?: { readonly reference: MemberId | null; readonly clocks: readonly ClockData[] } | undefined;
+  readonly figures?: Partial<ClusterFigures> | undefined;
+  /** Further fields of `status --json`. They replace general fields of the same name, and no table shows them. */
   readonly details: Details;
+}
+
+/** The cause of an outage. Its fields replace those of the general finding. */
+export interface Outage extends Partial<Finding> {
+  /** The cause alone: `2 of 3 voters are sealed`. */
+  readonly what: string;
+  /** The words for the effect, if the kind is sure of it. By default they follow from `quorum`. */
+  readonly effect?: string | undefined;
+  /** Why the missing voters may be running after all. */
+  readonly caution?: string | undefined;
+}
+
+/** The figures that a check of `cluster health` shows. Whether it passes is up to the findings. */
+export interface Measurement {
+  readonly id: CheckId;
+  /** The message if there is no finding. */
+  readonly ok: string;
+  /** Why the check cannot be judged, if so. The cluster is then not healthy, unlike with `notChecked`. */
+  readonly unknown?: string | false;
+  readonly value: number | string | null;
+  readonly threshold?: number | string;
+  readonly nodes?: readonly MemberId[];
+  readonly forMs?: number | null;
 }
 
 export interface Leader {
@@ -43,13 +81,13 @@ export interface Leader {
 }
 
 /** One member. Each fact comes from the member itself, unless `seenBy` names another source. */
-export interface Member {
-  readonly id: MemberId;
+export interface Member<Id extends MemberId = MemberId> {
+  readonly id: Id;
   /** Need not be unique. A member without a name has its id here. */
   readonly name: string;
   /** `none`: it has been removed, and still answers. */
   readonly role: 'voter' | 'learner' | 'none';
-  /** Where it serves clients. */
+  /** Where it serves clients. A live member without an address cannot be asked, which is not a fault. */
   readonly address?: string | undefined;
   /** Where it serves its peers, as the configuration lists it. */
   readonly peerAddresses: readonly string[];
@@ -57,10 +95,21 @@ export interface Member {
   readonly liveness: 'live' | 'down' | 'unknown';
   /** The source of `liveness`. `port`: its peer port accepts or refuses a connection of this client. */
   readonly seenBy: 'itself' | 'leader' | 'peers' | 'port' | 'nobody';
-  /** Why it does not answer this client. */
+  /** Why it does not answer this client. A member answers if it is seen by `itself` and has no error. */
   readonly error?: RaftctlError | undefined;
-  /** Whether it leads, or gets the leader's entries and keeps up. A live member may be sealed, stalled or cut off. */
+  /**
+   * Whether it leads, or follows the leader. If false, it counts for no majority, like a member that is sealed or cut
+   * off. Without a leader, it is absent for a member that could vote.
+   */
   readonly replicates?: boolean | undefined;
+  /** It follows the leader and could vote, but writes cannot count on it. A finding of the kind must say why. */
+  readonly isStalled?: boolean | undefined;
+  /** It acknowledges writes, but would accept none as a leader. */
+  readonly isLowOnSpace?: boolean | undefined;
+  /** Why it would not serve a client now, although it replicates. */
+  readonly notReady?: string | undefined;
+  /** The end of its log. If no member tells it, any voter may win an election. */
+  readonly lastEntry?: { readonly term: number; readonly index: number } | undefined;
   /** The product's word for an unusual state, such as `sealed` or `not started`. It is shown as the role. */
   readonly state?: string | undefined;
   readonly term?: number | undefined;
@@ -72,14 +121,19 @@ export interface Member {
   readonly zone?: string | undefined;
   readonly uptimeMs?: number | undefined;
   /** The members that it is known not to reach. */
-  readonly unreached?: readonly MemberId[] | undefined;
+  readonly unreached?: readonly Id[] | undefined;
+  /** The members to which its link keeps breaking. */
+  readonly unsteady?: readonly Id[] | undefined;
   /** Why it might not come back after a restart. */
   readonly restartProblem?: string | undefined;
   /** Why its data cannot be trusted. Such a member must not lead, feed a backup or fill a learner. */
   readonly dataProblem?: string | undefined;
   /** The chains that it has presented. */
   readonly certificates: readonly Certificate[];
-  /** Further fields of this member in `status --json`. */
+  /** The URLs that it advertises, if the product lists them. `member list` and `member show` print them. */
+  readonly clientUrls?: readonly string[] | undefined;
+  readonly figures?: Partial<MemberFigures> | undefined;
+  /** Further fields of this member in `status --json`, as in `Observation`. */
   readonly details: Details;
 }
 
@@ -126,6 +180,8 @@ export interface Finding {
   readonly nodes?: readonly MemberId[];
   /** The codes of its effects. Findings with such a code about one of its `nodes` are not shown separately. */
   readonly explains?: readonly Finding['code'][];
+  /** Like `explains`, but such general findings are dropped from JSON too, because this one says the same. */
+  readonly replaces?: readonly Finding['code'][];
   /** The checks of `cluster health` that do not pass because of this finding. */
   readonly checks?: Readonly<Partial<Record<CheckId, 'warn' | 'fail'>>>;
   /** How long this has been the case. */
@@ -136,7 +192,10 @@ export interface Finding {
 export type CheckId =
   'leader' | 'quorum' | 'members' | 'replication' | 'network' | 'configuration' | 'storage' | 'versions' | 'tolerance';
 
-/** A product's words for the remedies that the general rules suggest. Each step is a command or an action. */
+/**
+ * A product's words for the remedies that the general rules suggest. Each step is a command or an action.
+ * In a command, `memberWord` names a member.
+ */
 export interface Advice {
   /** Bring back a member that is down. */
   start(member: Member, seen: Observation): readonly string[];
@@ -148,5 +207,7 @@ export interface Advice {
   grow(seen: Observation): readonly string[];
   renew(certificate: Certificate, owner: Member | undefined): readonly string[];
   /** Move the leadership away from a leader that is about to stop. */
-  handOver(leader: Member): string;
+  handOver(leader: Member, seen: Observation): string;
+  /** Adds what only this kind knows to a general finding, such as evidence or better steps. Undefined drops it. */
+  refine?(finding: Finding, seen: Observation): Finding | undefined;
 }

@@ -1,8 +1,7 @@
 import { majority } from '../../base/majority.js';
+import { compareIds, type MemberId } from '../../base/member-id.js';
 import { counted } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
-import type { QuorumSet } from '../../gen/raftctl/v1/member.js';
-import { ascending } from './target.js';
 
 /** Tolerance of a configuration whose writes have stopped. */
 export const STOPPED = -1;
@@ -11,7 +10,14 @@ const COMPLETE_VOTERS_MAX = 13;
 const SAMPLED_CUTS_MAX = 100;
 
 /** Voters whose majority is needed, for each half of a configuration. A half without voters needs nothing. */
-export type VoterSets = readonly (readonly number[])[];
+export type VoterSets<Id extends MemberId = number> = readonly (readonly Id[])[];
+
+/** One half, with the number of voters that it needs and that are live. */
+export interface Quorum<Id extends MemberId = number> {
+  voters: Id[];
+  needed: number;
+  live: number;
+}
 
 /** The halves of a configuration: two while it is joint, otherwise one. */
 export function voterSets(confState: Pick<ConfState, 'voters' | 'votersOutgoing'>): VoterSets {
@@ -19,7 +25,7 @@ export function voterSets(confState: Pick<ConfState, 'voters' | 'votersOutgoing'
 }
 
 /** The needed and the live voters of each half. */
-export function quorumSets(sets: VoterSets, live: ReadonlySet<number>): QuorumSet[] {
+export function quorumSets<Id extends MemberId>(sets: VoterSets<Id>, live: ReadonlySet<Id>): Quorum<Id>[] {
   return nonEmpty(sets).map((voters) => ({
     voters: [...voters],
     needed: majority(voters.length),
@@ -28,12 +34,12 @@ export function quorumSets(sets: VoterSets, live: ReadonlySet<number>): QuorumSe
 }
 
 /** How many more voters may fail before writes stop, in the weaker half; `STOPPED` if they already have. */
-export function tolerance(sets: VoterSets, live: ReadonlySet<number>): number {
+export function tolerance<Id extends MemberId>(sets: VoterSets<Id>, live: ReadonlySet<Id>): number {
   return quorumMargin(quorumSets(sets, live));
 }
 
 /** `tolerance`, if the live voters are already counted. */
-export function quorumMargin(sets: readonly QuorumSet[]): number {
+export function quorumMargin(sets: readonly Quorum<MemberId>[]): number {
   return Math.max(STOPPED, Math.min(...sets.map(({ live, needed }) => live - needed)));
 }
 
@@ -47,13 +53,13 @@ export function evenVotersWarning(count: number): string | undefined {
  * The minimal sets of live voters whose loss stops writes, smallest first; none if writes have stopped. The cuts of a
  * half are all sets of (live − needed + 1) live voters. A cut that contains one of the other half is not minimal.
  */
-export function minimalCuts(sets: VoterSets, live: ReadonlySet<number>): number[][] {
+export function minimalCuts<Id extends MemberId>(sets: VoterSets<Id>, live: ReadonlySet<Id>): Id[][] {
   if (tolerance(sets, live) === STOPPED) return [];
   const halves = nonEmpty(sets).map((voters) => {
     const alive = liveOf(voters, live);
     return { alive: new Set(alive), cutSize: alive.length - majority(voters.length) + 1 };
   });
-  const cuts = new Map<string, number[]>();
+  const cuts = new Map<string, Id[]>();
   for (const { alive, cutSize } of halves) {
     let looked = 0;
     for (const cut of combinations([...alive], cutSize)) {
@@ -68,17 +74,17 @@ export function minimalCuts(sets: VoterSets, live: ReadonlySet<number>): number[
   return [...cuts.values()].sort((left, right) => left.length - right.length || compareLists(left, right));
 }
 
-function nonEmpty(sets: VoterSets): VoterSets {
+function nonEmpty<Id extends MemberId>(sets: VoterSets<Id>): VoterSets<Id> {
   return sets.filter((voters) => voters.length > 0);
 }
 
 /** The live ones of these voters, ascending. */
-export function liveOf(voters: readonly number[], live: ReadonlySet<number>): number[] {
-  return ascending(voters.filter((id) => live.has(id)));
+export function liveOf<Id extends MemberId>(voters: readonly Id[], live: ReadonlySet<Id>): Id[] {
+  return voters.filter((id) => live.has(id)).sort(compareIds);
 }
 
 /** All subsets of `size` elements, in lexicographic order. */
-export function* combinations(from: readonly number[], size: number): Iterable<number[]> {
+export function* combinations<Id>(from: readonly Id[], size: number): Iterable<Id[]> {
   if (size === 0) {
     yield [];
     return;
@@ -89,7 +95,7 @@ export function* combinations(from: readonly number[], size: number): Iterable<n
   }
 }
 
-function compareLists(left: readonly number[], right: readonly number[]): number {
+function compareLists(left: readonly MemberId[], right: readonly MemberId[]): number {
   const differs = left.findIndex((id, at) => id !== right[at]);
-  return differs < 0 ? 0 : (left[differs] ?? 0) - (right[differs] ?? 0);
+  return differs < 0 ? 0 : compareIds(left[differs] ?? 0, right[differs] ?? 0);
 }

@@ -1,45 +1,54 @@
 import { majority } from '../../base/majority.js';
-import type { QuorumSet } from '../../gen/raftctl/v1/member.js';
+import { compareIds, type MemberId } from '../../base/member-id.js';
 import type { EntryId } from '../../gen/raftctl/v1/transport.js';
-import { ascending, except } from './target.js';
-import { combinations, liveOf, minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets } from './tolerance.js';
+import { except } from './target.js';
+import {
+  combinations,
+  liveOf,
+  minimalCuts,
+  type Quorum,
+  quorumSets,
+  STOPPED,
+  tolerance,
+  type VoterSets,
+} from './tolerance.js';
 
 /** With more live voters, the losses that matter because of broken links are not all searched. */
 const SEARCHED_VOTERS_MAX = 9;
 
 /** The real or assumed state of a cluster, as far as elections and writes depend on it. */
-export interface Situation {
-  readonly sets: VoterSets;
+export interface Situation<Id extends MemberId = number> {
+  readonly sets: VoterSets<Id>;
   /** The nodes that run and take part. */
-  readonly live: ReadonlySet<number>;
+  readonly live: ReadonlySet<Id>;
   /** 0: no leader. */
-  readonly leader: number;
+  readonly leader: Id | 0;
   /** The last entry of each log. A voter whose log is unknown is assumed not to vote. */
-  readonly logs: ReadonlyMap<number, EntryId>;
+  readonly logs: ReadonlyMap<Id, EntryId>;
   /** Voters that lead only to hand over, as with paused elections. A drained voter still leads if no other can. */
-  readonly declining: ReadonlySet<number>;
+  readonly declining: ReadonlySet<Id>;
   /** Pairs of nodes that do not reach each other. */
-  readonly brokenLinks?: readonly (readonly [number, number])[];
+  readonly brokenLinks?: readonly (readonly [Id, Id])[];
   /** Links that keep breaking. Writes can pass them, but the tolerance does not rely on them. */
-  readonly flappingLinks?: Situation['brokenLinks'];
+  readonly flappingLinks?: Situation<Id>['brokenLinks'];
 }
 
 /** The availability of the cluster in a situation. */
-export interface Outcome {
-  readonly quorums: readonly QuorumSet[];
+export interface Outcome<Id extends MemberId = number> {
+  readonly quorums: readonly Quorum<Id>[];
   /** Whether writes continue, after an election if the leader is down. False if that election depends on the logs. */
   readonly writes: boolean;
   readonly keepsLeader: boolean;
   /** Voters that can win an election, ascending. */
-  readonly winners: readonly number[];
+  readonly winners: readonly Id[];
   /** See `marginOf`. */
   readonly tolerates: number;
   /** Smallest sets of live voters whose loss stops writes. */
-  readonly minimalCuts: readonly (readonly number[])[];
+  readonly minimalCuts: readonly (readonly Id[])[];
 }
 
 /** Computes the tolerance from the majorities, and the possible leaders from the logs. */
-export function judgeSituation(situation: Situation): Outcome {
+export function judgeSituation<Id extends MemberId>(situation: Situation<Id>): Outcome<Id> {
   const { sets, live, leader, declining } = situation;
   const margin = marginOf(situation);
   const hasMajority = margin.tolerates !== STOPPED;
@@ -59,11 +68,13 @@ export function judgeSituation(situation: Situation): Outcome {
 }
 
 /** The tolerance and the minimal cuts. Writes stop without a majority, and also without a voter that may lead one. */
-export function marginOf(situation: Situation): Pick<Outcome, 'tolerates' | 'minimalCuts'> {
+export function marginOf<Id extends MemberId>(
+  situation: Situation<Id>,
+): Pick<Outcome<Id>, 'tolerates' | 'minimalCuts'> {
   const losses = leaderlessLosses(situation);
   const tolerates = toleranceWith(losses, situation);
   if (losses[0]?.length === 0) return { tolerates, minimalCuts: [] };
-  const contains = (set: readonly number[], subset: readonly number[]) => subset.every((id) => set.includes(id));
+  const contains = (set: readonly Id[], subset: readonly Id[]) => subset.every((id) => set.includes(id));
   let all = minimalCuts(situation.sets, situation.live);
   for (const added of losses) {
     if (!all.some((cut) => contains(added, cut))) all = [added, ...all.filter((cut) => !contains(cut, added))];
@@ -72,29 +83,29 @@ export function marginOf(situation: Situation): Pick<Outcome, 'tolerates' | 'min
 }
 
 /** The tolerance of `marginOf`, without the cost of listing the cuts. */
-export function toleratedFailures(situation: Situation): number {
+export function toleratedFailures<Id extends MemberId>(situation: Situation<Id>): number {
   return toleranceWith(leaderlessLosses(situation), situation);
 }
 
-function toleranceWith(losses: readonly number[][], situation: Situation): number {
+function toleranceWith<Id extends MemberId>(losses: readonly Id[][], situation: Situation<Id>): number {
   const { sets, live } = situation;
   const found = Math.min(tolerance(sets, live), ...losses.map(({ length }) => Math.max(0, length - 1)));
   const ends = brokenEnds(withSteadyLinks(situation));
   if (found <= 0 || ends.length === 0 || liveVoters(situation).length <= SEARCHED_VOTERS_MAX) return found;
   // The search may have missed a loss. A smaller cluster tolerates no more, so count the worst voter as down.
-  const linksOf = (id: number) => ends.filter((end) => end === id).length;
+  const linksOf = (id: Id) => ends.filter((end) => end === id).length;
   const worst = ends.reduce((one, other) => (linksOf(other) > linksOf(one) ? other : one));
   return Math.min(found, Math.max(0, toleratedFailures(without(situation, [worst]))));
 }
 
 /** Both ends of each broken link between live voters. */
-function brokenEnds(situation: Situation): number[] {
+function brokenEnds<Id extends MemberId>(situation: Situation<Id>): Id[] {
   const voters = liveVoters(situation);
   return (situation.brokenLinks ?? []).filter((pair) => pair.every((id) => voters.includes(id))).flat();
 }
 
 /** The sets of voters whose loss leaves no possible leader. If no voter can lead now, only the empty set. */
-function leaderlessLosses(actual: Situation): number[][] {
+function leaderlessLosses<Id extends MemberId>(actual: Situation<Id>): Id[][] {
   const situation = withSteadyLinks(actual);
   const leaders = possibleLeaders(situation);
   if (leaders.length === 0) return [[]];
@@ -102,17 +113,21 @@ function leaderlessLosses(actual: Situation): number[][] {
 }
 
 /** Whether every possible leader needs a link that keeps breaking. */
-export function isUnsteady(situation: Situation): boolean {
+export function isUnsteady<Id extends MemberId>(situation: Situation<Id>): boolean {
   return possibleLeaders(situation).length > 0 && possibleLeaders(withSteadyLinks(situation)).length === 0;
 }
 
 /** The same situation, with the flapping links counted as broken. */
-export function withSteadyLinks({ brokenLinks = [], flappingLinks = [], ...situation }: Situation): Situation {
+export function withSteadyLinks<Id extends MemberId>({
+  brokenLinks = [],
+  flappingLinks = [],
+  ...situation
+}: Situation<Id>): Situation<Id> {
   return { ...situation, brokenLinks: [...brokenLinks, ...flappingLinks] };
 }
 
 /** The leader if it reaches a majority, and the willing voters that can rely on an election. */
-function possibleLeaders(situation: Situation): number[] {
+function possibleLeaders<Id extends MemberId>(situation: Situation<Id>): Id[] {
   const { leader, declining } = situation;
   const core = electableCore(situation);
   return liveVoters(situation).filter((id) =>
@@ -124,14 +139,14 @@ function possibleLeaders(situation: Situation): number[] {
  * The largest group of voters in which each one has a majority from the group alone. The one with the newest log wins.
  * A voter outside the group cannot be relied on: if its log is newer, it refuses its vote.
  */
-function electableCore(situation: Situation): number[] {
+function electableCore<Id extends MemberId>(situation: Situation<Id>): Id[] {
   const voters = liveVoters(situation);
   const weak = voters.filter((id) => !hasVotes(id, situation));
   return weak.length === 0 ? voters : electableCore(without(situation, weak));
 }
 
 /** The losses that leave a majority, but stop writes because of broken links. For many voters, only some. */
-function dividingLosses(situation: Situation, tolerates: number): number[][] {
+function dividingLosses<Id extends MemberId>(situation: Situation<Id>, tolerates: number): Id[][] {
   const voters = liveVoters(situation);
   const broken = brokenEnds(situation);
   if (broken.length === 0) return [];
@@ -142,24 +157,24 @@ function dividingLosses(situation: Situation, tolerates: number): number[][] {
   return sizes
     .filter((size) => first.length + size <= tolerates + 1)
     .flatMap((size) => [...combinations(except(voters, first), size)])
-    .map((more) => ascending([...first, ...more]))
+    .map((more) => [...first, ...more].sort(compareIds))
     .filter((lost) => possibleLeaders(without(situation, lost)).length === 0);
 }
 
 /** Whether a majority of each half is live, reaches the candidate, and `grants` its vote. */
-function hasVotes(candidate: number, situation: Situation, grants = (_id: number) => true): boolean {
+function hasVotes<Id extends MemberId>(candidate: Id, situation: Situation<Id>, grants = (_id: Id) => true): boolean {
   const { sets, live, brokenLinks = [] } = situation;
-  const cutOff = brokenLinks.flatMap(([a, b]) => (a === candidate ? b : b === candidate ? a : []));
-  const votes = (id: number) => live.has(id) && !cutOff.includes(id) && grants(id);
+  const cutOff = brokenLinks.flatMap(([a, b]) => (a === candidate ? [b] : b === candidate ? [a] : []));
+  const votes = (id: Id) => live.has(id) && !cutOff.includes(id) && grants(id);
   return sets.every((voters) => voters.filter(votes).length >= majority(voters.length));
 }
 
-function liveVoters({ sets, live }: Situation): number[] {
+function liveVoters<Id extends MemberId>({ sets, live }: Situation<Id>): Id[] {
   return liveOf([...new Set(sets.flat())], live);
 }
 
 /** Paper §5.4.1: a voter gives its vote to a candidate whose log is at least as up-to-date as its own. */
-function wins(candidate: number, situation: Situation): boolean {
+function wins<Id extends MemberId>(candidate: Id, situation: Situation<Id>): boolean {
   const own = situation.logs.get(candidate);
   return hasVotes(candidate, situation, (id) => {
     const other = situation.logs.get(id);
@@ -169,19 +184,23 @@ function wins(candidate: number, situation: Situation): boolean {
 }
 
 /** All sets of one or two live voters. */
-export function smallLosses(situation: Situation): number[][] {
+export function smallLosses<Id extends MemberId>(situation: Situation<Id>): Id[][] {
   const voters = liveVoters(situation);
   return [...combinations(voters, 1), ...combinations(voters, 2)];
 }
 
 /** The same situation with these nodes down. */
-export function without<T extends Pick<Situation, 'live'>>(situation: T, lost: readonly number[]): T {
+export function without<T extends Pick<Situation<MemberId>, 'live'>>(situation: T, lost: readonly MemberId[]): T {
   const live = new Set([...situation.live].filter((id) => !lost.includes(id)));
   return { ...situation, live };
 }
 
 /** The same situation for writes, if these nodes are low on disk space. They acknowledge writes, but accept none. */
-export function withLowDisks(situation: Situation, low: readonly number[]): Situation {
+export function withLowDisks<Id extends MemberId>(situation: Situation<Id>, low: readonly Id[]): Situation<Id> {
   const { leader, declining } = situation;
-  return { ...situation, leader: low.includes(leader) ? 0 : leader, declining: new Set([...declining, ...low]) };
+  return {
+    ...situation,
+    leader: leader !== 0 && low.includes(leader) ? 0 : leader,
+    declining: new Set([...declining, ...low]),
+  };
 }

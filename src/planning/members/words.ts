@@ -1,3 +1,4 @@
+import { compareIds, type MemberId } from '../../base/member-id.js';
 import { nameIn } from '../../base/words.js';
 import type { PlanningFacts } from './planning-facts.js';
 
@@ -5,17 +6,17 @@ import type { PlanningFacts } from './planning-facts.js';
 const CUTS_SHOWN_MAX = 6;
 
 /** `1,2,3` */
-export function listIds(ids: readonly number[]): string {
+export function listIds(ids: readonly MemberId[]): string {
   return ids.join(',');
 }
 
 /** `{1,2,3}` */
-export function braces(ids: readonly number[]): string {
+export function braces(ids: readonly MemberId[]): string {
   return `{${ids.join(',')}}`;
 }
 
 /** `voter 2`, `voters 2,3` */
-export function nounWithIds(noun: string, ids: readonly number[]): string {
+export function nounWithIds(noun: string, ids: readonly MemberId[]): string {
   return `${noun}${ids.length === 1 ? '' : 's'} ${listIds(ids)}`;
 }
 
@@ -28,9 +29,9 @@ export function nodeName(
 }
 
 /** `any 2 of 1,2,3`, `1 or 3`, `1+2, 2+3` */
-export function describeCuts(cuts: readonly (readonly number[])[]): string {
+export function describeCuts(cuts: readonly (readonly MemberId[])[]): string {
   const size = cuts[0]?.length ?? 0;
-  const ids = [...new Set(cuts.flat())].sort((left, right) => left - right);
+  const ids = [...new Set(cuts.flat())].sort(compareIds);
   const isEvery = cuts.every((cut) => cut.length === size) && cuts.length === binomial(ids.length, size);
   if (isEvery && size > 1) return `any ${size} of ${listIds(ids)}`;
   const named = cuts.slice(0, CUTS_SHOWN_MAX).map((cut) => cut.join('+'));
