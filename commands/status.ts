@@ -15,8 +15,8 @@ export default class Status extends WatchCommand<typeof Status> {
   static override kind = 'ClusterStatus';
 
   async execute() {
-    const { node, watch } = this.flags;
-    if (watch) return this.watch(this.renderStatus);
+    if (this.flags.watch) return this.watch(this.renderStatus);
+    const node = await this.askedNode();
     if (node !== undefined) {
       this.kind = 'Node';
       return nodeOutput(await this.ownView(node), await this.ownCluster(), this.tableOptions);

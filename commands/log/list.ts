@@ -19,9 +19,9 @@ export default class LogList extends ClusterCommand<typeof LogList> {
   static override kind = 'LogEntries';
 
   async execute() {
-    const { node, from, to, last } = this.flags;
+    const { from, to, last } = this.flags;
     const client = await this.connect();
-    const data = toLogListData(await client.readLog({ node, from, to, last }));
+    const data = toLogListData(await client.readLog({ node: await this.askedNode(), from, to, last }));
     const names = data.entries.map(({ index }) => `entry/${index}`);
     return { data, names, text: () => logEntriesText(data, this.tableOptions) };
   }

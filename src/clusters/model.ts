@@ -2,16 +2,31 @@
 import type { RaftctlError } from '../base/errors.js';
 import type { TlsOptions } from '../client/index.js';
 import type { Advice, MemberId, Observation } from './observation.js';
+import type { RaftctlAdapter } from './raftctl/adapter.js';
+
+/** A product whose clusters can be administered. */
+export interface Kind {
+  /** The value of `kind` in a context. */
+  readonly name: string;
+  /** How a sentence names its cluster: `an etcd cluster`. */
+  readonly title: string;
+  /** What to use instead of a command that this kind has no ability for. @param command such as `kv get` */
+  otherTool(command: string): string;
+  /** Loads the rest of the folder. It does not connect yet. */
+  open(target: Target): Promise<Cluster>;
+}
 
 /** Where a cluster is, and how to talk to it. All files have been read. */
 export interface Target {
-  /** URLs with their scheme. */
+  /** `http://HOST:PORT`, `https://HOST:PORT`, `unix:PATH` or `unixs:PATH`. */
   readonly endpoints: readonly string[];
   readonly tls?: TlsOptions | undefined;
   /** Accept any certificate of a server. */
   readonly skipVerify?: boolean | undefined;
   /** It goes only to members of this cluster. */
   readonly token?: string | undefined;
+  /** The login of etcd, or HTTP basic authentication. It goes only where the token may go. */
+  readonly login?: { readonly name: string; readonly password: string } | undefined;
   /** For a whole call, with its retries. */
   readonly timeoutMs: number;
   /** For one answer of one member. */
@@ -22,6 +37,8 @@ export interface Target {
   readonly clusterId?: string | undefined;
   /** Settings from the product's own variables, such as `namespace` or `region`. */
   readonly settings?: Readonly<Record<string, string | undefined>> | undefined;
+  /** For raftctl's own nodes: their client, which has all these settings. */
+  readonly nodes?: RaftctlAdapter | undefined;
 }
 
 /** An open cluster. Each optional member is an ability that only some kinds have. */
@@ -33,6 +50,9 @@ export interface Cluster extends Disposable {
   readonly advice: Advice;
   readonly leadership?: Leadership;
 }
+
+/** The name of an ability. */
+export type Ability = Exclude<keyof Cluster, 'observe' | 'watch' | 'advice' | symbol>;
 
 export interface LookOptions {
   readonly signal?: AbortSignal | undefined;

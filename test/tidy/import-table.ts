@@ -88,13 +88,14 @@ export const areas: readonly Area[] = [
     forbids: outside,
   },
   { path: 'src/client', imports: 'base credentials gen', packages: grpc },
-  { path: 'src/clusters/raftctl', imports: 'client gen' },
+  { path: 'src/clusters/raftctl', imports: 'base client gen', types: 'clusters' },
   {
     path: 'src/clusters',
     imports: 'base base/poll.ts client gen planning/members',
     types: 'clusters/raftctl',
     packages: grpc,
   },
+  { path: 'src/clusters/kinds.ts', imports: 'clusters clusters/raftctl' },
   // `assess` reads the clock only if it is given no time.
   {
     path: 'src/diagnosis',
@@ -103,7 +104,7 @@ export const areas: readonly Area[] = [
   },
   {
     path: 'src/cli',
-    imports: 'base client clusters credentials diagnosis input planning/members planning/recovery',
+    imports: 'base client clusters clusters/kinds.ts credentials diagnosis input planning/members planning/recovery',
     types: 'clusters/raftctl daemon offline',
     onDemand: 'clusters/raftctl',
     packages: '@oclif/core chalk cli-table3 modern-tar yaml node:*',

@@ -2,10 +2,13 @@ import type { Command } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { isOpenSecret } from '../../base/file-access.js';
 import { mayBeOutdated } from '../../base/lost-quorum.js';
+import { isNodeName } from '../../base/node-names.js';
 import { shellWord } from '../../base/shell-word.js';
 import type { Client, ClientOptions, ClusterSight, ClusterView, NodeStatus } from '../../client/index.js';
 import type { Adapter } from '../../clusters/adapter.js';
 import { notForEtcd, otherToolFor } from '../../clusters/etcd/other-tools.js';
+import { kindNamed, ownKind } from '../../clusters/kinds.js';
+import type { Ability, Cluster, Kind, Target } from '../../clusters/model.js';
 import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import type { Context } from '../files/contexts.js';
 import { beforeFatalSignal } from '../terminal/interrupted.js';
@@ -25,11 +28,11 @@ import {
   toEtcdOptions,
   withTrueKind,
 } from './connection.js';
-import { watchTlsFiles } from './credential-files.js';
+import { readToken, watchTlsFiles } from './credential-files.js';
 import { identityOf, sourceOf } from './documents.js';
 import { connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
 import { typedConnection } from './hints.js';
-import type { KnownNodes } from './node-names.js';
+import { type KnownNodes, resolveNode } from './node-names.js';
 
 /** Base class of commands that talk to a cluster. It chooses the cluster, and opens and closes the clients. */
 export abstract class ClusterCommand<C extends typeof Command> extends BaseCommand<C> {
@@ -41,6 +44,10 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   /** Whether node names must be resolved by the leader. */
   protected readonly needsLeaderForNames: boolean = false;
+  /** Whether the command itself reads `--node` for other products. If not, they refuse that flag. */
+  protected readonly readsNodeFlag: boolean = false;
+  #opened: Promise<{ kind: Kind; cluster: Cluster }> | undefined;
+  #known: Promise<KnownNodes> | undefined;
   #cluster: ChosenCluster | undefined;
   /** The timeouts of etcdctl's variables, if they apply. */
   #timeouts: Readonly<Record<string, number | undefined>> = {};
@@ -78,6 +85,71 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     throw usageError(`context ${this.context.name} is protected: a change needs --reason TEXT`);
   }
 
+  /** The cluster of this run, of any kind. It is closed with the command. Only the first call's options count. */
+  protected async open(options: Partial<ClientOptions> = {}): Promise<Cluster> {
+    this.#opened ??= this.#openAnyKind(options);
+    return (await this.#opened).cluster;
+  }
+
+  /** An ability that the command needs. @throws RaftctlError E_USAGE if this kind of cluster lacks it */
+  protected async ability<Name extends Ability>(name: Name): Promise<NonNullable<Cluster[Name]>> {
+    const ability = (await this.open())[name];
+    if (ability === undefined) throw await this.refusal();
+    return ability;
+  }
+
+  /**
+   * The error for a command or a flag that this kind of cluster cannot serve. It names the product.
+   * @param flag with its dashes; by default the whole command is refused
+   */
+  protected async refusal(flag?: string, hint?: string): Promise<RaftctlError> {
+    this.#opened ??= this.#openAnyKind({});
+    const { kind } = await this.#opened;
+    const what = flag === undefined ? this.#name : `${this.#name} ${flag}`;
+    return usageError(`${what} has no meaning for ${kind.title}`, hint ?? kind.otherTool(what));
+  }
+
+  /** The id of one of raftctl's own nodes. Only a name costs a call. For any kind of cluster, use `resolveMember`. */
+  protected async nodeId(word: string): Promise<number> {
+    if (!isNodeName(word)) return resolveNode(word, { members: [] });
+    this.#known ??= this.knownNodes();
+    return resolveNode(word, await this.#known);
+  }
+
+  /** The node of `--node`, as by `nodeId`. */
+  protected async askedNode(): Promise<number | undefined> {
+    const word = this.values['node'];
+    return typeof word === 'string' ? this.nodeId(word) : undefined;
+  }
+
+  async #openAnyKind(options: Partial<ClientOptions>): Promise<{ kind: Kind; cluster: Cluster }> {
+    await this.chosenCluster();
+    await this.#detectEtcd();
+    const chosen = await this.chosenCluster();
+    const kind = kindNamed(chosen.kind) ?? ownKind;
+    const cluster = await kind.open(await this.#targetOf(kind, chosen, options));
+    this.#cleanUps.push(() => cluster[Symbol.dispose]());
+    return { kind, cluster };
+  }
+
+  async #targetOf(kind: Kind, chosen: ChosenCluster, options: Partial<ClientOptions>): Promise<Target> {
+    if (kind === ownKind) {
+      const nodes = await this.ownCluster(options);
+      return { ...nodes.context.settings, nodes };
+    }
+    if (this.values['node'] !== undefined && !this.readsNodeFlag) {
+      const hint = 'to ask one member: -e URL --no-discover';
+      throw usageError(`${this.#name} --node has no meaning for ${kind.title}`, hint);
+    }
+    if (this.verbose) this.#explain(chosen);
+    const warn = (message: string) => this.caution({ code: 'W_OPEN_KEY', message });
+    if (kind.name === 'etcd') this.#useEtcdctlTimeouts();
+    const target = await toEtcdOptions(this.#connectionFlags, chosen, warn);
+    if (kind.name === 'etcd') return { ...target, ...readEtcdctlLimits(process.env), ...options };
+    const file = chosen.credentials['token-file'];
+    return { ...target, token: file && (await readToken(file)), ...options };
+  }
+
   /** The cluster of this run, of any kind. */
   protected async adapter(options: Partial<ClientOptions> = {}): Promise<Adapter> {
     return (await this.#openEtcd(options)) ?? this.ownCluster(options);
@@ -92,7 +164,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const cluster = await this.chosenCluster();
     if (this.#etcd !== undefined || cluster.kind !== 'etcd') return this.#etcd;
     if (otherToolFor(this.#name) !== undefined) throw notForEtcd(this.#name);
-    if (this.#connectionFlags.node !== undefined && this.#name !== 'snapshot save')
+    if (this.values['node'] !== undefined && this.#name !== 'snapshot save')
       throw notForEtcd(`${this.#name} --node`, 'to ask one member: -e URL --no-discover');
     if (this.verbose) this.#explain(cluster);
     const { EtcdCluster } = await import('../../clusters/etcd/index.js');
@@ -162,7 +234,8 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     };
     const chosen = await toClientOptions(this.#connectionFlags, cluster);
     const origin = { user: localUser(), command: this.#name };
-    const own = await this.#open({ ...chosen, origin, ...options, onRetry });
+    const node = await this.askedNode();
+    const own = await this.#open({ ...chosen, ...(node && { node }), origin, ...options, onRetry });
     this.#own = own;
     if (this.mutating) this.#cleanUps.push(beforeFatalSignal(() => reportUnanswered(own, this.suggest)));
     return own;
@@ -187,7 +260,8 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   protected async connectMany(count: number): Promise<readonly Client[]> {
     if (await this.#openEtcd()) throw notForEtcd(this.#name);
     const cluster = await this.chosenCluster();
-    const options = await toClientOptions(this.#connectionFlags, cluster);
+    const node = await this.askedNode();
+    const options = { ...(await toClientOptions(this.#connectionFlags, cluster)), ...(node && { node }) };
     return Promise.all(Array.from({ length: count }, async () => (await this.#open(options)).client));
   }
 
@@ -204,7 +278,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   async #listNodes(): Promise<KnownNodes> {
     const etcd = await this.#openEtcd();
     if (etcd !== undefined) return etcd.listMembers();
-    const { node: _, ...options } = await toClientOptions(this.#connectionFlags, await this.chosenCluster());
+    const options = await toClientOptions(this.#connectionFlags, await this.chosenCluster());
     const own = await this.#open(options);
     try {
       const list = this.needsLeaderForNames ? own.listMembersOfLeader() : own.listMembers();

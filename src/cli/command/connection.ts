@@ -38,7 +38,6 @@ export interface ConnectionFlags extends ClusterName, Credentials {
   readonly timeout: number;
   readonly 'dial-timeout': number;
   readonly 'no-discover': boolean;
-  readonly node?: number | undefined;
   readonly insecure: boolean;
 }
 
@@ -301,7 +300,6 @@ export async function toClientOptions(
     ...(tls === undefined ? {} : { tls }),
     token,
     ...(context?.clusterId === undefined ? {} : { clusterId: context.clusterId }),
-    ...(flags.node === undefined ? {} : { node: flags.node }),
   };
 }
 

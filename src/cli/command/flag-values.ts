@@ -74,6 +74,32 @@ export function parsePartition(text: string, idOf: IdOf = parseId): readonly (re
   return groups;
 }
 
+/** Checks the word for a member of any kind of cluster: its name, its id, or the start of its UUID. */
+export function parseMember(text: string): string {
+  if (text === '') throw usageError('"" is not a node id', 'give the id or the name of a member');
+  return text;
+}
+
+/** Splits `1,b` or `none` into the words for members. */
+export function parseMemberSet(text: string): readonly string[] {
+  if (text === 'none') return [];
+  const words = text.split(',');
+  if (words.includes('')) throw usageError(`"${text}" has an empty item`, 'write a set as 1,3 or none');
+  const twice = findDuplicate(words);
+  if (twice !== undefined) throw usageError(`"${text}" names ${twice} twice`, 'give each node once');
+  return words;
+}
+
+/** Splits disjoint, non-empty groups of members, such as `1,2/3`. */
+export function parseMemberGroups(text: string): readonly (readonly string[])[] {
+  const groups = text.split('/').map(parseMemberSet);
+  if (groups.some(({ length }) => length === 0))
+    throw usageError(`"${text}" has an empty group`, 'write groups as 1,2/3');
+  const twice = findDuplicate(groups.flat());
+  if (twice !== undefined) throw usageError(`"${text}" has ${twice} on two sides`, 'give each node once');
+  return groups;
+}
+
 /** Milliseconds in each unit. */
 export const durationUnits: Readonly<Record<string, number>> = {
   ms: 1,

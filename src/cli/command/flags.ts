@@ -15,6 +15,9 @@ import {
   parseId,
   parseIdSet,
   parseJoinerAddress,
+  parseMember,
+  parseMemberGroups,
+  parseMemberSet,
   parsePartition,
   parseRequestId,
   parseShare,
@@ -69,6 +72,11 @@ export const joinerArg = Args.custom<ReturnType<typeof parseJoinerAddress>, Node
 export const idFlag = nodeType('ID', (text, idOf) => idOf(text));
 export const idSetFlag = nodeType('ID,…|none', parseIdSet);
 export const partitionFlag = nodeType('IDS/IDS', parsePartition);
+/** Members stay text until the command resolves them against its cluster: see `node-names.ts`. */
+export const memberArg = Args.custom<string>({ parse: async (text) => parseMember(text) });
+export const memberFlag = flagType('ID', parseMember);
+export const memberSetFlag = flagType('ID,…|none', parseMemberSet);
+export const memberGroupsFlag = flagType('IDS/IDS', parseMemberGroups);
 export const addressFlag = flagType('HOST:PORT', normalizeAddress);
 export const addressListFlag = flagType('HOST:PORT,…', parseAddressList);
 export const joinerFlag = nodeType('[ID=]HOST:PORT', parseJoinerAddress);
@@ -159,7 +167,7 @@ export const connectionFlags = inGroup('CONNECTION', {
     env: clusterVariables.endpoints,
   }),
   context: nameFlag({ description: 'cluster from the configuration file', env: clusterVariables.context }),
-  node: idFlag({ description: 'ask only this node, even if it is not the leader' }),
+  node: memberFlag({ description: 'ask only this node, even if it is not the leader' }),
   timeout: durationFlag({ description: 'timeout for each request', default: 10_000, env: 'RAFTCTL_TIMEOUT' }),
   'dial-timeout': durationFlag({ description: 'timeout for one address', default: 2000, env: 'RAFTCTL_DIAL_TIMEOUT' }),
   'no-discover': Flags.boolean({ description: 'use only the given endpoints' }),

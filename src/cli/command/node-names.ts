@@ -2,7 +2,8 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import { isNodeName, type NamedNode } from '../../base/node-names.js';
 import { shownId } from '../../base/wide-ids.js';
 import { nameOrDefault } from '../../base/words.js';
-import { parseId } from './flag-values.js';
+import type { MemberId } from '../../clusters/observation.js';
+import { findDuplicate, parseId } from './flag-values.js';
 
 /** The nodes that a command knows. `others` have left, or are about to join. */
 export interface KnownNodes {
@@ -33,4 +34,62 @@ export function resolveNode(word: string, { members, others = [] }: KnownNodes):
     facts: [...new Set(members.map((node) => `${node.id}  ${nameOf(node)}`))],
     hint: 'give one of these ids or names; a new node needs its id',
   });
+}
+
+/** A member of any kind of cluster, as a command line can refer to it. */
+interface Named {
+  readonly id: MemberId;
+  readonly name: string;
+}
+
+/** A shorter start of a UUID is too likely a typing error. */
+const prefixCharsMin = 4;
+const uuidPattern = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+
+/**
+ * The member that a word means: by its id, else by its name, else by the start of its UUID. Undefined if there is none.
+ * @throws RaftctlError E_USAGE if it means several
+ */
+export function findMember<One extends Named>(word: string, members: readonly One[]): One | undefined {
+  const lower = word.toLowerCase();
+  const matchers: ((member: One) => boolean)[] = [
+    ({ id }) => String(id) === word,
+    ({ id, name }) => (typeof id === 'number' ? isNodeName(word) && nameOrDefault(id, name) === word : name === word),
+    // Other tools print a hexadecimal id with leading zeros.
+    ({ id }) => typeof id === 'string' && /^[0-9a-f]{10,16}$/.test(id) && id === lower.replace(/^0+/, ''),
+    ({ id }) => word.length >= prefixCharsMin && uuidPattern.test(String(id)) && String(id).startsWith(lower),
+  ];
+  const found = matchers.map((matches) => members.filter(matches)).find(({ length }) => length > 0) ?? [];
+  const ids = [...new Set(found.map(({ id }) => id))];
+  if (ids.length <= 1) return found[0];
+  const what = found.every(({ name }) => name === word) ? 'have the same name,' : 'all match';
+  throw usageError(`nodes ${ids.join(', ')} ${what} "${word}"`, 'give the id');
+}
+
+/**
+ * The id that a word means, for any kind of cluster. The number of one of raftctl's own nodes need not be a member.
+ * @throws RaftctlError E_NOT_FOUND for an unknown member; E_USAGE for an ambiguous word or an invalid id
+ */
+export function resolveMember(word: string, members: readonly Named[]): MemberId {
+  if (members.every((member): member is NamedNode => typeof member.id === 'number'))
+    return resolveNode(word, { members });
+  const found = findMember(word, members);
+  if (found !== undefined) return found.id;
+  throw new RaftctlError('E_NOT_FOUND', `there is no node named "${word}"`, {
+    facts: members.map(({ id, name }) => `${id}  ${name}`),
+    hint: 'give one of these ids or names',
+  });
+}
+
+/** Like `resolveMember`, for a set. @throws RaftctlError E_USAGE also if two words mean the same member */
+export function resolveMembers(words: readonly string[], members: readonly Named[]): MemberId[] {
+  return eachOnce(words, (word) => resolveMember(word, members));
+}
+
+/** Resolves a set of words. @throws RaftctlError E_USAGE if two of them mean the same member */
+export function eachOnce<Id>(words: readonly string[], resolve: (word: string) => Id): Id[] {
+  const ids = words.map(resolve);
+  const twice = findDuplicate(ids);
+  if (twice !== undefined) throw usageError(`"${words.join(',')}" names ${twice} twice`, 'give each node once');
+  return ids;
 }

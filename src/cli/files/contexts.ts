@@ -2,13 +2,14 @@ import { constants, existsSync, type Stats } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { kindNamed, kinds } from '../../clusters/kinds.js';
 import { booleanOf, endpointAt, fieldsOf, isMapping, type Place, type Refuse, readYaml, textOf } from './yaml-file.js';
 
 /** A named cluster in the configuration file. */
 export interface Context {
   readonly name: string;
   /** Undefined if the endpoints must be asked. */
-  readonly kind?: 'raftctl' | 'etcd' | undefined;
+  readonly kind?: string | undefined;
   readonly endpoints: readonly string[];
   /** The only cluster that this context may talk to. */
   readonly clusterId: string | undefined;
@@ -132,8 +133,8 @@ function toContext(name: string, value: unknown, file: string, refuse: Refuse): 
   const isProtected = booleanOf(context['protected'] ?? 'false');
   if (isProtected === undefined) return refuse([...place, 'protected'], 'protected must be true or false');
   const kind = textOf(context['kind'], [...place, 'kind'], refuse);
-  if (kind !== undefined && kind !== 'raftctl' && kind !== 'etcd')
-    return refuse([...place, 'kind'], 'kind must be etcd or raftctl');
+  if (kind !== undefined && kindNamed(kind) === undefined)
+    return refuse([...place, 'kind'], `kind must be one of ${kinds.map(({ name }) => name).join(', ')}`);
   return {
     name,
     kind,
