@@ -144,6 +144,11 @@ export async function optional<Answer>(request: Promise<Answer> | undefined): Pr
   return request?.catch((thrown) => (thrown instanceof RaftctlError ? undefined : Promise.reject(thrown)));
 }
 
+/** Resolves to the operating error of a request instead of rejecting. Bugs still reject. */
+export function orError<Answer>(request: Promise<Answer>): Promise<Answer | RaftctlError> {
+  return request.catch((thrown) => (thrown instanceof RaftctlError ? thrown : Promise.reject(thrown)));
+}
+
 /** Rethrows the error of a step that follows durable changes, so that it does not claim that nothing was changed. */
 export function rethrowAfterChanges(thrown: unknown): never {
   throw thrown instanceof RaftctlError && thrown.changed === 'no' ? thrown.with({ changed: 'unknown' }) : thrown;

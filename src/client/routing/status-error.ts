@@ -128,7 +128,7 @@ function fromBareStatus(code: status, details: string, call: FailedCall): Raftct
 }
 
 /** Explains a failure to connect from the text of the network and TLS libraries. The request was not sent. */
-function connectError(details: string, address: string, secured: boolean): RaftctlError {
+export function connectError(details: string, address: string, secured: boolean): RaftctlError {
   const transient = (code: ErrorCode, text: string, hint?: string) =>
     new RaftctlError(code, text, { retryable: true, hint });
   const reason =
