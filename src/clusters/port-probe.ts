@@ -15,7 +15,10 @@ export interface PortProbe {
 }
 
 export interface ProbeOptions {
+  /** For the connection, and again for the handshake. */
   readonly timeoutMs: number;
+  /** A shorter time for the connection alone, so that a firewall that drops packets costs less. */
+  readonly connectTimeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Also begin a TLS handshake. */
   readonly tls?:
@@ -33,7 +36,8 @@ export interface ProbeOptions {
 }
 
 /** Never rejects. The chain is read even if it is not valid, or if the server then demands a client certificate. */
-export function probePort(address: Address, { timeoutMs, signal, tls }: ProbeOptions): Promise<PortProbe> {
+export function probePort(address: Address, options: ProbeOptions): Promise<PortProbe> {
+  const { timeoutMs, connectTimeoutMs = timeoutMs, signal, tls } = options;
   const { promise, resolve } = Promise.withResolvers<PortProbe>();
   let state: PortProbe['state'] = 'silent';
   let certificates: Certificate[] = [];
@@ -50,11 +54,14 @@ export function probePort(address: Address, { timeoutMs, signal, tls }: ProbeOpt
     if (state === 'open') finish('presented no certificate');
     else finish(state === 'refused' ? 'refused the connection' : `cannot be reached (${code})`);
   };
-  const timer = setTimeout(giveUp, timeoutMs);
+  // If this process was busy, the answer may be waiting already. It is handled before an immediate.
+  let timer = setTimeout(() => setImmediate(() => state === 'silent' && giveUp()), connectTimeoutMs);
   signal?.addEventListener('abort', giveUp);
   socket.on('error', fail).once('connect', () => {
     state = 'open';
     if (tls === undefined) return finish();
+    clearTimeout(timer);
+    timer = setTimeout(giveUp, timeoutMs);
     if (tls.preamble) socket.write(tls.preamble);
     const secure = connectTls({
       socket,

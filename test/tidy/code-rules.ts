@@ -109,6 +109,7 @@ export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/daemon/tls-files.ts': 'validity of a certificate',
   'src/server/etcd/gateway/gateway.ts': 'gRPC gives deadlines by the wall clock',
   'src/clusters/etcd/channel.ts': 'gRPC takes deadlines on the wall clock',
+  'src/clusters/etcd/cluster.ts': 'certificates have dates, and etcd reports when it started',
   'src/clusters/etcd/view.ts': 'etcd reports when it started',
 };
 

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
-import type { PeerCertificate, SecureContext } from 'node:tls';
-import { type ChannelOptions, Client, Metadata, type ServiceError } from '@grpc/grpc-js';
+import type { DetailedPeerCertificate, PeerCertificate, SecureContext } from 'node:tls';
+import { type ChannelOptions, Client, type ClientReadableStream, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { hostOf, isSecureUrl, normalizeAddress, socketPathOf } from '../../base/address.js';
 import { claimsIdentity } from '../../base/certificate-identity.js';
 import { RaftctlError } from '../../base/errors.js';
@@ -8,9 +8,12 @@ import type { TlsOptions } from '../../client/index.js';
 import { channelOptions, codecOf, type Method } from '../../client/routing/connection.js';
 import { downloadOptions, whileServerAnswers } from '../../client/routing/download.js';
 import { foreignContext, plainText, tlsSecurity } from '../../client/security/tls.js';
-import { MaintenanceService } from '../../gen/etcdserverpb/etcd.js';
 import { HealthService } from '../../gen/grpc/health/v1/health.js';
-import { fromEtcdStatus, isFromEtcd, orError } from './errors.js';
+import { MaintenanceService } from '../../gen/wide/etcdserverpb/etcd.js';
+import type { Certificate } from '../observation.js';
+import { chainOf } from '../port-probe.js';
+import { fromEtcdStatus, isFromEtcd, orError, otherMemberError } from './errors.js';
+import { toStatus } from './status.js';
 
 /** The options of a connection to etcd. */
 export interface EtcdOptions {
@@ -57,13 +60,21 @@ export class Channel {
   readonly #dial: (options?: ChannelOptions) => Client;
   /** The subject alternative names of the servers that were verified. */
   readonly #names = new Set<string | undefined>();
+  readonly #timeoutMs: number;
+  /** The certificates of the last server that was verified. */
+  chain: readonly Certificate[] = [];
 
   constructor(
     readonly url: string,
     settings: EtcdOptions,
   ) {
     const address = normalizeAddress(url);
-    const check = ({ subjectaltname }: PeerCertificate) => void this.#names.add(subjectaltname);
+    this.#timeoutMs = settings.timeoutMs;
+    const check = (certificate: PeerCertificate) => {
+      this.#names.add(certificate.subjectaltname);
+      this.chain = chainOf(certificate as DetailedPeerCertificate, 'server');
+      return undefined;
+    };
     const security = isSecureUrl(url)
       ? tlsSecurity(contextOf(settings), serverNameOf(address, settings), {
           check,
@@ -92,28 +103,54 @@ export class Channel {
   }
 
   unary<Request, Response>(method: Method<Request, Response>, request: Request, timeoutMs: number, token?: string) {
+    return this.#unaryOn(this.#client, method, request, timeoutMs, token);
+  }
+
+  #unaryOn<Request, Response>(
+    client: Client,
+    method: Method<Request, Response>,
+    request: Request,
+    timeoutMs: number,
+    token?: string,
+  ) {
     const deadlineMs = performance.now() + timeoutMs;
     const options = { deadline: Date.now() + timeoutMs };
     return new Promise<Response>((resolve, reject) => {
-      this.#client.makeUnaryRequest(...codecOf(method), request, metadataOf(token), options, (error, response) => {
+      client.makeUnaryRequest(...codecOf(method), request, metadataOf(token), options, (error, response) => {
         if (error === null) resolve(response as Response);
         else reject(fromEtcdStatus(error, this.url, method.path, deadlineMs));
       });
     });
   }
 
-  /** Downloads much data on a connection of its own. */
-  async *stream<Request, Response>(method: Method<Request, Response>, request: Request, token?: string) {
-    const client = this.#dial(downloadOptions);
-    const call = client.makeServerStreamRequest(...codecOf(method), request, metadataOf(token));
+  /** Downloads much data, if possible on a connection of its own. @param member the only id that may send it */
+  async *stream<Request, Response>(
+    method: Method<Request, Response>,
+    request: Request,
+    token?: string,
+    member?: string,
+  ) {
+    const own = this.#dial(downloadOptions);
+    let call: ClientReadableStream<Response> | undefined;
     try {
+      const client = member === undefined ? own : await this.#leadingTo(member, [own, this.#client], token);
+      call = client.makeServerStreamRequest(...codecOf(method), request, metadataOf(token));
       yield* whileServerAnswers<Response>(call, this.#dial);
     } catch (error) {
-      throw fromEtcdStatus(error as ServiceError, this.url, method.path);
+      throw error instanceof RaftctlError ? error : fromEtcdStatus(error as ServiceError, this.url, method.path);
     } finally {
-      call.cancel();
-      client.close();
+      call?.cancel();
+      own.close();
     }
+  }
+
+  /** The first connection on which this member answers. A load balancer chooses a member for each connection. */
+  async #leadingTo(member: string, clients: readonly Client[], token: string | undefined): Promise<Client> {
+    for (const client of clients) {
+      const response = await this.#unaryOn(client, MaintenanceService.status, {}, this.#timeoutMs, token);
+      if (toStatus(response).id === member) return client;
+    }
+    throw otherMemberError(this.url, member);
   }
 
   close(): void {

@@ -1,14 +1,21 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import type { Method } from '../../client/routing/connection.js';
-import { seemsDown } from '../../client/routing/status-error.js';
-import { AuthService, KVService, RangeRequest } from '../../gen/etcdserverpb/etcd.js';
+import {
+  AuthService,
+  KVService,
+  MaintenanceService,
+  RangeRequest,
+  type ResponseHeader,
+} from '../../gen/wide/etcdserverpb/etcd.js';
+import type { Certificate } from '../observation.js';
 import { Channel, type EtcdOptions } from './channel.js';
-import { isEndedByElection, orError } from './errors.js';
+import { explainSilence, isEndedByElection, isFromEtcd, orError, otherMemberError } from './errors.js';
+import { hexId, type Status, toStatus } from './status.js';
 import { type Survey, type SurveyedMember, survey } from './survey.js';
 
-/** The receiver of a call: a member by the stand-in of its id, the leader, or a voter, which is the leader if possible. */
-export type Receiver = number | 'leader' | 'voter';
+/** The receiver of a call: a member by its id, the leader, or a voter, which is the leader if possible. */
+export type Receiver = 'leader' | 'voter' | (string & {});
 
 const electionPollMs = 200;
 /** A login is lost if it is forwarded to a leader that has just failed. */
@@ -34,8 +41,21 @@ export class EtcdConnection {
       (url, method, request) => this.callAt(url, method, request, dialTimeoutMs),
       { ...this.options, clusterId },
       this.#last,
-    );
+    ).catch((thrown) => explainSilence(thrown, this.options.endpoints));
     return this.#last;
+  }
+
+  /** A new status of a member. Undefined if it does not answer. */
+  async statusOf({ id, url }: SurveyedMember): Promise<Status | undefined> {
+    if (url === undefined) return undefined;
+    const answer = await orError(this.callAt(url, MaintenanceService.status, {}, this.options.dialTimeoutMs));
+    const status = answer instanceof RaftctlError ? undefined : toStatus(answer);
+    return status?.id === id ? status : undefined;
+  }
+
+  /** The certificates that were verified on the connection to a URL. */
+  chainAt(url: string): readonly Certificate[] {
+    return this.#channel(url).chain;
   }
 
   /** Sends a request. If the leader or the voter is gone and nothing was changed, it tries the next one. */
@@ -47,10 +67,10 @@ export class EtcdConnection {
   ): Promise<Response> {
     const deadlineMs = performance.now() + this.options.timeoutMs;
     for (;;) {
-      const result = await orError(this.#urlOf(to).then((url) => this.callAt(url, method, request, timeoutMs)));
+      const result = await orError(this.#send(to, method, request, timeoutMs));
       if (!(result instanceof RaftctlError)) return result;
       const isGone = ['E_NOT_LEADER', 'E_NO_LEADER', 'E_CONN_REFUSED', 'E_CONN_TIMEOUT'].includes(result.code);
-      if (!isGone || result.changed !== 'no' || typeof to === 'number' || performance.now() > deadlineMs) throw result;
+      if (!isGone || result.changed !== 'no' || isMember(to) || performance.now() > deadlineMs) throw result;
       await sleep(electionPollMs);
       await this.survey();
     }
@@ -72,6 +92,8 @@ export class EtcdConnection {
       const failure = await this.#firstLogin;
       if (failure instanceof RaftctlError && failure.code === 'E_PERMISSION') throw failure;
     }
+    // A load balancer may have opened a new connection, and some responses do not name their sender.
+    if (isMember(to)) await this.call(to, MaintenanceService.status, {});
     return this.call(to, method, request, timeoutMs);
   }
 
@@ -79,7 +101,7 @@ export class EtcdConnection {
   async *stream<Request, Response>(to: Receiver, method: Method<Request, Response>, request: Request) {
     const url = await this.#urlOf(to);
     const { first, rest } = await this.#loggedIn(async (token) => {
-      const responses = this.#channel(url).stream(method, request, token);
+      const responses = this.#channel(url).stream(method, request, token, isMember(to) ? to : undefined);
       return { first: await responses.next(), rest: responses };
     });
     try {
@@ -101,10 +123,11 @@ export class EtcdConnection {
    */
   async servesReads(url: string): Promise<boolean> {
     const request = RangeRequest.create({ key: Buffer.of(0), countOnly: true });
-    const read = this.#channel(url).unary(KVService.range, request, this.options.dialTimeoutMs);
-    const result = await orError(read);
-    if (!(result instanceof RaftctlError) || !seemsDown(result)) return true;
-    return isEndedByElection(result);
+    const read = () => orError(this.#channel(url).unary(KVService.range, request, this.options.dialTimeoutMs));
+    const first = await read();
+    const result = isEndedByElection(first) ? await read() : first;
+    if (!(result instanceof RaftctlError)) return true;
+    return isFromEtcd(result.cause) && ['E_PERMISSION', 'E_CORRUPT'].includes(result.code);
   }
 
   close(): void {
@@ -112,13 +135,22 @@ export class EtcdConnection {
     this.#channels.clear();
   }
 
+  async #send<Request, Response>(to: Receiver, method: Method<Request, Response>, request: Request, timeoutMs: number) {
+    const url = await this.#urlOf(to);
+    const response = await this.callAt(url, method, request, timeoutMs);
+    const sender = hexId((response as { header?: ResponseHeader }).header?.memberId);
+    if (isMember(to) && sender !== '0' && sender !== to) throw otherMemberError(url, to);
+    return response;
+  }
+
   async #urlOf(to: Receiver): Promise<string> {
-    const known = this.#last && receiverIn(this.#last, to);
-    const member = known?.url === undefined ? receiverIn(await this.survey(), to) : known;
-    if (this.#last?.twoClustersError) throw this.#last.twoClustersError;
-    if (member?.url !== undefined) return member.url;
+    const last = this.#last && urlIn(this.#last, to) ? this.#last : await this.survey();
+    if (last.twoClustersError) throw last.twoClustersError;
+    const url = urlIn(last, to);
+    if (url !== undefined) return url;
+    const member = receiverIn(last, to);
     if (member !== undefined) throw unreachable(member);
-    if (typeof to === 'number') throw new RaftctlError('E_NOT_FOUND', `there is no member ${to}`);
+    if (isMember(to)) throw new RaftctlError('E_NOT_FOUND', `there is no member ${to}`);
     throw new RaftctlError('E_NO_LEADER', 'there is no leader', { retryable: true, hint: 'raftctl doctor' });
   }
 
@@ -166,8 +198,7 @@ export class EtcdConnection {
           hint: 'give the client URL of a voter',
         });
       }
-      const hint =
-        'a password needs a quorum, and a voter among the endpoints; a client certificate needs neither; only if most machines are destroyed: etcdutl snapshot restore --help';
+      const hint = 'a password needs a quorum, and a voter among the endpoints; a client certificate needs neither';
       const refusal = errors.find(({ code }) => code === 'E_PERMISSION');
       if (refusal === undefined && triesLeft > 1) return this.#authenticate(login, triesLeft - 1);
       throw (
@@ -177,10 +208,18 @@ export class EtcdConnection {
   }
 }
 
+function isMember(to: Receiver): boolean {
+  return to !== 'leader' && to !== 'voter';
+}
+
+function urlIn(survey: Survey, to: Receiver): string | undefined {
+  return receiverIn(survey, to)?.url ?? (to === 'voter' && survey.leader ? survey.balancedUrls[0] : undefined);
+}
+
 function receiverIn({ members, leader }: Survey, to: Receiver): SurveyedMember | undefined {
-  if (typeof to === 'number') return members.find(({ id }) => id === to);
+  if (isMember(to)) return members.find(({ id }) => id === to);
   if (to === 'leader' || leader?.url !== undefined) return leader;
-  return members.find(({ status, isLearner }) => status !== undefined && status.leader !== '0' && !isLearner);
+  return members.find(({ url, status, isLearner }) => url && status?.leader && !isLearner);
 }
 
 /** The error for a member that does not answer this client. */

@@ -1,8 +1,19 @@
-import type { ServiceError } from '@grpc/grpc-js';
-import { isSecureUrl } from '../../base/address.js';
+import { type ServiceError, status } from '@grpc/grpc-js';
+import { isSecureUrl, parseAddress, withoutScheme } from '../../base/address.js';
 import type { ErrorCode } from '../../base/error-codes.js';
 import { type ErrorDetails, RaftctlError } from '../../base/errors.js';
-import { fromStatus, startHint } from '../../client/routing/status-error.js';
+import { fromStatus, startHint, timeoutError } from '../../client/routing/status-error.js';
+import { probePort } from '../port-probe.js';
+
+/** Why etcd may accept connections and answer nothing. */
+export const silenceCause =
+  'after a restart, etcd answers nothing until it has a quorum; a frozen process looks the same';
+/** How to get at the data of a member that serves no snapshot. */
+export const copyDataHint = 'stop it, and copy its data directory: member/snap/db in it is a snapshot';
+
+/** Go's words for the errors of a disk. etcd passes them on unchanged. */
+const diskFault = /no space left|quota exceeded|input\/output error|read-only file system|file too large|\/db[\w.]*: /;
+const portTimeoutMs = 500;
 
 const loginHint = 'set ETCDCTL_USER and ETCDCTL_PASSWORD; most commands need the role root';
 
@@ -41,6 +52,12 @@ export function fromEtcdStatus(error: ServiceError, url: string, path: string, d
     const [, code = 'E_REFUSED', details] = known.find(([pattern]) => pattern.test(text)) ?? [];
     return new RaftctlError(code, `${url} answers "${text}"`, { ...details, cause: error });
   }
+  if (error.code === status.UNKNOWN && !text.includes('HTTP status code')) {
+    const isDisk = diskFault.test(text);
+    const hint = isDisk ? 'check the disk and the data directory of that member' : 'see the log of that member';
+    const details = { hint, changed: 'unknown', cause: error } as const;
+    return new RaftctlError(isDisk ? 'E_DISK' : 'E_REFUSED', `${url} answers "${text}"`, details);
+  }
   const failure = fromStatus(error, { address: url, path, secured: isSecureUrl(url), deadlineMs });
   if (failure.code === 'E_NOT_RAFTNODE') {
     const hint = 'give a client URL of etcd (usually port 2379), not a peer URL (2380)';
@@ -50,6 +67,31 @@ export function fromEtcdStatus(error: ServiceError, url: string, path: string, d
     return failure.with({ hint: 'try https://, with ETCDCTL_CACERT or --cacert; or is it a peer URL?' });
   if (failure.hint?.includes('--insecure')) return failure.with({ hint: 'write the URL with http://' });
   return failure.hint === startHint ? failure.with({ hint: 'is etcd running there?' }) : failure;
+}
+
+/** The error if a URL has led to another member than before. */
+export function otherMemberError(url: string, id: string): RaftctlError {
+  return new RaftctlError('E_WRONG_NODE', `${url} leads to several members, and now not to ${id}`, {
+    hint: 'give the URL of each member as an endpoint, not that of a load balancer',
+  });
+}
+
+/** Rethrows the error of a survey that no member has answered. If a port is open, the error says what that means. */
+export async function explainSilence(thrown: unknown, endpoints: readonly string[]): Promise<never> {
+  if (!(thrown instanceof RaftctlError) || !thrown.retryable) throw thrown;
+  const facts = [thrown.message, ...thrown.facts];
+  const isSilent = async (url: string) => {
+    const address = parseAddress(withoutScheme(url));
+    if (address === undefined || !facts.includes(timeoutError(url, 'no').message)) return [];
+    return (await probePort(address, { timeoutMs: portTimeoutMs })).state === 'open' ? [url] : [];
+  };
+  const [url] = (await Promise.all(endpoints.map(isSilent))).flat();
+  if (url === undefined) throw thrown;
+  throw new RaftctlError('E_CONN_TIMEOUT', `${url} accepts connections, but answers nothing`, {
+    facts: [silenceCause, ...facts.filter((fact) => fact !== timeoutError(url, 'no').message)],
+    retryable: true,
+    hint: `start the other voters; to save the data of this one, ${copyDataHint}`,
+  });
 }
 
 /** Resolves to the operating error of a request instead of rejecting. Bugs still reject. */

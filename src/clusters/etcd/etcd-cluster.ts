@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { shownId, standInFor } from '../../base/wide-ids.js';
 import type { ClusterSight, ClusterView, LeaderSight } from '../../client/index.js';
 import { NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import { ListMembersResponse } from '../../gen/raftctl/v1/member.js';
@@ -7,12 +8,13 @@ import { EtcdConnection } from './connection.js';
 import { orError } from './errors.js';
 import { EtcdDatabases } from './maintenance/databases.js';
 import { awaitStateHash, beginStateHash, snapshotParts, snapshotSource } from './maintenance/state.js';
-import { transferLeader } from './maintenance/transfer.js';
 import { EtcdSteps } from './single-steps.js';
+import { transferLeader } from './transfer.js';
 import { viewCluster } from './view.js';
 
 /** etcd has no stream of its status, so it is polled. */
 const pollMs = 500;
+const textOf = (id: number | undefined) => (id === undefined ? id : String(shownId(id)));
 
 /** An etcd cluster, as the commands see it. The interface `Adapter` of the command line describes the methods. */
 export class EtcdCluster {
@@ -66,12 +68,13 @@ export class EtcdCluster {
     return new EtcdSteps(this.#connection);
   }
 
-  transferLeader(target?: number, maxLag?: number) {
-    return transferLeader(this.#connection, target, maxLag);
+  async transferLeader(target?: number, maxLag?: number) {
+    const { from, to, term = 0, ...rest } = await transferLeader(this.#connection, textOf(target), maxLag);
+    return { from: standInFor(`0x${from}`), to: standInFor(`0x${to}`), term, ...rest };
   }
 
   async saveSnapshot(stale: boolean, _reason: string, id?: number) {
-    return snapshotParts(this.#connection, await snapshotSource(this.#connection, stale, id));
+    return snapshotParts(this.#connection, await snapshotSource(this.#connection, stale, textOf(id)));
   }
 
   beginStateHash(at: number, bytesPerSecond: number) {
@@ -79,11 +82,18 @@ export class EtcdCluster {
   }
 
   awaitStateHash(id: number, revision: number, deadlineMs: number) {
-    return awaitStateHash(this.#connection, id, revision, deadlineMs);
+    return awaitStateHash(this.#connection, textOf(id)!, revision, deadlineMs);
   }
 
-  get databases(): EtcdDatabases {
-    return new EtcdDatabases(this.#connection);
+  get databases() {
+    const databases = new EtcdDatabases(this.#connection);
+    return {
+      inspect: () => databases.inspect(),
+      compact: (id: number, revision: number, ms: number) => databases.compact(textOf(id)!, revision, ms),
+      defragment: (id: number, ms: number) => databases.defragment(textOf(id)!, ms),
+      awaitServing: (id: number, ms: number) => databases.awaitServing(textOf(id)!, ms),
+      clearSpaceAlarms: () => databases.clearSpaceAlarms(),
+    };
   }
 
   close(): void {

@@ -3,11 +3,12 @@ import { type ClientRequest, get as getPlain, type IncomingMessage } from 'node:
 import { get as getSecure } from 'node:https';
 import { checkServerIdentity, type PeerCertificate, TLSSocket } from 'node:tls';
 import { isSecureUrl, normalizeAddress, parseAddress, serverNameFor, socketPathOf } from '../../base/address.js';
-import { standInFor } from '../../base/wide-ids.js';
+import type { Certificate } from '../observation.js';
+import { chainOf } from '../port-probe.js';
 import { contextOf, type EtcdOptions, serverNameOf } from './channel.js';
 
 /** Figures from the page `/metrics`. A value is undefined if the page lacks it. */
-export type Metrics = ReturnType<typeof parseMetrics> & { readonly certificateEndsMs?: number | undefined };
+export type Metrics = ReturnType<typeof parseMetrics> & { readonly chain?: readonly Certificate[] };
 
 const pageCharsMax = 8 * 1024 * 1024;
 /** With fewer samples, the 99th percentile is only the slowest one. */
@@ -22,13 +23,14 @@ export async function fetchMetrics(url: string, options: EtcdOptions): Promise<M
       request.on('error', () => {}),
       'response',
     )) as [IncomingMessage];
-    const ends = response.socket instanceof TLSSocket ? response.socket.getPeerCertificate().valid_to : undefined;
+    const { socket } = response;
+    const chain = socket instanceof TLSSocket ? chainOf(socket.getPeerCertificate(true), 'server') : [];
     let page = '';
     for await (const chunk of response) {
       page += chunk;
       if (page.length > pageCharsMax) return undefined;
     }
-    return { ...parseMetrics(page), certificateEndsMs: ends ? Date.parse(ends) : undefined };
+    return { ...parseMetrics(page), chain };
   } catch {
     return undefined;
   }
@@ -63,12 +65,14 @@ export function parseMetrics(page: string) {
   const received = samples('etcd_network_peer_received_bytes_total\\{From="([0-9a-f]{1,16})"\\}');
   const [started] = samples('process_start_time_seconds');
   return {
+    /** The member whose page this is. */
+    id: samples('etcd_server_id\\{server_id="([0-9a-f]{1,16})"\\}')[0]?.label,
     quotaBytes: samples('etcd_server_quota_backend_bytes')[0]?.value,
     startedMs: started && Math.round(started.value * 1000),
     /** The upper end of its bucket, over the life of the process. */
     flushP99Ms: bucket && count >= samplesMin ? Number(bucket.label) * 1000 : undefined,
     /** The size of all Raft messages, by sender. */
-    receivedBytes: new Map(received.map(({ label, value }) => [standInFor(`0x${label}`), value])),
-    links: peers.map(({ label, value }) => ({ id: standInFor(`0x${label}`), connected: value > 0 })),
+    receivedBytes: new Map(received.map(({ label, value }) => [label, value])),
+    links: peers.map(({ label, value }) => ({ id: label, connected: value > 0 })),
   };
 }

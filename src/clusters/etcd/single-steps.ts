@@ -2,18 +2,18 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { normalizeAddress, parseAddress } from '../../base/address.js';
 import { RaftctlError } from '../../base/errors.js';
-import { shownId } from '../../base/wide-ids.js';
+import { standInFor } from '../../base/wide-ids.js';
 import type { ClusterView } from '../../client/index.js';
-import { ClusterService, MaintenanceService } from '../../gen/etcdserverpb/etcd.js';
+import { ClusterService, MaintenanceService } from '../../gen/wide/etcdserverpb/etcd.js';
 import type { Roster, RosterMember } from '../../planning/members/single-steps/goal.js';
 import type { EtcdConnection } from './connection.js';
-import { unnamedCorruptIds } from './maintenance/transfer.js';
-import { corruptIds, viewCluster } from './view.js';
+import { findDataProblems } from './divergence.js';
+import { viewCluster } from './view.js';
 
 /** etcd's membership calls. The interface `SingleSteps` of the command line describes the methods. */
 export class EtcdSteps {
   /** Found once, because each member reads its whole database for it. */
-  #unnamedCorrupt: readonly number[] | undefined;
+  #corrupt: readonly string[] | undefined;
 
   constructor(private readonly connection: EtcdConnection) {}
 
@@ -25,25 +25,26 @@ export class EtcdSteps {
       throw new RaftctlError('E_NO_LEADER', 'there is no leader', { retryable: true, hint: 'raftctl doctor' });
     }
     const view = await viewCluster(survey, this.connection);
-    const isStalled = (id: number) => view.nodes.some((node) => node.id === id && node.status?.applyStalled);
-    this.#unnamedCorrupt ??= await unnamedCorruptIds(this.connection, members);
-    const corrupt = [...corruptIds(members), ...this.#unnamedCorrupt];
+    const isStalled = (id: string) =>
+      view.nodes.some((node) => node.id === standInFor(`0x${id}`) && node.status?.applyStalled);
+    this.#corrupt ??= [...(await findDataProblems(this.connection, members)).keys()];
+    const corrupt = this.#corrupt;
     const statuses = members.flatMap(({ status }) => status ?? []);
-    const commit = Math.max(...statuses.map(({ raftIndex }) => raftIndex));
+    const commit = Math.max(...statuses.map((status) => status.commit));
     return {
       clusterId,
-      leader: String(shownId(leader.id)),
+      leader: leader.id,
       additionNeeds: statuses.every(({ version }) => addsWithMajority(version)) ? 'majority' : 'all',
       hasDiverged: corrupt.length > 0,
       members: members.map(({ id, name, peerUrls, clientUrls, isLearner, status }) => ({
-        id: String(shownId(id)),
+        id,
         name,
         peerUrls,
         clientUrls,
         role: isLearner ? 'learner' : 'voter',
-        isLive: isLive(id, view),
+        isLive: isLive(standInFor(`0x${id}`), view),
         answers: status !== undefined,
-        lag: isStalled(id) ? Infinity : commit - (status?.raftIndex ?? commit),
+        lag: isStalled(id) ? Infinity : commit - (status?.commit ?? commit),
         isCorrupt: corrupt.includes(id),
       })),
     };

@@ -1,21 +1,23 @@
 import { isSecureUrl } from '../../base/address.js';
 import { RaftctlError, twoClusters } from '../../base/errors.js';
-import { standInFor } from '../../base/wide-ids.js';
-import type { Stranger } from '../../client/index.js';
 import type { Method } from '../../client/routing/connection.js';
-import { ClusterService, MaintenanceService, type Member, type StatusResponse } from '../../gen/etcdserverpb/etcd.js';
+import { ClusterService, MaintenanceService, type Member } from '../../gen/wide/etcdserverpb/etcd.js';
 import type { EtcdOptions } from './channel.js';
 import { orError } from './errors.js';
+import { hexId, type Status, toStatus } from './status.js';
 
 /** A member with its own status, or an error. */
-export interface SurveyedMember extends Pick<Member, 'name' | 'isLearner'> {
-  /** The stand-in of its id. */
-  readonly id: number;
+export interface SurveyedMember {
+  /** Hexadecimal. */
+  readonly id: string;
+  /** Empty until it has started. Need not be unique. */
+  readonly name: string;
+  readonly isLearner: boolean;
   readonly peerUrls: string[];
   readonly clientUrls: string[];
-  /** The URL at which it answers this client. */
+  /** The URL whose open connection leads to it. A new connection may lead to another member. */
   readonly url: string | undefined;
-  readonly status: StatusResponse | undefined;
+  readonly status: Status | undefined;
   /** Undefined if it answers, or was not asked. */
   readonly error: RaftctlError | undefined;
 }
@@ -26,10 +28,14 @@ export interface Survey {
   readonly clusterId: string;
   /** Sorted by name. Those that have never started come last. */
   readonly members: readonly SurveyedMember[];
-  /** The leader in the highest term, as the members name it. It may not answer this client. */
+  /** The leader in the highest term, as the voters name it. It may not answer this client, and may be dead. */
   readonly leader: SurveyedMember | undefined;
+  /** The URLs that several members advertise or have answered at. They are no member's address. */
+  readonly sharedUrls: readonly string[];
+  /** Those of them at which each call may reach another member, even on one connection. */
+  readonly balancedUrls: readonly string[];
   /** Endpoints that belong to another cluster, or to a copy with the same id. */
-  readonly strangers: readonly Stranger[];
+  readonly strangers: readonly { readonly address: string; readonly id: string; readonly clusterId: string }[];
   /** Set if there are strangers. */
   readonly twoClustersError?: RaftctlError | undefined;
   /** Whether the advertised URLs lead to another cluster with the same ids. Only the endpoints are used then. */
@@ -41,22 +47,73 @@ type Probes = ReadonlyMap<string, Answer | RaftctlError>;
 
 interface Answer {
   readonly url: string;
-  readonly id: number;
-  readonly clusterId: string;
-  readonly status: StatusResponse;
+  readonly status: Status;
   /** A learner does not list the members. */
   readonly members: readonly Member[] | RaftctlError;
+  /** The status and the list came from different members. */
+  readonly isBalanced: boolean;
 }
 
 type Ask = <Request, Response>(url: string, method: Method<Request, Response>, request: Request) => Promise<Response>;
 
 /**
  * Asks the endpoints and the advertised URLs in parallel. Members are recognized by the id in their answers, so an
- * endpoint may be a tunnel.
+ * endpoint may be a tunnel or a load balancer.
  * @param last an earlier survey. Its URLs are asked too.
  * @throws RaftctlError if no voter of the cluster answers
  */
 export async function survey(ask: Ask, options: EtcdOptions, last?: Survey): Promise<Survey> {
+  const probes = await probeAll(ask, options, last?.members.flatMap(({ url }) => url ?? []) ?? []);
+  const hasTwin = last?.hasTwin || (await findsTwin(ask, answersIn(probes), options.endpoints));
+  if (hasTwin) {
+    for (const url of probes.keys()) if (!options.endpoints.includes(url)) probes.set(url, twinError(url));
+  }
+
+  const all = answersIn(probes);
+  const clusterId = options.clusterId ?? all[0]?.status.clusterId ?? '';
+  const sameId = all.filter(({ status }) => status.clusterId === clusterId);
+  const [newest] = sameId
+    .filter(({ members }) => !(members instanceof RaftctlError))
+    .sort((a, b) => b.status.applied - a.status.applied);
+  if (newest === undefined || newest.members instanceof RaftctlError) throw noAnswer(probes, clusterId);
+  const answers = sameId.filter((answer) => !isSplit(newest, answer));
+  const balancedUrls = [
+    ...new Set([...(last?.balancedUrls ?? []), ...answers.flatMap(({ url, isBalanced }) => (isBalanced ? url : []))]),
+  ];
+  const urls = { balancedUrls, sharedUrls: [...new Set([...balancedUrls, ...advertisedTwice(newest.members)])] };
+  const members = newest.members
+    .map((member) => toSurveyed(member, answers, probes, urls))
+    .sort((a, b) => Number(!a.name) - Number(!b.name) || a.name.localeCompare(b.name, 'en', { numeric: true }));
+  const endpoints = all
+    .filter(({ url }) => options.endpoints.includes(url))
+    .map((one) => {
+      const { id, clusterId } = one.status;
+      return { address: one.url, id, clusterId, isOther: !answers.includes(one) };
+    });
+  return {
+    clusterId,
+    members,
+    leader: leaderAmong(members),
+    ...urls,
+    strangers: endpoints.filter(({ isOther }) => isOther),
+    twoClustersError: twoClusters(endpoints),
+    hasTwin,
+  };
+}
+
+/** The alarms as the most up-to-date member knows them. */
+export function alarmsOf(members: readonly SurveyedMember[]): Status['alarms'] {
+  const [newest] = members.flatMap(({ status }) => status ?? []).sort((a, b) => b.applied - a.applied);
+  return newest?.alarms ?? [];
+}
+
+/** The voter that has applied most, of those that answer. */
+export function newestVoter(members: readonly SurveyedMember[]): SurveyedMember | undefined {
+  const applied = ({ status }: SurveyedMember) => status?.applied ?? 0;
+  return members.filter(({ status, isLearner }) => status && !isLearner).sort((a, b) => applied(b) - applied(a))[0];
+}
+
+async function probeAll(ask: Ask, options: EtcdOptions, known: readonly string[]) {
   // If all endpoints use TLS, no member can lead this client and its token to plain text.
   const allowed = options.endpoints.every(isSecureUrl) ? /^https:/ : /^https?:/;
   const asked = new Map<string, Promise<Answer | RaftctlError>>();
@@ -66,7 +123,6 @@ export async function survey(ask: Ask, options: EtcdOptions, last?: Survey): Pro
     for (const url of answer.members.flatMap(({ clientURLs }) => clientURLs)) if (allowed.test(url)) visit(url);
     return answer;
   };
-  const known = last?.members.flatMap(({ url }) => url ?? []) ?? [];
   for (const url of [...options.endpoints, ...known]) visit(url);
   const probes = new Map<string, Answer | RaftctlError>();
   // The loop also sees the URLs that are added while it waits.
@@ -75,35 +131,24 @@ export async function survey(ask: Ask, options: EtcdOptions, last?: Survey): Pro
     if (!options.endpoints.includes(url) && isComplete(answersIn(probes))) break;
     probes.set(url, await result);
   }
+  return probes;
+}
 
-  const hasTwin = last?.hasTwin || (await findsTwin(ask, answersIn(probes), options.endpoints));
-  if (hasTwin) {
-    for (const url of probes.keys()) if (!options.endpoints.includes(url)) probes.set(url, twinError(url));
+async function probe(ask: Ask, url: string): Promise<Answer> {
+  const [response, list] = await Promise.all([
+    ask(url, MaintenanceService.status, {}),
+    orError(ask(url, ClusterService.memberList, { linearizable: false })),
+  ]);
+  const status = toStatus(response);
+  if (list instanceof RaftctlError) return { url, status, members: list, isBalanced: false };
+  // A proxy lists itself, without an id.
+  if (list.members.some(({ ID }) => ID === '0')) {
+    throw new RaftctlError('E_NOT_RAFTNODE', `${url} is a gRPC proxy of etcd, which hides the members`, {
+      hint: 'give the client URL of a member; the proxy has it in its --endpoints',
+    });
   }
-
-  const all = answersIn(probes);
-  const clusterId = options.clusterId ?? all[0]?.clusterId ?? '';
-  const sameId = all.filter((answer) => answer.clusterId === clusterId);
-  const [newest] = sameId
-    .filter(({ members }) => !(members instanceof RaftctlError))
-    .sort((a, b) => b.status.raftAppliedIndex - a.status.raftAppliedIndex);
-  if (newest === undefined || newest.members instanceof RaftctlError) throw noAnswer(probes, clusterId);
-  const answers = sameId.filter((answer) => !isSplit(newest, answer));
-  const members = newest.members
-    .map((member) => toSurveyed(member, answers, probes))
-    .sort((a, b) => Number(!a.name) - Number(!b.name) || a.name.localeCompare(b.name, 'en', { numeric: true }));
-  const endpoints = all
-    .filter(({ url }) => options.endpoints.includes(url))
-    .map((one) => ({ address: one.url, id: one.id, clusterId: one.clusterId, isOther: !answers.includes(one) }));
-  const strangers = endpoints.filter(({ isOther }) => isOther).map((one) => ({ ...one, incarnation: 0 }));
-  return {
-    clusterId,
-    members,
-    leader: leaderAmong(members),
-    strangers,
-    twoClustersError: twoClusters(endpoints),
-    hasTwin,
-  };
+  const isBalanced = list.header !== undefined && hexId(list.header.memberId) !== status.id;
+  return { url, status, members: list.members, isBalanced };
 }
 
 /**
@@ -114,16 +159,15 @@ export async function survey(ask: Ask, options: EtcdOptions, last?: Survey): Pro
  */
 async function findsTwin(ask: Ask, answers: readonly Answer[], endpoints: readonly string[]): Promise<boolean> {
   const order = ({ status: a }: Answer, { status: b }: Answer) =>
-    a.raftTerm - b.raftTerm ||
-    a.raftAppliedIndex - b.raftAppliedIndex ||
-    (a.header?.revision ?? 0) - (b.header?.revision ?? 0);
+    a.term - b.term || a.applied - b.applied || Number(a.revision - b.revision);
+  const isSame = ({ status: a }: Answer, { status: b }: Answer) => a.id === b.id && a.clusterId === b.clusterId;
   const named = answers.filter(({ url }) => endpoints.includes(url));
   const checks = answers.map(async (found) => {
-    const same = named.find(({ id, clusterId }) => id === found.id && clusterId === found.clusterId);
+    const same = named.find((answer) => isSame(answer, found));
     if (same === undefined || named.includes(found) || order(same, found) === 0) return false;
     const [earlier, later] = order(same, found) < 0 ? [same, found] : [found, same];
     const again = await orError(probe(ask, earlier.url));
-    return !(again instanceof RaftctlError) && again.id === later.id && order(again, later) < 0;
+    return !(again instanceof RaftctlError) && isSame(again, later) && order(again, later) < 0;
   });
   return (await Promise.all(checks)).includes(true);
 }
@@ -137,9 +181,10 @@ function twinError(url: string): RaftctlError {
 
 /** Whether two voters follow different leaders, and one does not list the other's. `--force-new-cluster` causes this. */
 function isSplit(one: Answer, other: Answer): boolean {
-  const lacks = ({ members }: Answer, id: string) => Array.isArray(members) && members.every(({ ID }) => ID !== id);
+  const lacks = ({ members }: Answer, id: string) =>
+    Array.isArray(members) && members.every(({ ID }) => hexId(ID) !== id);
   const [first, second] = [one.status.leader, other.status.leader];
-  if (first === second || first === '0' || second === '0' || other.status.isLearner) return false;
+  if (first === second || first === undefined || second === undefined || other.status.isLearner) return false;
   return lacks(one, second) || lacks(other, first);
 }
 
@@ -149,48 +194,66 @@ function answersIn(probes: Probes): Answer[] {
 
 function isComplete(answers: readonly Answer[]): boolean {
   const listed = answers.flatMap(({ members }) => (members instanceof RaftctlError ? [] : members));
-  return listed.length > 0 && listed.every((member) => answers.some(({ id }) => id === standInFor(member.ID)));
+  const hasAnswered = ({ ID }: Member) =>
+    answers.some(({ status, isBalanced }) => status.id === hexId(ID) && !isBalanced);
+  return listed.length > 0 && listed.every(hasAnswered);
 }
 
-async function probe(ask: Ask, url: string): Promise<Answer> {
-  const [status, list] = await Promise.all([
-    ask(url, MaintenanceService.status, {}),
-    orError(ask(url, ClusterService.memberList, { linearizable: false })),
-  ]);
-  const { memberId = '0', clusterId = '0' } = status.header ?? {};
-  const members = list instanceof RaftctlError ? list : list.members;
-  return { url, id: standInFor(memberId), clusterId: BigInt(clusterId).toString(16), status, members };
+function advertisedTwice(members: readonly Member[]): string[] {
+  const urls = members.flatMap(({ clientURLs }) => [...new Set(clientURLs)]);
+  return urls.filter((url, at) => urls.indexOf(url) !== at);
 }
 
-function toSurveyed(listed: Member, answers: readonly Answer[], probes: Probes): SurveyedMember {
+function toSurveyed(
+  listed: Member,
+  answers: readonly Answer[],
+  probes: Probes,
+  { sharedUrls, balancedUrls }: Pick<Survey, 'sharedUrls' | 'balancedUrls'>,
+): SurveyedMember {
   const { name, isLearner, peerURLs: peerUrls, clientURLs: clientUrls } = listed;
-  const member = { name, isLearner, peerUrls, clientUrls };
-  const id = standInFor(listed.ID);
-  const own = answers.filter((answer) => answer.id === id);
-  // An endpoint may be a load balancer, which sends the next call elsewhere.
-  const { url, status } = own.find((answer) => member.clientUrls.includes(answer.url)) ?? own[0] ?? {};
-  const [result] = status === undefined ? member.clientUrls.flatMap((other) => probes.get(other) ?? []) : [];
-  if (result === undefined || result instanceof RaftctlError) return { ...member, id, url, status, error: result };
-  const error = new RaftctlError('E_WRONG_NODE', `another member answers at ${result.url}`);
-  return { ...member, id, url, status, error };
+  const member = { id: hexId(listed.ID), name, isLearner, peerUrls, clientUrls, url: undefined };
+  const ownUrls = clientUrls.filter((url) => !sharedUrls.includes(url));
+  // An endpoint may be a load balancer too, so the member's own URL is best.
+  const rank = ({ url }: Answer) =>
+    [!ownUrls.includes(url), sharedUrls.includes(url), balancedUrls.includes(url)].filter(Boolean).length;
+  const [best] = answers.filter(({ status }) => status.id === member.id).sort((a, b) => rank(a) - rank(b));
+  if (best !== undefined) {
+    return {
+      ...member,
+      url: balancedUrls.includes(best.url) ? undefined : best.url,
+      status: best.status,
+      error: undefined,
+    };
+  }
+  const [result] = ownUrls.flatMap((url) => probes.get(url) ?? []);
+  const wrongNode = (message: string) => new RaftctlError('E_WRONG_NODE', message);
+  const silent = { ...member, status: undefined };
+  if (result instanceof RaftctlError) return { ...silent, error: result };
+  if (result !== undefined) return { ...silent, error: wrongNode(`another member answers at ${result.url}`) };
+  const hasOnlyShared = ownUrls.length === 0 && clientUrls.length > 0;
+  return { ...silent, error: hasOnlyShared ? wrongNode(`several members advertise ${clientUrls[0]}`) : undefined };
 }
 
-/** A leader that answers must agree, because followers name a deposed one for a while. */
+/**
+ * A leader that answers must agree, because followers name a deposed one for a while. A learner never campaigns, so it
+ * names its last leader forever.
+ */
 function leaderAmong(members: readonly SurveyedMember[]): SurveyedMember | undefined {
   return members
-    .flatMap(({ status }) => status ?? [])
-    .sort((a, b) => b.raftTerm - a.raftTerm)
-    .flatMap(({ leader }) => members.filter(({ id }) => id === standInFor(leader)))
-    .find(({ id, status }) => status === undefined || standInFor(status.leader) === id);
+    .flatMap(({ status, isLearner }) => (status && !isLearner ? status : []))
+    .sort((a, b) => b.term - a.term)
+    .flatMap(({ leader }) => members.filter(({ id }) => id === leader))
+    .find(({ id, status }) => status === undefined || status.leader === id);
 }
 
 function noAnswer(probes: Probes, clusterId: string): RaftctlError {
   const errors = [...probes].map(([url, result]) => {
     if (result instanceof RaftctlError) return result;
-    if (result.clusterId === clusterId && result.members instanceof RaftctlError) {
-      return result.status.isLearner ? result.members.with({ hint: 'give the client URL of a voter' }) : result.members;
+    const { status, members } = result;
+    if (status.clusterId === clusterId && members instanceof RaftctlError) {
+      return status.isLearner ? members.with({ hint: 'give the client URL of a voter' }) : members;
     }
-    return new RaftctlError('E_WRONG_CLUSTER', `${url} belongs to cluster ${result.clusterId}, not to ${clusterId}`);
+    return new RaftctlError('E_WRONG_CLUSTER', `${url} belongs to cluster ${status.clusterId}, not to ${clusterId}`);
   });
   // A refusal or a failed login explains more than a member that is down.
   const refusal = errors.find(({ retryable }) => !retryable);

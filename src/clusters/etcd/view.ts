@@ -6,15 +6,16 @@ import { majority } from '../../base/majority.js';
 import { shownId, standInFor } from '../../base/wide-ids.js';
 import { quorumShortage } from '../../base/words.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
-import { MaintenanceService, type StatusResponse } from '../../gen/etcdserverpb/etcd.js';
 import { ConfState } from '../../gen/raft/v1/raft.js';
 import { NodeStatus, PeerProgress, ProgressState, Role } from '../../gen/raftctl/v1/cluster.js';
 import { Member } from '../../gen/raftctl/v1/member.js';
 import type { EtcdOptions } from './channel.js';
 import type { EtcdConnection } from './connection.js';
-import { orError } from './errors.js';
 import { fetchMetrics, type Metrics } from './metrics.js';
-import type { Survey, SurveyedMember } from './survey.js';
+import type { Status } from './status.js';
+import { alarmsOf, type Survey, type SurveyedMember } from './survey.js';
+
+const numberOf = (id = '0') => standInFor(`0x${id}`);
 
 /** In the order of the members. */
 type Pages = readonly (Metrics | undefined)[];
@@ -29,7 +30,9 @@ export async function viewCluster(survey: Survey, connection: EtcdConnection): P
   const pages = await fetchPages();
   const [frozen, stalled] = await Promise.all([
     findFrozen(survey, pages, fetchPages),
-    Promise.all(survey.members.map(async (member) => ((await isStalled(member, survey, connection)) ? member.id : 0))),
+    Promise.all(
+      survey.members.map(async (member) => ((await isStalled(member, survey, connection)) ? numberOf(member.id) : 0)),
+    ),
   ]);
   const linksOf = ({ links }: Metrics) =>
     links.map(({ id, connected }) => ({ id, connected: connected && !frozen.includes(id) }));
@@ -41,16 +44,16 @@ export async function viewCluster(survey: Survey, connection: EtcdConnection): P
  * Whether a member names the leader, but does not get or apply its entries. Its status alone looks healthy then, as with
  * a hung disk, a slow line or a fresh cut. A learner serves no reads, so it must reach the leader's index instead.
  */
-async function isStalled({ url, status, isLearner }: SurveyedMember, { leader }: Survey, connection: EtcdConnection) {
-  if (url === undefined || status === undefined || standInFor(status.leader) !== leader?.id) return false;
+async function isStalled(member: SurveyedMember, { leader }: Survey, connection: EtcdConnection) {
+  const { url, status, isLearner } = member;
+  if (url === undefined || status === undefined || leader === undefined || status.leader !== leader.id) return false;
   if (leader.error?.code === 'E_CONN_REFUSED') return false;
   if (!isLearner) return !(await connection.servesReads(url));
-  const commit = leader.status?.raftIndex ?? 0;
-  if (status.raftAppliedIndex >= commit) return false;
+  const commit = leader.status?.commit ?? 0;
+  if (status.applied >= commit) return false;
   for (const waitMs of heartbeatWaitsMs) {
     await sleep(waitMs);
-    const now = await orError(connection.callAt(url, MaintenanceService.status, {}, connection.options.dialTimeoutMs));
-    if (!(now instanceof RaftctlError) && now.raftAppliedIndex >= commit) return false;
+    if (((await connection.statusOf(member))?.applied ?? 0) >= commit) return false;
   }
   return true;
 }
@@ -63,12 +66,12 @@ async function findFrozen(
   { members, leader }: Survey,
   first: Pages,
   fetchPages: () => Promise<Pages>,
-): Promise<number[]> {
-  const counters = (id: number, pages: Pages) =>
+): Promise<string[]> {
+  const counters = (id: string, pages: Pages) =>
     pages
       .flatMap((page, at) => (id === leader?.id || members[at] === leader ? (page?.receivedBytes.get(id) ?? []) : []))
       .join();
-  const isLinked = (id: number) => first.some((page) => page?.links.some((link) => link.id === id && link.connected));
+  const isLinked = (id: string) => first.some((page) => page?.links.some((link) => link.id === id && link.connected));
   let silent = members.flatMap(({ id, status }) => (!status && isLinked(id) && counters(id, first) !== '' ? id : []));
   for (const waitMs of heartbeatWaitsMs) {
     if (silent.length === 0) break;
@@ -87,10 +90,11 @@ export function toView(
   stalled: readonly number[] = [],
 ): ClusterView {
   const { clusterId, members, strangers, twoClustersError } = survey;
-  const ids = (learners: boolean) => members.filter(({ isLearner }) => isLearner === learners).map(({ id }) => id);
+  const ids = (learners: boolean) =>
+    members.filter(({ isLearner }) => isLearner === learners).map(({ id }) => numberOf(id));
   const links = metrics.flatMap((page) => page?.links ?? []);
   // Followers name a dead leader for a while, so their word counts only if their links are unknown.
-  const isSeen = (id: number) =>
+  const isSeen = (id: string) =>
     links.length === 0 ? id === survey.leader?.id : links.some((link) => link.id === id && link.connected);
   const leaderLinks = metrics[members.findIndex(({ id }) => id === survey.leader?.id)]?.links ?? [];
   // Without a leader no read completes, which says nothing about the members.
@@ -98,13 +102,13 @@ export function toView(
   const nodes = members.map((member, at) => {
     // A voter that is cut off soon names no leader. A learner never campaigns, so it names its last one forever.
     const isCutOff = member.isLearner && leaderLinks.some(({ id, connected }) => id === member.id && !connected);
-    const status = member.status && isCutOff ? { ...member.status, leader: '0' } : member.status;
+    const status = member.status && isCutOff ? { ...member.status, leader: undefined } : member.status;
     const node = toNode({ ...member, status }, metrics[at], isSeen(member.id), clusterId);
     return node.status && hasLeader && stalled.includes(node.id)
       ? { ...node, status: { ...node.status, applyStalled: true } }
       : node;
   });
-  const leader = nodes.find(({ id, isRunning }) => id === survey.leader?.id && isRunning);
+  const leader = nodes.find(({ id, isRunning }) => id === numberOf(survey.leader?.id) && isRunning);
   const witness = leader?.status ?? nodes.find(({ status }) => status && status.leader === leader?.id)?.status;
   const ledBy = leader && { id: leader.id, term: witness?.hardState?.term ?? 0 };
   // A stopping member closes its client port first, and can go on replicating for seconds. Writes cannot count on it.
@@ -128,10 +132,10 @@ export function toView(
       nodes.filter(({ id }) => confState.voters.includes(id)),
       leader,
     ),
-    strangers,
+    strangers: strangers.map((one) => ({ ...one, id: numberOf(one.id), incarnation: 0 })),
     twoClustersError,
     etcd: {
-      alarms: alarmsOf(members),
+      alarms: alarmsOf(members).map(({ type, member }) => ({ type, node: numberOf(member) })),
       endpoints,
       clientCertificateEndsMs: tls?.cert ? Date.parse(new X509Certificate(tls.cert).validTo) : undefined,
     },
@@ -139,11 +143,12 @@ export function toView(
 }
 
 function toNode(listed: SurveyedMember, metrics: Metrics | undefined, isSeen: boolean, clusterId: string): NodeView {
-  const { id, status: own, error, peerUrls, clientUrls } = listed;
+  const id = numberOf(listed.id);
+  const { status: own, error, peerUrls, clientUrls } = listed;
   const name = listed.name || String(shownId(id));
   const address = listed.url ?? clientUrls[0] ?? '';
   // A negative value disables the quota.
-  const quotaBytes = Math.max(0, own?.dbSizeQuota || metrics?.quotaBytes || 0) || undefined;
+  const quotaBytes = Math.max(0, own?.quotaBytes || metrics?.quotaBytes || 0) || undefined;
   return {
     id,
     name,
@@ -155,22 +160,22 @@ function toNode(listed: SurveyedMember, metrics: Metrics | undefined, isSeen: bo
     clockAheadMs: undefined,
     error,
     clientUrls,
-    database: own && { bytes: own.dbSize, inUseBytes: own.dbSizeInUse, quotaBytes },
+    database: own && { bytes: own.dbBytes, inUseBytes: own.dbInUseBytes, quotaBytes },
   };
 }
 
 /** etcd does not tell where its log ends, so the commit index stands for that. */
-function toStatus(own: StatusResponse, metrics: Metrics | undefined): NodeStatus {
+function toStatus(own: Status, metrics: Metrics | undefined): NodeStatus {
   return NodeStatus.create({
     version: own.version,
-    leader: standInFor(own.leader),
-    role: own.leader === own.header?.memberId ? Role.LEADER : own.isLearner ? Role.LEARNER : Role.FOLLOWER,
-    hardState: { term: own.raftTerm, commit: own.raftIndex },
-    log: { last: own.raftIndex, commit: own.raftIndex, applied: own.raftAppliedIndex },
-    links: metrics?.links ?? [],
+    leader: numberOf(own.leader),
+    role: own.leader === own.id ? Role.LEADER : own.isLearner ? Role.LEARNER : Role.FOLLOWER,
+    hardState: { term: own.term, commit: own.commit },
+    log: { last: own.commit, commit: own.commit, applied: own.applied },
+    links: metrics?.links.map((link) => ({ ...link, id: numberOf(link.id) })) ?? [],
     load: { flushP99Ms: metrics?.flushP99Ms },
     uptimeMs: metrics?.startedMs === undefined ? 0 : Math.max(0, Date.now() - metrics.startedMs),
-    certificateEndsMs: metrics?.certificateEndsMs,
+    certificateEndsMs: metrics?.chain?.[0]?.endsMs,
   });
 }
 
@@ -179,22 +184,6 @@ function progressOf({ id, status, isRunning }: NodeView, leader: number, farBehi
   const recentActive = status === undefined ? isRunning : status.leader === leader;
   const state = recentActive ? ProgressState.REPLICATE : ProgressState.PROBE;
   return PeerProgress.create({ id, state, match: status?.log?.commit, recentActive, farBehind });
-}
-
-/** The members with the alarm CORRUPT. */
-export function corruptIds(members: readonly SurveyedMember[]): number[] {
-  return alarmsOf(members).flatMap(({ type, node }) => (type === 'CORRUPT' ? node : []));
-}
-
-/** The call `Alarm` needs a quorum. The status has the same alarms, as `memberID:123 alarm:NOSPACE`. */
-function alarmsOf(members: readonly SurveyedMember[]) {
-  const [newest] = members
-    .flatMap(({ status }) => status ?? [])
-    .sort((a, b) => b.raftAppliedIndex - a.raftAppliedIndex);
-  return (newest?.errors ?? []).flatMap((text) => {
-    const type = /alarm:\s*(\w+)/.exec(text)?.[1];
-    return type === undefined ? [] : { type, node: standInFor(/memberID:\s*(\d{1,20})/.exec(text)?.[1] ?? '0') };
-  });
 }
 
 function explainAbsence(voters: readonly NodeView[], leader: NodeView | undefined): RaftctlError | undefined {

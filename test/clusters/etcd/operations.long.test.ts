@@ -107,8 +107,8 @@ describeWithEtcd('operations on etcd', () => {
       await cluster.etcdctl(['snapshot', 'save', `${name}.db`]);
     }
     await cluster.restore(['old.db', 'new.db', 'new.db']);
-    expect(await cluster.raftctl(['leader', 'transfer', 'infra1', '--yes'])).toMatchObject(succeeded);
     const id = (await cluster.memberList()).find(({ name }) => name === 'infra1')?.id;
+    expect(await cluster.shell(`etcdctl move-leader ${id}`)).toMatchObject(succeeded);
     const verified = await cluster.raftctl(['cluster', 'verify']);
     expect(verified).toMatchObject({ exitCode: 14, stdout: expect.stringMatching(`${id} +DIFFERS`) });
   });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { RaftctlError } from '../../../src/base/errors.js';
 import type { EtcdOptions } from '../../../src/clusters/etcd/channel.js';
 import { survey } from '../../../src/clusters/etcd/survey.js';
-import { MemberListResponse, StatusResponse } from '../../../src/gen/etcdserverpb/etcd.js';
+import { MemberListResponse, StatusResponse } from '../../../src/gen/wide/etcdserverpb/etcd.js';
 
 const members = ['1', '2'].map((ID) => ({ ID, name: `m${ID}`, clientURLs: [`http://m${ID}`] }));
 
@@ -11,7 +11,12 @@ async function urlsThroughTunnel(appliedAt: (url: string) => number) {
   const ask = async (url: string, { path }: { path: string }) => {
     if (path.endsWith('MemberList')) return MemberListResponse.fromPartial({ members }) as never;
     const header = { clusterId: '7', memberId: url === 'http://m2' ? '2' : '1' };
-    return StatusResponse.fromPartial({ header, leader: '2', raftTerm: 2, raftAppliedIndex: appliedAt(url) }) as never;
+    return StatusResponse.fromPartial({
+      header,
+      leader: '2',
+      raftTerm: 2n,
+      raftAppliedIndex: BigInt(appliedAt(url)),
+    }) as never;
   };
   const options = { endpoints: ['http://tunnel'], discover: true } as Partial<EtcdOptions> as EtcdOptions;
   return (await survey(ask, options)).members.map(({ url }) => url);

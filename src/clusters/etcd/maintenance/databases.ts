@@ -1,6 +1,6 @@
 import { RaftctlError } from '../../../base/errors.js';
 import { retry } from '../../../base/poll.js';
-import { AlarmAction, AlarmType, KVService, MaintenanceService } from '../../../gen/etcdserverpb/etcd.js';
+import { AlarmAction, AlarmType, KVService, MaintenanceService } from '../../../gen/wide/etcdserverpb/etcd.js';
 import type { EtcdConnection } from '../connection.js';
 import { orError } from '../errors.js';
 import { alarmsUnlessCorrupt, isCompacted, readBarrier } from './state.js';
@@ -14,10 +14,10 @@ export class EtcdDatabases {
   async inspect() {
     const { revision } = await readBarrier(this.connection, 'leader');
     await this.#requireAdmin();
-    return { revision, isFull: (await this.#spaceAlarms()).length > 0 };
+    return { revision: Number(revision), isFull: (await this.#spaceAlarms()).length > 0 };
   }
 
-  async compact(id: number, revision: number, timeoutMs: number): Promise<void> {
+  async compact(id: string, revision: number, timeoutMs: number): Promise<void> {
     // The first call compacts all members. Later ones are refused, but only after their receiver has finished.
     const result = await orError(
       this.connection.change(id, KVService.compact, { revision: String(revision), physical: true }, timeoutMs),
@@ -25,11 +25,11 @@ export class EtcdDatabases {
     if (result instanceof RaftctlError && !isCompacted(result)) throw result;
   }
 
-  async defragment(id: number, timeoutMs: number): Promise<void> {
+  async defragment(id: string, timeoutMs: number): Promise<void> {
     await this.connection.change(id, MaintenanceService.defragment, {}, timeoutMs);
   }
 
-  async awaitServing(id: number, timeoutMs: number): Promise<void> {
+  async awaitServing(id: string, timeoutMs: number): Promise<void> {
     const isBusy = (thrown: unknown) =>
       thrown instanceof RaftctlError && ['E_CONN_TIMEOUT', 'E_NO_LEADER', 'E_OVERLOADED'].includes(thrown.code);
     await retry(() => readBarrier(this.connection, id), { intervalMs: pollMs, timeoutMs }, isBusy);
@@ -46,7 +46,7 @@ export class EtcdDatabases {
    * defragmentation, and costs nothing for a future revision. It must run as the same user as the changes.
    */
   async #requireAdmin(): Promise<void> {
-    const request = { revision: String(Number.MAX_SAFE_INTEGER) };
+    const request = { revision: String(2n ** 63n - 1n) };
     const result = await orError(this.connection.change('leader', MaintenanceService.hashKv, request));
     if (result instanceof RaftctlError && result.code === 'E_PERMISSION') throw result;
   }

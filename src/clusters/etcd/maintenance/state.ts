@@ -1,19 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError, usageError } from '../../../base/errors.js';
-import { standInFor } from '../../../base/wide-ids.js';
+import { SnapshotInfo, StateHashPhase } from '../../../gen/raftctl/v1/cluster.js';
+import type { SaveSnapshotResponse } from '../../../gen/raftctl/v1/snapshot.js';
 import {
   AlarmRequest,
   AlarmType,
   KVService,
   MaintenanceService,
   RangeRequest,
-  type StatusResponse,
-} from '../../../gen/etcdserverpb/etcd.js';
-import { SnapshotInfo, StateHashPhase } from '../../../gen/raftctl/v1/cluster.js';
-import type { SaveSnapshotResponse } from '../../../gen/raftctl/v1/snapshot.js';
+} from '../../../gen/wide/etcdserverpb/etcd.js';
 import type { EtcdConnection, Receiver } from '../connection.js';
 import { isEndedByElection, orError } from '../errors.js';
-import { newestVoter } from './transfer.js';
+import { hexId, type Status, toStatus } from '../status.js';
+import { newestVoter } from '../survey.js';
 
 const sha256Bytes = 32;
 const pollMs = 200;
@@ -25,7 +24,7 @@ export async function readBarrier(connection: EtcdConnection, to: Receiver) {
   const first = await read();
   const response = isEndedByElection(first) ? await read() : first;
   if (response instanceof RaftctlError) throw response.with({ changed: 'no' });
-  return { id: standInFor(response.header?.memberId ?? '0'), revision: response.header?.revision ?? 0 };
+  return { id: hexId(response.header?.memberId), revision: response.header?.revision ?? 0n };
 }
 
 /** The active alarms. This needs a quorum. @throws RaftctlError E_CORRUPT with `hint` if a member's data may be wrong */
@@ -39,7 +38,7 @@ export async function alarmsUnlessCorrupt(connection: EtcdConnection, hint: stri
  * Chooses the member that sends a snapshot.
  * @param stale skip the quorum check. etcd makes none, and serves old data from a member that is cut off.
  */
-export async function snapshotSource(connection: EtcdConnection, stale: boolean, id?: number): Promise<Receiver> {
+export async function snapshotSource(connection: EtcdConnection, stale: boolean, id?: string): Promise<Receiver> {
   // The last survey may still name the source of a failed attempt.
   const members = id === undefined ? (await connection.survey()).members : [];
   const source = stale ? { id: id ?? newestVoter(members)?.id } : await orError(readBarrier(connection, id ?? 'voter'));
@@ -59,7 +58,7 @@ export async function* snapshotParts(
 ): AsyncGenerator<SaveSnapshotResponse> {
   let isFirst = true;
   for await (const response of connection.stream(source, MaintenanceService.snapshot, {})) {
-    const bytes = response.blob.length + response.remainingBytes + sha256Bytes;
+    const bytes = response.blob.length + Number(response.remainingBytes) + sha256Bytes;
     if (isFirst) yield { part: { $case: 'snapshot', value: SnapshotInfo.create({ bytes }) } };
     isFirst = false;
     yield { part: { $case: 'chunk', value: response.blob } };
@@ -74,17 +73,17 @@ export async function beginStateHash(connection: EtcdConnection, at: number, byt
   if (at !== 0 || bytesPerSecond !== 0) {
     throw usageError('etcd is compared at its current revision, at full speed', 'leave out --at and --rate');
   }
-  return { index: await highest(connection, ({ header }) => header?.revision), unit: 'revision' };
+  return { index: await highest(connection, ({ revision }) => Number(revision)), unit: 'revision' };
 }
 
 /** The highest value that any member reports. */
-async function highest(connection: EtcdConnection, of: (status: StatusResponse) => number | undefined) {
+async function highest(connection: EtcdConnection, of: (status: Status) => number | undefined) {
   const { members } = await connection.survey();
   return Math.max(0, ...members.map(({ status }) => (status && of(status)) ?? 0));
 }
 
 /** A member's hash of all keys up to a revision. Waits for a lagging member until `performance.now()` is the deadline. */
-export async function awaitStateHash(connection: EtcdConnection, id: number, revision: number, deadlineMs: number) {
+export async function awaitStateHash(connection: EtcdConnection, id: string, revision: number, deadlineMs: number) {
   let commit: number | undefined;
   const hashAt = (at: number) => {
     const timeoutMs = Math.max(deadlineMs - performance.now(), connection.options.timeoutMs);
@@ -92,21 +91,21 @@ export async function awaitStateHash(connection: EtcdConnection, id: number, rev
   };
   const { DONE, MISSED, WAITING } = StateHashPhase;
   for (; ; await sleep(pollMs)) {
-    const { header, raftAppliedIndex, isLearner } = await connection.call(id, MaintenanceService.status, {});
-    if (isLearner) return { phase: MISSED, hash: '', reason: 'etcd does not hash a learner' };
+    const own = toStatus(await connection.call(id, MaintenanceService.status, {}));
+    if (own.isLearner) return { phase: MISSED, hash: '', reason: 'etcd does not hash a learner' };
     // Revision 0 makes etcd hash its current data. For the revision of a compaction, it would return a stored hash,
     // which hides later damage.
-    const current = header?.revision === revision ? await hashAt(0) : undefined;
-    const answer = current?.header?.revision === revision ? current : await orError(hashAt(revision));
+    const current = own.revision === BigInt(revision) ? await hashAt(0) : undefined;
+    const answer = current?.header?.revision === BigInt(revision) ? current : await orError(hashAt(revision));
     if (!(answer instanceof RaftctlError)) {
-      return { phase: DONE, hash: String(answer.hash), compactedTo: answer.compactRevision };
+      return { phase: DONE, hash: String(answer.hash), compactedTo: Number(answer.compactRevision) };
     }
     if (isCompacted(answer)) return { phase: MISSED, hash: '', reason: 'was compacted; try again' };
     if (!answer.message.includes('future revision')) throw answer;
-    commit ??= await highest(connection, ({ raftIndex }) => raftIndex);
+    commit ??= await highest(connection, ({ commit }) => commit);
     // The member has applied the entries that made the revision, so it lacks writes. The text serves as its hash.
-    if (raftAppliedIndex >= commit) return { phase: DONE, hash: 'ends before this revision' };
-    if (performance.now() >= deadlineMs) return { phase: WAITING, hash: '', appliedIndex: header?.revision ?? 0 };
+    if (own.applied >= commit) return { phase: DONE, hash: 'ends before this revision' };
+    if (performance.now() >= deadlineMs) return { phase: WAITING, hash: '', appliedIndex: Number(own.revision) };
   }
 }
 

@@ -1,0 +1,67 @@
+/** etcd's words for the remedies that the general rules suggest. */
+import { cutHint, mayBeCutOff, startOrReconnect } from '../../base/lost-quorum.js';
+import { memberWord } from '../../base/member-id.js';
+import { shellWord } from '../../base/shell-word.js';
+import type { Advice, Member } from '../observation.js';
+
+export const advice: Advice = {
+  start: ({ name, address = '', error }) => [startOrReconnect({ name, address, error })],
+
+  replace({ id, role }, { members }) {
+    const word = memberWord(id, members);
+    const replace = role === 'voter' ? [`or: raftctl member replace ${word} --with NAME=PEER-URL`] : [];
+    return [`gone for good? raftctl member remove ${word}`, ...replace];
+  },
+
+  recover({ members }) {
+    const voters = members.filter(({ role }) => role === 'voter');
+    const [missing, running] = [
+      voters.filter(({ liveness }) => liveness !== 'live'),
+      voters.filter(({ liveness }) => liveness === 'live'),
+    ];
+    // A voter that never started has no data, so the only other voter has all of it.
+    if (running.length === 1 && missing.every(({ state }) => state === 'not started')) {
+      return [`or back up the data directory of ${running[0]?.name}, and restart it once with --force-new-cluster`];
+    }
+    const save = 'save the data that survives: raftctl snapshot save last.db --stale';
+    // A restore beside a majority that still runs makes a second cluster.
+    if (missing.some(mayRun))
+      return [cutHint, `only if their machines are destroyed, ${save}`, 'then see docs/etcd.md'];
+    return [`gone for good? ${save}`, 'then restore that file as docs/etcd.md says: etcdutl snapshot restore --help'];
+  },
+
+  grow: () => ['raftctl member add NAME=PEER-URL --voter'],
+
+  renew({ use }, owner) {
+    const kubeadm = 'under kubeadm: kubeadm certs check-expiration';
+    if (owner === undefined) return [`renew it; ${kubeadm}`];
+    if (use === 'authority') {
+      return ['add a new authority to the CA files, and restart one member at a time; then replace the certificates'];
+    }
+    const flag = use === 'peer' ? '--peer-cert-file' : '--cert-file';
+    return [`replace the ${flag} of ${owner.name} and its key: etcd reads them without a restart`, kubeadm];
+  },
+
+  handOver: () => 'raftctl leader transfer',
+};
+
+/** Whether a voter that this client and its peers have lost may run on the other side of a cut. */
+export function mayRun({ state, liveness, address = '', error }: Member): boolean {
+  if (state === 'not started') return false;
+  return (
+    liveness === 'unknown' || error === undefined || error.code === 'E_WRONG_NODE' || mayBeCutOff({ address, error })
+  );
+}
+
+/** `member add` prints these flags too, but it needs a quorum. etcd compares only the URLs, and ids are unique. */
+export function startAdvice(joiner: Member, members: readonly Member[]): string[] {
+  const peers = members.flatMap(({ id, peerAddresses }) =>
+    peerAddresses.map((url) => `${id === joiner.id ? 'NAME' : memberWord(id, members)}=${url}`),
+  );
+  return [
+    'start it with an empty data directory, your usual flags, and:',
+    '--name=NAME --initial-cluster-state=existing',
+    `--initial-advertise-peer-urls=${shellWord(joiner.peerAddresses.join())}`,
+    `--initial-cluster=${shellWord(peers.join())}`,
+  ];
+}

@@ -1,0 +1,22 @@
+import type { Cluster } from '../model.js';
+import { advice } from './advice.js';
+import type { EtcdOptions } from './channel.js';
+import { EtcdConnection } from './connection.js';
+import { look } from './look.js';
+import { toObservation } from './observe.js';
+import { PeerPorts } from './peer-ports.js';
+import { transferLeader } from './transfer.js';
+
+/** An etcd cluster. It connects on the first call. */
+export function openCluster(options: EtcdOptions): Cluster {
+  const connection = new EtcdConnection(options);
+  const ports = new PeerPorts(options);
+  const observe: Cluster['observe'] = async ({ isThorough } = {}) =>
+    toObservation(await look(connection, ports, isThorough), options, Date.now());
+  return {
+    observe,
+    advice,
+    leadership: { transfer: (to, maxLag) => transferLeader(connection, to?.toString(), maxLag) },
+    [Symbol.dispose]: () => connection.close(),
+  };
+}

@@ -1,0 +1,167 @@
+/** Turns a look at an etcd cluster into an observation. */
+import { isSecureUrl } from '../../base/address.js';
+import { memberName } from '../../base/member-id.js';
+import type { Certificate, Member, NotChecked, Observation } from '../observation.js';
+import { certificatesIn } from '../port-probe.js';
+import type { EtcdOptions } from './channel.js';
+import { dataProblemsIn } from './divergence.js';
+import { findingsOf } from './findings.js';
+import { type Judgement, judge, type Presence, reaches } from './liveness.js';
+import type { Look, SeenMember } from './look.js';
+import { alarmsOf } from './survey.js';
+
+/** @param nowMs the wall clock, for certificates and uptimes */
+export function toObservation(look: Look, options: Pick<EtcdOptions, 'endpoints' | 'tls'>, nowMs: number): Observation {
+  const { endpoints, tls } = options;
+  const judgement = judge(look, endpoints);
+  const { leader, quorum } = judgement;
+  const statuses = look.members.flatMap(({ status }) => status ?? []);
+  const [furthest] = statuses.toSorted((a, b) => b.commit - a.commit);
+  const witness =
+    leader && (leader.status ?? statuses.find((status) => status.leader === leader.id && !status.isLearner));
+  const dataProblems = dataProblemsIn(look.members, look.divergence);
+  const members = look.members.map((seen): Member<string> => {
+    const member = toMember(seen, look, judgement, nowMs);
+    const lag = leader && furthest && seen.status && Math.max(0, furthest.commit - seen.status.applied);
+    return { ...member, lag, dataProblem: dataProblems.get(seen.id) };
+  });
+  const alarms = alarmsOf(look.members);
+  return {
+    cluster: { id: look.clusterId, name: 'etcd' },
+    leader: leader && { id: leader.id, term: witness?.term },
+    quorum,
+    alarms: [...new Set(alarms.map(({ type }) => type))],
+    voterSets: [members.flatMap(({ id, role }) => (role === 'voter' ? id : []))],
+    members,
+    certificates: certificatesIn(tls?.cert, 'client'),
+    findings: findingsOf({ look, members, leader, quorum, endpoints }),
+    notChecked: [...unchecked(look)],
+    twoClustersError: look.twoClustersError,
+    measurements: [{ id: 'storage', ok: 'there is no alarm', value: null }],
+    details: {
+      log: logOf(leader?.status ?? furthest),
+      alarms: alarms.map(({ type, member }) => ({ type, node: member === '0' ? 0 : member })),
+    },
+  };
+}
+
+function toMember(seen: SeenMember, look: Look, { leader, presence }: Judgement, nowMs: number): Member<string> {
+  const { id, status, metrics, clientUrls } = seen;
+  const own = presence.get(id)!;
+  const quotaBytes = status?.quotaBytes ?? metrics?.quotaBytes ?? 0;
+  // A completed read proves the link between a voter and the leader, whatever their metrics say.
+  const isProven = (a: SeenMember, b: SeenMember) => a === leader && !b.isLearner && b.keepsUp === true;
+  const unreached = look.members.filter(
+    (peer) => peer !== seen && reaches(seen, peer) === false && !isProven(seen, peer) && !isProven(peer, seen),
+  );
+  return {
+    id,
+    name: seen.name || id,
+    role: seen.isLearner ? 'learner' : 'voter',
+    address: [seen.url, ...clientUrls].find((url) => url !== undefined && !look.sharedUrls.includes(url)),
+    peerAddresses: seen.peerUrls,
+    clientUrls,
+    ...own,
+    error: seen.error,
+    state: status === undefined && clientUrls.length === 0 ? 'not started' : undefined,
+    term: status?.term,
+    commit: status?.commit,
+    applied: status?.applied,
+    version: status?.version,
+    uptimeMs: metrics?.startedMs === undefined ? undefined : Math.max(0, nowMs - metrics.startedMs),
+    unreached: unreached.map((peer) => peer.id),
+    restartProblem: own.liveness === 'down' ? undefined : restartProblem(seen, look, nowMs),
+    certificates: [...seen.chain, ...peerChainOf(seen)],
+    figures: {
+      dbBytes: status?.dbBytes ?? null,
+      dbInUseBytes: status?.dbInUseBytes ?? null,
+      quotaBytes: quotaBytes > 0 ? quotaBytes : null,
+      fsyncP99Ms: metrics?.flushP99Ms ?? null,
+    },
+    details: {
+      log: status ? logOf(status) : null,
+      progress: leader?.status && seen !== leader ? progressOf(seen, own, leader.status.commit) : null,
+      ...(status && { drained: false, electionsPaused: false, cooldownMs: 0 }),
+    },
+  };
+}
+
+function peerChainOf({ peerPorts }: SeenMember): Certificate[] {
+  return peerPorts.flatMap(({ certificates }) => certificates);
+}
+
+/** Open connections outlive their certificates. A new one needs a valid chain at both ends. */
+function restartProblem(member: SeenMember, { members }: Look, nowMs: number): string | undefined {
+  for (const owner of members.length > 1 ? [member, ...members.filter((other) => other !== member)] : []) {
+    const invalid = peerChainOf(owner).find(({ startsMs = 0, endsMs }) => nowMs < startsMs || nowMs > endsMs);
+    if (invalid === undefined) continue;
+    const fault = nowMs > invalid.endsMs ? 'has expired' : 'is not valid yet';
+    const certificate =
+      owner === member ? 'its peer certificate' : `the peer certificate of ${memberName(owner.id, members)}`;
+    return `${invalid.use === 'authority' ? `an authority of ${certificate}` : certificate} ${fault}`;
+  }
+  return undefined;
+}
+
+/** etcd does not tell where its log ends, so the commit index stands for that. */
+function logOf({ commit = 0, applied = 0 } = {}) {
+  return { first: 0, last: commit, commit, applied, bytes: 0 };
+}
+
+/** The field `progress` of `--json`. The leader does not publish its trackers, so it is made from what members say. */
+function progressOf({ status }: SeenMember, { liveness, replicates, isStalled }: Presence, leaderCommit: number) {
+  const recentActive = liveness === 'live' && replicates !== false;
+  return {
+    state: recentActive ? 'replicate' : 'probe',
+    match: status?.commit ?? null,
+    next: 0,
+    lag: status ? Math.max(0, leaderCommit - status.commit) : null,
+    rate: 0,
+    inflight: 0,
+    inflightMax: 0,
+    paused: false,
+    recentActive,
+    pendingSnapshot: null,
+    needsSnapshot: false,
+    caughtUpAgoMs: null,
+    snapshotBytesSent: null,
+    snapshotBytesTotal: null,
+    snapshotStillMs: null,
+    stalledMs: null,
+    farBehind: status === undefined && isStalled === true,
+  };
+}
+
+/** Members that lack a check for one reason share a line. */
+function* unchecked({ members, divergence }: Look): Iterable<NotChecked> {
+  const about = (check: string, reason: string, test: (member: SeenMember) => unknown) => {
+    const names = members.filter(test).map(({ id }) => memberName(id, members));
+    return names.length === 0 ? [] : [{ check: `${check} of ${names.join(', ')}`, reason }];
+  };
+  yield* about('data, disk and version', 'no answer to this client', (one) => !one.status && one.clientUrls.length > 0);
+  yield* about('reads', 'a load balancer chooses the member for each call', ({ status, url }) => status && !url);
+  yield* about('revision', 'no other member was seen at a comparable index', ({ id }) =>
+    divergence.undecided.includes(id),
+  );
+  const noMetrics = 'the client URL serves no /metrics';
+  yield* about('links and disk speed', noMetrics, ({ status, metrics }) => status && !metrics);
+  yield* about('quota', noMetrics, ({ status, metrics }) => status && !metrics && status.quotaBytes === undefined);
+  yield* about(
+    'server certificate',
+    'it was not verified',
+    ({ url, chain }) => url && isSecureUrl(url) && chain.length === 0,
+  );
+  const ports = members.flatMap((member) => (member.clientUrls.length > 0 ? member.peerPorts : []));
+  const subject = ({ url }: { url: string }) => (isSecureUrl(url) ? 'peer URL and certificate' : 'peer URL');
+  const failed = ports.filter(
+    (port) => port.state !== 'open' || (isSecureUrl(port.url) && port.certificates.length === 0),
+  );
+  for (const group of Map.groupBy(failed, (port) => `${subject(port)} ${port.problem}`).values()) {
+    const [first] = group as [(typeof group)[number]];
+    const reason = `${group.length === 1 ? first.url : 'each URL'} ${first.problem ?? 'was not asked for a certificate'}`;
+    yield* about(subject(first), reason, ({ peerPorts }) => peerPorts.some((port) => group.includes(port)));
+  }
+  yield* about('peer authority', 'it is neither presented nor in the CA file of this client', ({ peerPorts }) =>
+    peerPorts.some(({ certificates }) => certificates.length === 1),
+  );
+}
