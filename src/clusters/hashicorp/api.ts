@@ -4,7 +4,7 @@ import { orError, RaftctlError, twoClusters, usageError } from '../../base/error
 import { retry } from '../../base/poll.js';
 import type { Target } from '../model.js';
 import type { Certificate } from '../observation.js';
-import { listAt, textAt } from './fields.js';
+import { listAt, serversMax, textAt } from './fields.js';
 import { type Answer, type Download, open, portHint, type Request, readAnswer, send } from './http.js';
 
 /** What differs between the APIs of the products. */
@@ -46,7 +46,6 @@ export interface Call extends Omit<Request, 'headers'> {
 }
 
 const redirectsMax = 3;
-const listedMax = 64;
 
 export class Api {
   /** The marks of the cluster. The first servers that answer set them. */
@@ -121,6 +120,11 @@ export class Api {
     return this.#onAny(call, (own, timed) => this.#open(url ?? own, timed, true));
   }
 
+  get #login(): Record<string, string> | undefined {
+    const { login } = this.target;
+    return login && { authorization: `Basic ${Buffer.from(`${login.name}:${login.password}`).toString('base64')}` };
+  }
+
   #onAny<Result>(call: Call, attempt: (url: string, call: Call) => Promise<Result>): Promise<Result> {
     const { timeoutMs = this.target.timeoutMs, signal } = call;
     const isTransient = (thrown: unknown) => thrown instanceof RaftctlError && thrown.retryable && !signal?.aborted;
@@ -142,7 +146,7 @@ export class Api {
 
   async #open(first: string, call: Call, isDownload: boolean): Promise<Download> {
     const { token } = this.target;
-    const headers = token ? { [this.product.tokenHeader]: token } : {};
+    const headers = { ...(token && { [this.product.tokenHeader]: token }), ...this.#login };
     for (let url = first, redirects = 0; ; redirects++) {
       if (!this.#own.has(url)) {
         throw new RaftctlError('E_WRONG_CLUSTER', `${url} has not shown that it is in this cluster, and gets no token`);
@@ -174,7 +178,12 @@ export class Api {
 
   async #identify(url: string, signal: AbortSignal | undefined): Promise<Contact> {
     const get = async (path: string) => {
-      const answer = await send(this.target, url, { path, signal });
+      let answer = await send(this.target, url, { path, signal });
+      // A proxy that wants the login hides which cluster it leads to.
+      if (answer.status === 401 && this.#login && this.endpoints.includes(url)) {
+        answer = await send(this.target, url, { path, signal, headers: this.#login });
+      }
+      if (answer.status === 401) throw new RaftctlError('E_PERMISSION', `${url} wants a name and a password`);
       if (answer.status !== 400 || !/HTTP request to an HTTPS server/.test(answer.text)) return answer;
       throw new RaftctlError('E_TLS_REQUIRED', `${url} wants TLS`, { hint: 'write the address with https://' });
     };
@@ -205,7 +214,7 @@ export class Api {
     this.#listed.delete(url);
     this.#listed.add(url);
     // Members get new addresses while a command watches, so the oldest one goes.
-    if (this.#listed.size > listedMax) this.#listed.delete(this.#listed.values().next().value ?? url);
+    if (this.#listed.size > serversMax) this.#listed.delete(this.#listed.values().next().value ?? url);
     return url;
   }
 

@@ -1,7 +1,6 @@
 /** Reads the JSON of a server, which may have any shape. A value of another type counts as absent. */
 
 const textCharsMax = 300;
-const itemsMax = 1000;
 
 /** The value at a path of keys. */
 export function fieldAt(value: unknown, ...path: readonly string[]): unknown {
@@ -31,7 +30,7 @@ export function flagAt(value: unknown, ...path: readonly string[]): boolean | un
 
 export function listAt(value: unknown, ...path: readonly string[]): unknown[] {
   const list = fieldAt(value, ...path);
-  return Array.isArray(list) ? list.slice(0, itemsMax) : [];
+  return Array.isArray(list) ? list : [];
 }
 
 const unitsMs: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1, µs: 1e-3, ns: 1e-6 };
@@ -42,3 +41,6 @@ export function durationMsAt(value: unknown, ...path: readonly string[]): number
   if (parts.length === 0) return undefined;
   return parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (unitsMs[unit] ?? 0), 0);
 }
+
+/** A bound on the servers in an answer, each of which costs connections. */
+export const serversMax = 64;

@@ -1,6 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { Identity } from './api.js';
-import { listAt, textAt } from './fields.js';
+import { listAt, serversMax, textAt } from './fields.js';
 import type { Answer } from './http.js';
 
 /** Nomad and Consul tell no id of their cluster without a token. They do tell the Raft addresses of its voters. */
@@ -12,5 +12,10 @@ export async function identifyByPeers(get: (path: string) => Promise<Answer>): P
     throw new RaftctlError('E_NO_LEADER', `${url} is a client agent, and reaches no server`, { hint });
   }
   if (status !== 200 || !(json === null || Array.isArray(json))) return undefined;
-  return { marks: listAt(json).flatMap((peer) => textAt(peer) ?? []), answers: [answer] };
+  return {
+    marks: listAt(json)
+      .slice(0, serversMax)
+      .flatMap((peer) => textAt(peer) ?? []),
+    answers: [answer],
+  };
 }

@@ -1,0 +1,64 @@
+import { orError, RaftctlError } from '../../base/errors.js';
+import { agentAdvice } from '../hashicorp/advice.js';
+import { type Dialect, surveyAgents } from '../hashicorp/agents.js';
+import { Api } from '../hashicorp/api.js';
+import { fieldAt, textAt } from '../hashicorp/fields.js';
+import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
+import { observationOf } from '../hashicorp/observe.js';
+import type { Cluster, LookOptions, Target } from '../model.js';
+import type { Member } from '../observation.js';
+import { consul } from './product.js';
+
+const dialect: Dialect = {
+  self: (json) => ({
+    scope: textAt(json, 'Config', 'Datacenter'),
+    member: fieldAt(json, 'Member'),
+    raft: fieldAt(json, 'Stats', 'raft'),
+    leaderAddress: textAt(json, 'Stats', 'consul', 'leader_addr'),
+    dataDir: textAt(json, 'DebugConfig', 'DataDir'),
+    hasPeerTls: textAt(json, 'Member', 'Tags', 'use_tls') === '1',
+  }),
+  scope: 'datacenter',
+  tags: (dc) => ({ role: 'consul', dc }),
+  shortName: (name) => name,
+  needs: {
+    self: 'agent_prefix "" { policy = "read" }',
+    gossip: 'node_prefix "" { policy = "read" }',
+    configuration: 'operator = "read"',
+    autopilot: 'operator = "read"',
+  },
+  // The answer is empty, so the token needs no right.
+  verifiedRead: 'catalog/node/-?consistent',
+  tlsByte: 3,
+};
+
+export function openCluster(target: Target): Cluster {
+  const api = new Api(consul, target);
+  const observe = async (options: LookOptions = {}) => observationOf(await surveyAgents(api, dialect, options), target);
+  const handover: Handover = { observe, request: (to) => requestTransfer(api, to), timeoutMs: target.timeoutMs };
+  return {
+    observe,
+    advice: { ...agentAdvice, handOver: (leader) => handOverAdvice(leader) },
+    leadership: {
+      transfer: (to, maxLag) => moveLeadership(handover, to, maxLag),
+      stepDown: () => moveLeadership(handover),
+    },
+    [Symbol.dispose]() {},
+  };
+}
+
+const withoutTransfer = 'stop the leader, and the others elect a new one';
+
+function handOverAdvice({ version = '' }: Member): string {
+  const [major = 0, minor = 0] = version.split('.').map(Number);
+  return major === 1 && minor < 15 ? withoutTransfer : 'raftctl leader transfer';
+}
+
+async function requestTransfer(api: Api, { id }: Member): Promise<void> {
+  const path = `/v1/operator/raft/transfer-leader?id=${encodeURIComponent(id)}`;
+  const result = await orError(api.call({ method: 'POST', path, needs: 'operator = "write"' }));
+  if (!(result instanceof RaftctlError)) return;
+  if (result.code !== 'E_VERSION_SKEW') throw result;
+  const details = { facts: ['that needs Consul 1.15 or newer'], hint: withoutTransfer };
+  throw new RaftctlError('E_REFUSED', 'this version of Consul cannot move the leadership', details);
+}

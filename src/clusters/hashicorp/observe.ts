@@ -1,0 +1,121 @@
+/** Turns a survey into an observation. */
+import { majority } from '../../base/majority.js';
+import { compareIds } from '../../base/member-id.js';
+import type { Target } from '../model.js';
+import type { Finding, Member, NotChecked, Observation } from '../observation.js';
+import { certificatesIn } from '../port-probe.js';
+import type { Server, Survey } from './survey.js';
+
+export function observationOf(survey: Survey, target: Target): Observation {
+  const servers = survey.servers.toSorted((a, b) => compareIds(a.name, b.name));
+  // A leader that has just died is still named by its followers.
+  const leader = servers.find(
+    (server) => server.id === survey.leader && livenessOf(server, survey).liveness !== 'down',
+  );
+  const members = servers.map((server) => memberOf(server, leader, survey));
+  const voters = members.filter(({ role }) => role === 'voter');
+  return {
+    cluster: survey.cluster,
+    leader: leader && { id: leader.id, term: leader.own?.term },
+    quorum: quorumOf(voters, leader !== undefined, survey),
+    outage: survey.outage,
+    voterSets: [voters.map(({ id }) => id)],
+    members,
+    automation: survey.automation,
+    certificates: [...certificatesIn(target.tls?.cert, 'client'), ...certificatesIn(target.tls?.ca, 'authority')],
+    findings: [...survey.findings, ...strayFindings(survey)],
+    notChecked: [...survey.notChecked, ...unasked(members)],
+    details: {},
+  };
+}
+
+/**
+ * Vault and Nomad have no read that confirms the leadership: their leaders answer alone until a lease ends. So this
+ * client does what the leader would: it counts the voters that have confirmed the leader during this look.
+ */
+function quorumOf(voters: readonly Member[], hasLeader: boolean, survey: Survey): Observation['quorum'] {
+  const isMajority = (test: (voter: Member) => boolean) => voters.filter(test).length >= majority(voters.length);
+  if (hasLeader) {
+    const isConfirmed =
+      survey.isLeaderHeard && !survey.isPartial && isMajority(({ replicates }) => replicates === true);
+    return (survey.isVerified ?? isConfirmed) ? 'proven' : 'unknown';
+  }
+  const hasWitness = voters.some(({ seenBy }) => seenBy === 'itself');
+  return hasWitness && !survey.isPartial && !isMajority(({ liveness }) => liveness !== 'down') ? 'lost' : 'unknown';
+}
+
+function livenessOf(server: Server, survey: Survey): Pick<Member, 'liveness' | 'seenBy'> {
+  const { id, own, silence, port, isHeard, missedBy } = server;
+  if (own) return { liveness: 'live', seenBy: 'itself' };
+  if (isHeard || (id === survey.leader && survey.isLeaderHeard)) return { liveness: 'live', seenBy: 'leader' };
+  if (port?.state === 'open') {
+    // The kernel also accepts connections for a process that hangs.
+    const hangs = silence?.error.code === 'E_CONN_TIMEOUT' || missedBy !== undefined;
+    return hangs ? { liveness: 'unknown', seenBy: 'nobody' } : { liveness: 'live', seenBy: 'port' };
+  }
+  // A firewall refuses connections too, but then at every server.
+  const areOthersOpen = survey.servers.some((other) => other.port?.state === 'open');
+  if (port?.state === 'refused' && areOthersOpen) return { liveness: 'down', seenBy: 'port' };
+  if (missedBy) return { liveness: 'down', seenBy: missedBy };
+  const isRefused = silence?.error.code === 'E_CONN_REFUSED' && port?.state !== 'silent';
+  return isRefused ? { liveness: 'down', seenBy: 'port' } : { liveness: 'unknown', seenBy: 'nobody' };
+}
+
+function memberOf(server: Server, leader: Server | undefined, survey: Survey): Member {
+  const { id, name, role, address, own, silence, port, version } = server;
+  const { liveness, seenBy } = livenessOf(server, survey);
+  const replicates = () => {
+    if (liveness === 'down' || own?.state !== undefined) return false;
+    if (leader === undefined) return undefined;
+    if (own) return server === leader || own.follows;
+    if (seenBy === 'leader') return true;
+    return server.missedBy ? false : undefined;
+  };
+  const [commit, held] = [leader?.own?.commit, own?.lastEntry?.index ?? own?.commit];
+  const isExpired = port?.certificates.some(({ use, endsMs }) => use === 'peer' && endsMs < Date.now());
+  return {
+    ...{ id, name, role, liveness, seenBy, version },
+    address: own?.url ?? silence?.url,
+    peerAddresses: address === undefined ? [] : [address],
+    error: own ? undefined : silence?.error,
+    replicates: replicates(),
+    state: own?.state,
+    term: own?.term,
+    commit: own?.commit,
+    applied: own?.applied,
+    lastEntry: own?.lastEntry,
+    lag: commit === undefined || held === undefined ? undefined : Math.max(commit - held, 0),
+    restartProblem: isExpired ? 'its certificate for Raft has expired' : undefined,
+    // Nomad and Consul usually have one certificate for both ports.
+    certificates: own?.certificates.length
+      ? [...own.certificates, ...(port?.certificates ?? []).filter((one) => !own.certificates.some(isSame(one)))]
+      : (port?.certificates ?? []),
+    details: own?.dataDir === undefined ? {} : { dataDir: own.dataDir },
+  };
+}
+
+type Dates = Member['certificates'][number];
+const isSame = (one: Dates) => (other: Dates) => one.subject === other.subject && one.endsMs === other.endsMs;
+
+function* unasked(members: readonly Member[]): Generator<NotChecked> {
+  const names = members.flatMap(({ name, address, liveness }) => (address || liveness === 'down' ? [] : name));
+  if (names.length === 0) return;
+  const check = `the own state of ${names.join(', ')}`;
+  yield { check, reason: 'no HTTP address is known; name every server with -e' };
+}
+
+/** A stray endpoint may be a listed server under another name. It is only reported if too few servers are silent. */
+function* strayFindings({ strays, servers }: Survey): Generator<Finding> {
+  if (strays.length <= servers.filter(({ own, silence }) => !own && !silence).length) return;
+  yield {
+    id: 'stray-endpoint',
+    code: 'W_ENDPOINT',
+    severity: 'warning',
+    what: 'an endpoint does not answer, and the cluster lists no such server',
+    evidence: strays.map(({ error }) => error.message),
+    next: [
+      'if autopilot has removed that server, start it again',
+      'if it is gone for good, drop it from the endpoints',
+    ],
+  };
+}

@@ -1,0 +1,57 @@
+import { agentAdvice } from '../hashicorp/advice.js';
+import { type Dialect, surveyAgents } from '../hashicorp/agents.js';
+import { Api } from '../hashicorp/api.js';
+import { fieldAt, flagAt, textAt } from '../hashicorp/fields.js';
+import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
+import { observationOf } from '../hashicorp/observe.js';
+import type { Cluster, LookOptions, Target } from '../model.js';
+import { nomad } from './product.js';
+
+const management = 'a management token';
+
+const dialect: Dialect = {
+  self(json) {
+    const config = fieldAt(json, 'config');
+    const dataDir = textAt(config, 'DataDir');
+    return {
+      scope: textAt(config, 'Region'),
+      member: fieldAt(json, 'member'),
+      raft: fieldAt(json, 'stats', 'raft'),
+      leaderAddress: textAt(json, 'stats', 'nomad', 'leader_addr'),
+      dataDir: textAt(config, 'Server', 'DataDir') ?? (dataDir && `${dataDir}/server`),
+      hasPeerTls: flagAt(config, 'TLSConfig', 'EnableRPC') === true,
+    };
+  },
+  scope: 'region',
+  tags: (region) => ({ role: 'nomad', region }),
+  shortName: (name, region) => (name.endsWith(`.${region}`) ? name.slice(0, -region.length - 1) : name),
+  needs: {
+    self: 'agent { policy = "read" }',
+    gossip: 'node { policy = "read" }',
+    configuration: management,
+    autopilot: 'operator { policy = "read" }',
+  },
+  tlsByte: 4,
+};
+
+export function openCluster(target: Target): Cluster {
+  const api = new Api(nomad, target);
+  const observe = async (options: LookOptions = {}) => observationOf(await surveyAgents(api, dialect, options), target);
+  const handover: Handover = {
+    observe,
+    request({ id }) {
+      const path = `/v1/operator/raft/transfer-leadership?id=${encodeURIComponent(id)}`;
+      return api.call({ method: 'PUT', path, needs: management });
+    },
+    timeoutMs: target.timeoutMs,
+  };
+  return {
+    observe,
+    advice: agentAdvice,
+    leadership: {
+      transfer: (to, maxLag) => moveLeadership(handover, to, maxLag),
+      stepDown: () => moveLeadership(handover),
+    },
+    [Symbol.dispose]() {},
+  };
+}

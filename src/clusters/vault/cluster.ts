@@ -1,0 +1,50 @@
+import { agentAdvice, recoveryCommands, survivorsOf } from '../hashicorp/advice.js';
+import { Api } from '../hashicorp/api.js';
+import { moveLeadership } from '../hashicorp/leadership.js';
+import { observationOf } from '../hashicorp/observe.js';
+import type { Cluster, LookOptions, Target } from '../model.js';
+import type { Advice } from '../observation.js';
+import { vault } from './product.js';
+import { type Memory, surveyVault } from './survey.js';
+
+const advice: Advice = {
+  ...agentAdvice,
+  start(member, seen) {
+    const steps = agentAdvice.start(member, seen).map((step) => `${step}, and unseal it`);
+    // A sealed server closes its Raft port.
+    return member.address ? steps : [...steps, 'it may be running sealed: name its HTTP address with -e'];
+  },
+  grow: () => ['start one more server whose retry_join names the others, and unseal it'],
+  handOver: () => 'raftctl leader step-down',
+  recover(seen) {
+    const [best] = survivorsOf(seen).sort((a, b) => (b.commit ?? -1) - (a.commit ?? -1));
+    if (best === undefined) return [];
+    const {
+      id,
+      name,
+      peerAddresses: [address],
+    } = best;
+    const commands = recoveryCommands('PATH', [address ? [String(id), address] : ['NODE_ID', 'HOST:PORT']]);
+    const blanks = address ? 'PATH is path' : 'PATH, NODE_ID and HOST:PORT are path, node_id and cluster_addr';
+    return [
+      'only if the others are gone for good (the last writes may be lost): stop every server',
+      `${blanks} in the configuration of ${name}`,
+      ...commands.map((line) => `on ${name}: ${line}`),
+      `start and unseal ${name}, and then the other servers with empty data directories`,
+    ];
+  },
+};
+
+export function openCluster(target: Target): Cluster {
+  const api = new Api(vault, target);
+  const memory: Memory = { idsByUrl: new Map() };
+  const observe = async (options: LookOptions = {}) => observationOf(await surveyVault(api, memory, options), target);
+  const needs = 'path "sys/step-down" { capabilities = ["update", "sudo"] }';
+  const request = () => api.call({ method: 'PUT', path: '/v1/sys/step-down', needs });
+  return {
+    observe,
+    advice,
+    leadership: { stepDown: () => moveLeadership({ observe, request, timeoutMs: target.timeoutMs }) },
+    [Symbol.dispose]() {},
+  };
+}

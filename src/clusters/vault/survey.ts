@@ -1,0 +1,258 @@
+/**
+ * Surveys the servers of Vault. Only the active server tells the Raft configuration, and no server tells its own id
+ * unless it is configured to. A standby goes on naming an active server that has died, so its word makes no leader.
+ */
+import { withoutScheme } from '../../base/address.js';
+import { orError, RaftctlError } from '../../base/errors.js';
+import { type Api, type Contact, originOf } from '../hashicorp/api.js';
+import { countAt, durationMsAt, fieldAt, flagAt, listAt, serversMax, textAt } from '../hashicorp/fields.js';
+import {
+  heardAgain,
+  type OwnWord,
+  type Peer,
+  peerAt,
+  prevented,
+  probePeers,
+  type Server,
+  type Survey,
+} from '../hashicorp/survey.js';
+import type { LookOptions } from '../model.js';
+import { outageOf, stateFindings } from './findings.js';
+
+/** A standby calls the active server every 5 s. */
+const echoMs = 5500;
+
+/** What earlier looks have shown. It lets a command that watches keep the names when the active server is lost. */
+export interface Memory {
+  peers?: readonly Peer[];
+  readonly idsByUrl: Map<string, string>;
+}
+
+export async function surveyVault(api: Api, memory: Memory, { signal }: LookOptions): Promise<Survey> {
+  const first = await api.contacts(signal);
+  const known = [
+    ...first,
+    ...(await api.meet(
+      first.flatMap(({ isOwn, identity }) => (isOwn && identity?.urls) || []),
+      first,
+      signal,
+    )),
+  ];
+  const read = async (url: string, path: string) => {
+    const needs = `path "sys/${path}" { capabilities = ["read"] }`;
+    return fieldAt((await api.ask(url, { path: `/v1/sys/${path}`, needs, signal })).json, 'data');
+  };
+  const { via, configuration } = await readConfiguration(known, read);
+  const fromLeader = (path: string) => (via === undefined ? undefined : orError(read(via, path)));
+  const [status, autopilot, settings] = await Promise.all(
+    ['ha-status', 'storage/raft/autopilot/state', 'storage/raft/autopilot/configuration'].map(fromLeader),
+  );
+  const listed = listAt(configuration, 'config', 'servers').slice(0, serversMax);
+  if (listed.length > 0) memory.peers = listed.map(peerOf);
+  else refuseWithoutRaft(known);
+  const nodesOf = (json: unknown) =>
+    new Map(
+      listAt(json, 'nodes')
+        .slice(0, serversMax)
+        .flatMap((node) => {
+          const peer = memory.peers?.find(
+            ({ address }) => address === withoutScheme(textAt(node, 'cluster_address') ?? ''),
+          );
+          return peer ? [[peer.id, node] as const] : [];
+        }),
+    );
+  const nodes = nodesOf(status);
+  const urls = nodes
+    .entries()
+    .flatMap(([id, node]) => {
+      const url = originOf(textAt(node, 'api_address') ?? '');
+      return url === undefined ? [] : [{ id, url }];
+    })
+    .toArray();
+  // A URL that several servers advertise is a load balancer's.
+  for (const { id, url } of urls) {
+    if (urls.filter((other) => other.url === url).length === 1) memory.idsByUrl.set(url, id);
+    else memory.idsByUrl.delete(url);
+  }
+  const contacts = [
+    ...known,
+    ...(await api.meet(
+      urls.map(({ url }) => url),
+      known,
+      signal,
+    )),
+  ];
+
+  const peers = memory.peers ?? standIns(contacts, api.endpoints);
+  const placed = place(contacts, peers, memory);
+  const active = listed.find((server) => flagAt(server, 'leader'));
+  const leader = peers.find(({ id }) => (active ? id === textAt(active, 'node_id') : isActive(placed.get(id))));
+  const silent = peers.filter(({ id }) => !placed.get(id)?.identity);
+  const ports = await probePeers(api.target, silent.length > 0 ? peers : [], { signal });
+  // If no standby answers this client, as from outside a Kubernetes cluster, only the leader can vouch for them.
+  const isOutside = peers.every((peer) => peer === leader || silent.includes(peer));
+  const awaited = silent.filter(
+    (peer) =>
+      peer !== leader &&
+      ports.get(peer.id)?.state !== 'refused' &&
+      !api.endpoints.includes(placed.get(peer.id)?.url ?? ''),
+  );
+  const echoesOf = (json: unknown) =>
+    new Map(
+      nodesOf(json)
+        .entries()
+        .map(([id, node]) => [id, textAt(node, 'last_echo')]),
+    );
+  const readEchoes = async () => echoesOf(await fromLeader('ha-status'));
+  const heard = await heardAgain(isOutside ? awaited.map(({ id }) => id) : [], echoesOf(status), readEchoes, echoMs);
+
+  const serverOf = (peer: Peer, contact: Contact | undefined): Server => {
+    const judged = fieldAt(autopilot, 'servers', peer.id);
+    const isMissed = flagAt(judged, 'healthy') === false;
+    return {
+      ...peer,
+      own: contact?.identity && ownWordOf(contact, leader, isMissed),
+      silence: contact?.error && { url: contact.url, error: contact.error },
+      port: ports.get(peer.id),
+      isHeard: heard.has(peer.id) && !isMissed,
+      missedBy: isMissed ? 'leader' : undefined,
+      version: textAt(sealOf(contact), 'version') ?? textAt(judged, 'version'),
+    };
+  };
+  const unplaced = contacts.filter(
+    (one) => api.endpoints.includes(one.url) && !placed.values().some((other) => other === one),
+  );
+  const servers = [
+    ...peers.map((peer) => serverOf(peer, placed.get(peer.id))),
+    ...unplaced.filter(stateOf).map((contact) => serverOf({ ...standIn(contact), role: 'none' }, contact)),
+  ];
+  const seal = sealOf(contacts.find(({ isOwn }) => isOwn));
+  // Three endpoints are taken for all servers. Fewer are too often only some of them.
+  const isPartial = memory.peers === undefined && (leader !== undefined || api.endpoints.length < 3);
+  const unlisted = {
+    check: 'the list of members',
+    reason: 'only an active server tells it; the endpoints are shown instead',
+  };
+  return {
+    cluster: { id: textAt(seal, 'cluster_id') ?? '', name: textAt(seal, 'cluster_name') ?? '' },
+    servers,
+    leader: leader?.id,
+    isLeaderHeard: leader !== undefined,
+    isPartial,
+    outage: leader ? undefined : outageOf(servers, isPartial),
+    automation: {
+      promotesAfterMs: durationMsAt(settings, 'server_stabilization_time'),
+      removesDead: flagAt(settings, 'cleanup_dead_servers'),
+      votersMin: countAt(settings, 'min_quorum') || undefined,
+    },
+    strays: unplaced.flatMap(({ url, error }) => (error ? { url, error } : [])),
+    findings: [...stateFindings(servers)],
+    notChecked: [
+      ...(memory.peers === undefined ? [unlisted] : []),
+      ...(status instanceof RaftctlError ? [prevented('the HTTP addresses of the servers', status)] : []),
+      ...[autopilot, settings]
+        .filter((answer) => answer instanceof RaftctlError)
+        .map((error) => prevented('autopilot', error)),
+    ],
+  };
+}
+
+/** The three answers of `identify`. */
+const sealOf = (contact: Contact | undefined) => contact?.identity?.answers[0]?.json;
+const leaderOf = (contact: Contact | undefined) => contact?.identity?.answers[1]?.json;
+const healthOf = (contact: Contact | undefined) => contact?.identity?.answers[2]?.json;
+
+const isActive = (contact: Contact | undefined) => flagAt(leaderOf(contact), 'is_self') === true;
+
+function stateOf(contact: Contact): string | undefined {
+  const seal = sealOf(contact);
+  if (flagAt(seal, 'removed_from_cluster')) return 'removed';
+  if (flagAt(seal, 'initialized') === false) return 'uninitialized';
+  return flagAt(seal, 'sealed') ? 'sealed' : undefined;
+}
+
+/** Asks the active server, or else the standbys, which forward the call. @throws RaftctlError E_PERMISSION */
+async function readConfiguration(contacts: readonly Contact[], read: (url: string, path: string) => Promise<unknown>) {
+  const own = contacts.filter(({ isOwn }) => isOwn);
+  const asked = own.some(isActive) ? own.filter(isActive) : own;
+  const answers = await Promise.all(asked.map(({ url }) => orError(read(url, 'storage/raft/configuration'))));
+  const at = answers.findIndex((answer) => !(answer instanceof RaftctlError));
+  const denial = answers.find((answer) => answer instanceof RaftctlError && answer.code === 'E_PERMISSION');
+  if (at < 0 && denial) throw denial;
+  return { via: asked[at]?.url, configuration: answers[at] };
+}
+
+function refuseWithoutRaft(contacts: readonly Contact[]): void {
+  const answering = contacts.filter(({ identity }) => identity);
+  const types = answering.map((contact) => textAt(sealOf(contact), 'storage_type') ?? 'raft');
+  if (!types.includes('raft')) {
+    const hint = types.includes('consul') ? 'its Raft cluster is that of Consul: raftctl help consul' : undefined;
+    throw new RaftctlError('E_REFUSED', `this Vault has no Raft cluster: its storage is ${types[0]}`, { hint });
+  }
+  if (contacts.every((contact) => stateOf(contact) === 'uninitialized')) {
+    const hint = 'if this is a new cluster: vault operator init';
+    throw new RaftctlError('E_NOT_BOOTSTRAPPED', 'this Vault is not initialized', { hint });
+  }
+}
+
+function peerOf(server: unknown): Peer {
+  const id = textAt(server, 'node_id') ?? '';
+  return { id, name: id, address: textAt(server, 'address'), role: flagAt(server, 'voter') ? 'voter' : 'learner' };
+}
+
+/** The id in a header that `enable_response_header_raft_node_id` turns on. */
+const toldIdOf = ({ identity }: Contact) => textAt(identity?.answers[0]?.headers, 'x-vault-raft-node-id');
+
+function standIn(contact: Contact): Peer {
+  const id = toldIdOf(contact) ?? withoutScheme(contact.url);
+  return { id, name: id, role: 'voter' };
+}
+
+/** Without a configuration, each endpoint stands for a voter. A lone one is joined by the server that it names. */
+function standIns(contacts: readonly Contact[], endpoints: readonly string[]): Peer[] {
+  const shown = contacts.filter(({ url }) => endpoints.length === 1 || endpoints.includes(url));
+  const peers = shown.filter((contact) => stateOf(contact) !== 'removed').map(standIn);
+  return peers.filter(({ id }, at) => peers.findIndex((other) => other.id === id) === at);
+}
+
+/** Which contact is which peer. An address that answers counts before one that does not. */
+function place(contacts: readonly Contact[], peers: readonly Peer[], { idsByUrl }: Memory): Map<string, Contact> {
+  const placed = new Map<string, Contact>();
+  const candidates = contacts.filter((contact) => stateOf(contact) !== 'removed');
+  const free = () => candidates.filter((contact) => !placed.values().some((other) => other === contact));
+  const ownAddressOf = (contact: Contact) =>
+    isActive(contact) && withoutScheme(textAt(leaderOf(contact), 'leader_cluster_address') ?? '');
+  const rules: ((contact: Contact) => string | undefined)[] = [
+    (contact) => standIn(contact).id,
+    ({ url }) => idsByUrl.get(url),
+    (contact) => peers.find(({ address }) => address === ownAddressOf(contact))?.id,
+    ({ url }) => peerAt(url, peers)?.id,
+  ];
+  for (const answers of [true, false]) {
+    for (const rule of rules) {
+      for (const contact of free().filter(({ identity }) => (identity !== undefined) === answers)) {
+        const id = rule(contact) ?? '';
+        if (peers.some((peer) => peer.id === id) && !placed.has(id)) placed.set(id, contact);
+      }
+    }
+  }
+  // The active server forgets the address of a sealed one, whose host may have another name in the configuration.
+  const sealed = free().filter((contact) => stateOf(contact) === 'sealed');
+  const missing = peers.filter(({ id }) => !placed.has(id));
+  if (sealed[0] && missing[0] && sealed.length === 1 && missing.length === 1) placed.set(missing[0].id, sealed[0]);
+  return placed;
+}
+
+function ownWordOf(contact: Contact, leader: Peer | undefined, isMissed: boolean): OwnWord {
+  const said = leaderOf(contact);
+  const namesLeader = withoutScheme(textAt(said, 'leader_cluster_address') ?? '') === leader?.address;
+  return {
+    url: contact.url,
+    certificates: contact.certificates,
+    state: stateOf(contact),
+    // Older versions do not tell whether they reach the active server.
+    follows: namesLeader && (flagAt(healthOf(contact), 'ha_connection_healthy') ?? !isMissed),
+    commit: countAt(said, 'raft_committed_index'),
+    applied: countAt(said, 'raft_applied_index'),
+  };
+}
