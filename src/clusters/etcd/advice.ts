@@ -34,19 +34,22 @@ export const advice: Advice = {
 
   renew({ use }, owner) {
     const kubeadm = 'under kubeadm: kubeadm certs check-expiration';
-    if (owner === undefined) return [`renew it; ${kubeadm}`];
     if (use === 'authority') {
       return ['add a new authority to the CA files, and restart one member at a time; then replace the certificates'];
     }
+    if (owner === undefined) return [`renew it; ${kubeadm}`];
     const flag = use === 'peer' ? '--peer-cert-file' : '--cert-file';
     return [`replace the ${flag} of ${owner.name} and its key: etcd reads them without a restart`, kubeadm];
   },
 
   handOver: () => 'raftctl leader transfer',
+
+  // The findings about a divergence and about the alarm CORRUPT say more.
+  refine: (finding) => (finding.id === 'data-problem' ? undefined : finding),
 };
 
 /** Whether a voter that this client and its peers have lost may run on the other side of a cut. */
-export function mayRun({ state, liveness, address = '', error }: Member): boolean {
+function mayRun({ state, liveness, address = '', error }: Member): boolean {
   if (state === 'not started') return false;
   return (
     liveness === 'unknown' || error === undefined || error.code === 'E_WRONG_NODE' || mayBeCutOff({ address, error })
