@@ -8,7 +8,7 @@ import { LineWriter } from '../../src/cli/terminal/interrupted.js';
 export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
   static override summary = 'print the records of a snapshot file, one JSON document per line';
   static override description =
-    'Prints state, members, changes, sessions and history, each with its type. Current keys have the type kv, and their earlier versions kv-change. Binary data is in base64. The file is verified first: if it is damaged, the command prints no records and exits with 14. For that, a pipe is copied to a temporary file.';
+    "Reads only the snapshots of raftctl's own nodes. Prints state, members, changes, sessions and history, each with its type. Current keys have the type kv, and their earlier versions kv-change. Binary data is in base64. The file is verified first: if it is damaged, the command prints no records and exits with 14. For that, a pipe is copied to a temporary file.";
   static override examples = [
     'raftctl snapshot decode prod.snap',
     `raftctl snapshot decode prod.snap | jq -r 'select(.type == "kv") | [.key, .value] | @tsv'`,

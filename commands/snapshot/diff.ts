@@ -8,7 +8,7 @@ import { LineWriter } from '../../src/cli/terminal/interrupted.js';
 export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   static override summary = 'compare two snapshot files, key by key';
   static override description =
-    'Lists records that were added (+), removed (-) or changed (~). Keys have the type kv, and all other records are internal. A size is that of the whole record. Both files are streamed and verified. JSON output lists the first 1000 differences and counts all of them. -o ndjson prints every difference, then the counts.';
+    "Lists records that were added (+), removed (-) or changed (~). Keys have the type kv, and all other records are internal. A size is that of the whole record. Both files are streamed and verified. JSON output lists the first 1000 differences and counts all of them. -o ndjson prints every difference, then the counts. Reads only the snapshots of raftctl's own nodes.";
   static override examples = [
     'raftctl snapshot diff monday.snap tuesday.snap',
     'raftctl snapshot diff monday.snap tuesday.snap --detailed-exitcode -q',

@@ -1,12 +1,14 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { numberFlag } from '../../src/cli/command/flags.js';
-import { inspectionOutput } from '../../src/cli/snapshot/contents.js';
+import { inspectionOutput } from '../../src/cli/snapshot/report.js';
+import { describeSnapshot } from '../../src/clusters/snapshot-formats.js';
+import { openSnapshot } from '../../src/input/snapshot-input.js';
 
 export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect> {
   static override summary = 'summarize a snapshot file';
   static override description =
-    'Shows cluster, incarnation, configuration, index, term and time, and the number and size of keys by type. Keys of the key-value store are grouped by prefix. Verifies the whole file, and exits with 14 on damage. Needs no cluster.';
+    "Shows where a snapshot ends, its members, and what it holds. For raftctl's own nodes, that is the number and size of keys by type and prefix. For etcd it is the revision and the number of keys and leases, and for Vault, Nomad and Consul the size of the state. Verifies the whole file, and exits with 14 on damage. Needs no cluster.";
   static override examples = [
     'raftctl snapshot inspect prod.snap',
     'raftctl snapshot inspect prod.snap --depth 2',
@@ -21,9 +23,8 @@ export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect>
   static override kind = 'SnapshotInspection';
 
   async execute() {
-    const { inspectSnapshot } = await import('../../src/offline/snapshot-files.js');
     const { file } = this.args;
-    const inspected = await inspectSnapshot(file, this.flags.depth);
+    const inspected = await describeSnapshot(await openSnapshot(file), this.flags.depth);
     return inspectionOutput(file, inspected, this.tableOptions);
   }
 }

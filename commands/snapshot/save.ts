@@ -2,11 +2,11 @@ import { Args, Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idFlag, overwriteFlag, reasonFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, standardOutput } from '../../src/cli/files/write-file.js';
-import { checkSnapshotFile } from '../../src/cli/snapshot/check.js';
+import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
 import {
+  downloadOf,
   refuseTerminal,
   saveSnapshotFile,
-  snapshotFileText,
   streamSnapshot,
   withProgress,
   withRestarts,
@@ -42,21 +42,20 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     } else {
       await refuseToOverwrite(file, overwrite);
     }
-    const { SnapshotDecoder, verifySnapshotFile } = await import('../../src/offline/snapshot-files.js');
     const cluster = await this.adapter();
     // A pipe cannot take bytes back, and a named source has no substitute.
     const restartsMax = isStreamed || from !== undefined ? 0 : 2;
-    const saved = await withRestarts(restartsMax, {
-      open: () => cluster.saveSnapshot(stale, reason, from),
-      save: (sent) => {
-        const parts = process.stderr.isTTY ? withProgress(sent, this.progress) : sent;
-        return isStreamed
-          ? streamSnapshot(process.stdout, parts, new SnapshotDecoder())
-          : saveSnapshotFile(file, parts, (partial) => checkSnapshotFile(partial, verifySnapshotFile));
+    const { snapshot, source } = await withRestarts(restartsMax, {
+      open: async () => downloadOf(await cluster.saveSnapshot(stale, reason, from)),
+      save: async (sent) => {
+        const download = process.stderr.isTTY ? withProgress(sent, this.progress) : sent;
+        const saving = isStreamed ? streamSnapshot(process.stdout, download) : saveSnapshotFile(file, download);
+        return { snapshot: await saving, source: download.source };
       },
       report: this.progress,
     });
-    const data = { ...saved, stale };
-    return { data, text: snapshotFileText(data, 'saved and verified'), paths: isStreamed ? [] : [file] };
+    const saved = { path: file, snapshot, stale, source };
+    const text = snapshotFileText(saved, 'saved and verified', this.tableOptions.width);
+    return { data: snapshotFileData(saved), text, paths: isStreamed ? [] : [file] };
   }
 }

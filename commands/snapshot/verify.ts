@@ -1,12 +1,13 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { checkSnapshotFile } from '../../src/cli/snapshot/check.js';
-import { type SnapshotFileData, snapshotFileText } from '../../src/cli/snapshot/save.js';
+import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
+import { verifySnapshot } from '../../src/clusters/snapshot-formats.js';
+import { openSnapshot } from '../../src/input/snapshot-input.js';
 
 export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   static override summary = 'verify snapshot files';
   static override description =
-    'Checks every checksum, and the order of the records. Exits with 14 at the first damaged or truncated file, and with 2 at a file of another format. Needs no cluster. A file may be compressed with gzip; size and SHA-256 are those of its content. A snapshot of etcd is checked against the SHA-256 at its end.';
+    "Reads each file to its end, and says what it has checked and what it could not. It takes snapshots of raftctl, etcd, Vault, Nomad and Consul, and a copy of etcd's member/snap/db. Exits with 14 at the first damaged or truncated file, and with 2 at a file of another format. Needs no cluster. If you compress a snapshot with gzip, its size and SHA-256 stay those of the saved file.";
   static override examples = [
     'raftctl snapshot verify prod.snap',
     'raftctl snapshot verify prod-*.snap -q',
@@ -18,14 +19,11 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   static override kind = 'SnapshotFileList';
 
   async execute() {
-    const { verifySnapshotFile } = await import('../../src/offline/snapshot-files.js');
-    const files: SnapshotFileData[] = [];
+    const files = [];
     for (const path of this.args.files) {
-      const { info, sha256 } = await checkSnapshotFile(path, verifySnapshotFile);
-      const { index, term, bytes } = info;
-      files.push({ path, index, term, bytes, sha256, verified: true, stale: null });
+      files.push({ path, snapshot: await verifySnapshot(await openSnapshot(path)), stale: null });
     }
-    const text = files.map((file) => snapshotFileText(file, 'verified')).join('\n');
-    return { data: { files }, text, paths: this.args.files };
+    const text = files.map((file) => snapshotFileText(file, 'verified', this.tableOptions.width)).join('\n');
+    return { data: { files: files.map(snapshotFileData) }, text, paths: this.args.files };
   }
 }

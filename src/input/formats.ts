@@ -1,4 +1,5 @@
 /** Names the format of a file, so that a sound file in the wrong place is never called damaged. */
+import { constants, gunzipSync } from 'node:zlib';
 import { type RaftctlError, usageError } from '../base/errors.js';
 import { shellWord } from '../base/shell-word.js';
 import { inputName, STANDARD_INPUT } from './read-input.js';
@@ -16,9 +17,14 @@ const signed = (hex: RegExp, name: string, command?: string) => ({ hex, name, ..
 /** The header frame of our snapshots is short, and begins with the cluster id. */
 export const ownSnapshot = signed(/^0000.{12}0a20/, 'a snapshot', 'raftctl snapshot inspect %');
 /** A bbolt database has this number after its first page header, in the byte order of its machine. */
-export const etcdSnapshot = signed(/^.{32}(?:edda0ced|ed0cdaed)/, 'a snapshot of etcd', 'raftctl snapshot verify %');
+export const etcdSnapshot = signed(/^.{32}(?:edda0ced|ed0cdaed)/, 'a snapshot of etcd', 'raftctl snapshot inspect %');
 export const gzip = signed(/^1f8b08/, 'a gzip file', 'gzip -dc % > FILE');
 export const tar = signed(/^.{514}7573746172(?:00|202000)/, 'a tar archive', 'tar -xf %');
+/** It is a tar archive in gzip, and its first entry is `meta.json`. */
+export const raftArchive: Format = {
+  name: 'a snapshot of Vault, Nomad or Consul',
+  command: 'raftctl snapshot inspect %',
+};
 
 /** Snapshots come first, because their data may look like a later signature. */
 const signatures = [
@@ -43,7 +49,22 @@ const HEAD_BYTES = 512;
 /** The binary format that begins with these bytes. */
 export function binaryFormatOf(head: Uint8Array): Format | undefined {
   const hex = Buffer.from(head.subarray(0, HEAD_BYTES)).toString('hex');
-  return signatures.find((format) => format.hex.test(hex));
+  const format = signatures.find((signature) => signature.hex.test(hex));
+  return format === gzip && isRaftTar(unpackedStart(head)) ? raftArchive : format;
+}
+
+/** Whether these bytes begin the tar archive inside a `raftArchive`. */
+export function isRaftTar(head: Buffer): boolean {
+  return head.indexOf('meta.json\0') === 0;
+}
+
+/** Empty if the head is damaged. The reader of the whole file reports that. */
+function unpackedStart(head: Uint8Array): Buffer {
+  try {
+    return gunzipSync(head.subarray(0, HEAD_BYTES), { finishFlush: constants.Z_SYNC_FLUSH });
+  } catch {
+    return Buffer.alloc(0);
+  }
 }
 
 const memberPlan = { name: 'a plan of a membership change', command: 'raftctl member apply % --dry-run' };
@@ -71,9 +92,14 @@ export function documentFormatOf(text: string): Format | undefined {
 }
 
 /** The error for a file of another format. @param wanted with its article */
-export function wrongFormat(path: string, { name, command }: Format, wanted: string): RaftctlError {
+export function wrongFormat(
+  path: string,
+  { name, command }: Format,
+  wanted: string,
+  shown = inputName(path),
+): RaftctlError {
   const hint = command?.replace('%', () => (path === STANDARD_INPUT ? 'INPUT' : shellWord(path)));
-  return usageError(`${inputName(path)} is ${name}, and not ${wanted}`, hint);
+  return usageError(`${shown} is ${name}, and not ${wanted}`, hint);
 }
 
 /** Reads the head of an input. `chunks` still begins with it, and must be read or returned. */

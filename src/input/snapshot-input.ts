@@ -3,7 +3,7 @@ import { type FileHandle, open, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
-import { createGunzip } from 'node:zlib';
+import { createGunzip, type ZlibOptions } from 'node:zlib';
 import { codeOf, messageOf, RaftctlError, reasonOf, usageError } from '../base/errors.js';
 import { shellWord } from '../base/shell-word.js';
 import {
@@ -12,46 +12,92 @@ import {
   etcdSnapshot,
   type Format,
   gzip,
+  isRaftTar,
   ownSnapshot,
   peek,
+  raftArchive,
   tar,
   wrongFormat,
 } from './formats.js';
 import { inputChunks, inputName, STANDARD_INPUT } from './read-input.js';
 
-/** An open snapshot, for one pass. Its reader verifies it. */
-export interface SnapshotInput {
-  /** For messages. */
+/** The bytes of an input, and its name for messages. */
+interface NamedChunks {
   readonly name: string;
-  readonly isEtcd: boolean;
-  /** The bytes without compression. */
   readonly chunks: AsyncIterable<Buffer>;
 }
 
-/** For a caller that reads only our own format: the subcommand of `etcdutl snapshot` that does its job for etcd. */
-export type EtcdutlVerb = 'status' | 'restore';
+/** An open snapshot, for one pass. The chunks are without added compression. They must be read, which closes the file. */
+export interface SnapshotInput extends NamedChunks {
+  readonly format: Format;
+  /** Set if a regular file has exactly these bytes. */
+  readonly file?: string | undefined;
+}
 
 /**
- * Opens a snapshot, and unpacks gzip as it is read. The chunks must be read, because that closes the file.
- * @param instead if given, a snapshot of etcd is refused
+ * Opens a snapshot of any kind of cluster, and unpacks gzip as it is read.
  * @throws RaftctlError E_USAGE if the file is unreadable or has another format; E_CORRUPT
  */
-export async function openSnapshot(path: string, instead?: EtcdutlVerb): Promise<SnapshotInput> {
-  const name = inputName(path);
+export async function openSnapshot(path: string, name = inputName(path)): Promise<SnapshotInput> {
   if (path === STANDARD_INPUT && process.stdin.isTTY) throw usageError('a snapshot is not read from a terminal');
-  const stored = await peek(
-    inputChunks(path, (stats) => {
-      if (stats.isCharacterDevice()) throw usageError(`${name} is a device, and not a snapshot`);
-    }),
-  );
+  const chunks = inputChunks(path, (stats) => {
+    if (stats.isCharacterDevice()) throw usageError(`${name} is a device, and not a snapshot`);
+  });
+  return recogniseSnapshot(name, chunks, path);
+}
+
+/** Like `openSnapshot`, for bytes that are already on their way. @param path where they come from, if they are stored */
+export async function recogniseSnapshot(
+  name: string,
+  input: AsyncIterator<Buffer>,
+  path?: string,
+): Promise<SnapshotInput> {
+  const stored = await peek(input);
   const isCompressed = binaryFormatOf(stored.head) === gzip;
-  const { head, chunks } = isCompressed ? await peek(gunzipped(stored.chunks, name)) : stored;
-  const format = binaryFormatOf(head) ?? textFormatOf(head);
-  const isEtcd = format === etcdSnapshot;
-  const refusal = isEtcd ? etcdRefusal(path, isCompressed, instead) : otherRefusal(path, head, format, isCompressed);
-  if (refusal === undefined) return { name, isEtcd, chunks };
+  const { head, chunks } = isCompressed ? await peek(gunzipped({ name, chunks: stored.chunks })) : stored;
+  // One of our snapshots with one bad bit keeps its first byte or its cluster id. The decoder then finds the damage.
+  const format =
+    binaryFormatOf(head) ?? textFormatOf(head) ?? (head[0] === 0 || head[8] === 0x0a ? ownSnapshot : undefined);
+  if (format === ownSnapshot || (format !== undefined && restoreCommands.has(format))) {
+    const isFile = path !== undefined && !isCompressed && !(await isStream(path));
+    return { name, format, chunks, file: isFile ? path : undefined };
+  }
   await chunks.return?.();
-  throw refusal;
+  // Only damage in the first bytes of its gzip keeps such an archive from being recognised.
+  if (isCompressed && isRaftTar(head)) throw damagedInput({ name, chunks }, 'its gzip data is invalid');
+  if (format !== undefined) {
+    const inner = { ...(format === tar ? tar : gzip), name: `${format.name} (inside gzip)` };
+    throw wrongFormat(path ?? STANDARD_INPUT, isCompressed ? inner : format, 'a snapshot', name);
+  }
+  if (head.length === 0) throw new RaftctlError('E_CORRUPT', `${name} is empty`);
+  throw new RaftctlError('E_CORRUPT', `${name} is not a snapshot`, {
+    facts: ['it is encrypted, has an unknown format, or its beginning was overwritten'],
+  });
+}
+
+/** The snapshots of other products, and their own tools for a restore. */
+const restoreCommands: ReadonlyMap<Format, string> = new Map([
+  [etcdSnapshot, 'etcdutl snapshot restore --help'],
+  [raftArchive, 'use vault operator raft snapshot restore, nomad operator snapshot restore or consul snapshot restore'],
+]);
+
+/** Like `openSnapshot`, but it names and refuses the snapshot of another product. */
+export async function openOwnSnapshot(path: string, purpose: 'read' | 'restore' = 'read'): Promise<SnapshotInput> {
+  const input = await openSnapshot(path);
+  if (input.format === ownSnapshot) return input;
+  await discard(input);
+  const inspect = `raftctl snapshot inspect ${path === STANDARD_INPUT ? 'FILE' : shellWord(path)}`;
+  const message = `${input.name} is ${input.format.name}, which this command cannot ${purpose}`;
+  throw usageError(message, purpose === 'read' ? inspect : restoreCommands.get(input.format));
+}
+
+async function discard({ chunks }: NamedChunks): Promise<void> {
+  await chunks[Symbol.asyncIterator]().return?.();
+}
+
+/** The error for a snapshot that breaks a rule of its format. */
+export function damagedInput({ name }: NamedChunks, reason: string): RaftctlError {
+  return new RaftctlError('E_CORRUPT', `${name} is damaged: ${reason}`);
 }
 
 function textFormatOf(head: Buffer): Format | undefined {
@@ -60,32 +106,11 @@ function textFormatOf(head: Buffer): Format | undefined {
   return documentFormatOf(head.toString()) ?? { name: 'text' };
 }
 
-function etcdRefusal(path: string, isCompressed: boolean, instead: EtcdutlVerb | undefined): RaftctlError | undefined {
-  if (instead === undefined) return undefined;
-  const isUsable = !isCompressed && path !== STANDARD_INPUT;
-  const hint = `${isUsable ? '' : 'on the uncompressed file: '}etcdutl snapshot ${instead} ${isUsable ? shellWord(path) : 'FILE'}`;
-  return usageError(`${inputName(path)} is a snapshot of etcd, which this command cannot read`, hint);
-}
-
-function otherRefusal(path: string, head: Buffer, format: Format | undefined, isCompressed: boolean) {
-  if (format === ownSnapshot) return undefined;
-  if (format !== undefined) {
-    const inner = { ...(format === tar ? tar : gzip), name: `${format.name} (inside gzip)` };
-    return wrongFormat(path, isCompressed ? inner : format, 'a snapshot');
-  }
-  if (head.length === 0) return new RaftctlError('E_CORRUPT', `${inputName(path)} is empty`);
-  // A snapshot with one bad bit keeps its first byte or its cluster id. The decoder then finds the damage.
-  if (head[0] === 0 || head[8] === 0x0a) return undefined;
-  return new RaftctlError('E_CORRUPT', `${inputName(path)} is not a snapshot`, {
-    facts: ['it is encrypted, has an unknown format, or its beginning was overwritten'],
-  });
-}
-
 /** Backpressure holds only a few chunks in memory, however much the data expands. */
-async function* gunzipped(chunks: AsyncIterable<Buffer>, name: string): AsyncGenerator<Buffer> {
+export async function* gunzipped({ name, chunks }: NamedChunks, options?: ZlibOptions): AsyncGenerator<Buffer> {
   try {
     // An error of the pipeline also ends its last stream, and is thrown from there.
-    yield* pipeline(chunks, createGunzip({ chunkSize: 256 * 1024 }), () => {});
+    yield* pipeline(chunks, createGunzip({ ...options, chunkSize: 256 * 1024 }), () => {});
   } catch (cause) {
     if (cause instanceof RaftctlError) throw cause;
     const reason = codeOf(cause) === 'Z_BUF_ERROR' ? 'it is cut short' : messageOf(cause);
@@ -93,16 +118,18 @@ async function* gunzipped(chunks: AsyncIterable<Buffer>, name: string): AsyncGen
   }
 }
 
-/** Adds the SHA-256 of the uncompressed bytes, in hex. Ask for it once, after the last chunk. */
-export function withSha256(input: SnapshotInput): SnapshotInput & { sha256(): string } {
+/** Adds the size of the chunks, and their SHA-256 in hex. Ask for them once, after the last chunk. */
+export function withSha256(input: SnapshotInput): SnapshotInput & { bytes(): number; sha256(): string } {
   const hash = createHash('sha256');
+  let total = 0;
   async function* chunks() {
     for await (const bytes of input.chunks) {
       hash.update(bytes);
+      total += bytes.length;
       yield bytes;
     }
   }
-  return { ...input, chunks: chunks(), sha256: () => hash.digest('hex') };
+  return { ...input, chunks: chunks(), bytes: () => total, sha256: () => hash.digest('hex') };
 }
 
 /** Whether a path can be read only once, as a pipe. A missing file or a folder is left to its reader. */
@@ -113,15 +140,15 @@ async function isStream(path: string): Promise<boolean> {
 
 /** Opens one of our own snapshots for a restore, which reads it several times. @throws RaftctlError as `openSnapshot` */
 export async function openStoredSnapshot(path: string): Promise<SnapshotInput> {
-  if (!(await isStream(path))) return openSnapshot(path, 'restore');
+  if (!(await isStream(path))) return openOwnSnapshot(path, 'restore');
   const message = `${inputName(path)} is not a file, and this command reads the snapshot several times`;
   throw usageError(message, 'save the snapshot to a file, and name that; it may be compressed with gzip');
 }
 
 /** Opens one of our own snapshots for two passes. The first pass copies a pipe to a temporary file. */
 export async function openSnapshotTwice(path: string) {
-  const first = await openSnapshot(path, 'status');
-  if (!(await isStream(path))) return { first, second: () => openSnapshot(path, 'status'), close: async () => {} };
+  const first = await openOwnSnapshot(path);
+  if (!(await isStream(path))) return { first, second: () => openOwnSnapshot(path), close: async () => {} };
   const copy = await namelessFile().catch(cannotCopy);
   async function* copied() {
     for await (const bytes of first.chunks) {
@@ -133,6 +160,22 @@ export async function openSnapshotTwice(path: string) {
   return { first: { ...first, chunks: copied() }, second, close: () => copy.close() };
 }
 
+/** Opens a snapshot for a reader that reads by position. A pipe or a gzip file is copied to a temporary file. */
+export async function asFile(input: SnapshotInput): Promise<FileHandle> {
+  let copy: FileHandle | undefined;
+  try {
+    if (input.file !== undefined) return await open(input.file);
+    copy = await namelessFile().catch(cannotCopy);
+    for await (const bytes of input.chunks) await copy.appendFile(bytes).catch(cannotCopy);
+    return copy;
+  } catch (thrown) {
+    await copy?.close();
+    throw thrown;
+  } finally {
+    await discard(input);
+  }
+}
+
 /** Without a name, the data is gone when the process ends, also after a kill. */
 async function namelessFile(): Promise<FileHandle> {
   const path = join(tmpdir(), `raftctl-${randomUUID()}`);
@@ -142,6 +185,6 @@ async function namelessFile(): Promise<FileHandle> {
 }
 
 function cannotCopy(cause: unknown): never {
-  const hint = 'name a file instead of a pipe, or set TMPDIR to a folder with enough space';
+  const hint = 'set TMPDIR to a folder with enough space, or name an uncompressed file';
   throw new RaftctlError('E_DISK', `the snapshot cannot be copied to ${tmpdir()}: ${reasonOf(cause)}`, { cause, hint });
 }

@@ -1,11 +1,11 @@
 import { isUtf8 } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
 import type { SnapshotFileHeader } from '../gen/raftctl/v1/storage.js';
-import { openSnapshot, openSnapshotTwice, type SnapshotInput, withSha256 } from '../input/snapshot-input.js';
+import { openOwnSnapshot, openSnapshotTwice, type SnapshotInput, withSha256 } from '../input/snapshot-input.js';
 import type { Change } from '../kv/machine/records.js';
 import type { StateRecord } from '../node/ports.js';
 import { decodeStoredRecord, type StoredRecord } from '../node/state/offline-records.js';
-import { verifySnapshotFile } from '../storage/offline/snapshot-file.js';
+import { type SnapshotOrPath, verifySnapshotFile } from '../storage/offline/snapshot-file.js';
 import { SnapshotDecoder, type SnapshotSummary } from '../storage/snapshots/snapshot-file.js';
 import { decodeMachineRecord, type MachineRecord } from './machine-records.js';
 import { readUpgraded } from './restored-snapshot.js';
@@ -13,7 +13,6 @@ import { readUpgraded } from './restored-snapshot.js';
 // Work on snapshot files outside a data directory. This entry point loads neither LMDB nor gRPC. All functions throw
 // RaftctlError E_USAGE if a file is unreadable or has another format, and E_CORRUPT if it is damaged.
 export { verifySnapshotFile } from '../storage/offline/snapshot-file.js';
-export { SnapshotDecoder } from '../storage/snapshots/snapshot-file.js';
 export { readRestorable, restoredSha256 } from './restored-snapshot.js';
 
 /** Keys with further prefixes are counted in one group. */
@@ -29,19 +28,19 @@ interface KeyGroup {
 }
 
 /** The result of `inspectSnapshot`. */
-export type InspectedSnapshot = SnapshotSummary & { readonly groups: readonly KeyGroup[]; readonly sha256: string };
+type InspectedSnapshot = SnapshotSummary & { readonly groups: readonly KeyGroup[]; readonly sha256: string };
 
 /**
  * Verifies a snapshot file and counts its records. Groups are sorted by type, then by size.
  * @param depth how many slash-separated parts of a `kv` key form its prefix
  */
-export async function inspectSnapshot(path: string, depth: number): Promise<InspectedSnapshot> {
+export async function inspectSnapshot(source: SnapshotOrPath, depth: number): Promise<InspectedSnapshot> {
   const groups = new Map<string, KeyGroup>();
   const prefixes = new Set<string>();
   const groupKey = (type: string, prefix: string | null) => JSON.stringify([type, prefix]);
   const markCurrent = currentPairs();
   const decoder = new SnapshotDecoder();
-  const input = withSha256(await openSnapshot(path, 'status'));
+  const input = withSha256(typeof source === 'string' ? await openOwnSnapshot(source) : source);
   for await (const record of recordsOf(input, decoder)) {
     const { name, bytes, content } = markCurrent(readableRecord(decoder.header, record));
     const { type } = content;
@@ -156,7 +155,7 @@ async function* recordsOf(input: SnapshotInput, decoder?: SnapshotDecoder): Asyn
 }
 
 async function* recordsAt(path: string, decoder: SnapshotDecoder): AsyncGenerator<StateRecord, undefined> {
-  return yield* recordsOf(await openSnapshot(path, 'status'), decoder);
+  return yield* recordsOf(await openOwnSnapshot(path), decoder);
 }
 
 /** A decoded record of a snapshot. */

@@ -14,7 +14,6 @@ import Status from '../../commands/status.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { refuseOthersFile } from '../../src/cli/files/contexts.js';
 import { saveSnapshotFile } from '../../src/cli/snapshot/save.js';
-import type { SaveSnapshotResponse } from '../../src/client/index.js';
 import { CertificateAuthority } from '../../src/credentials/index.js';
 import { snapshotFile } from '../storage/store-fixture.js';
 import { type CommandRun, runCommand } from './run-command.js';
@@ -254,30 +253,15 @@ describe('bad input: files of plans and backups', () => {
 
   test('an incomplete or endless backup leaves no new file, and keeps the old one', async () => {
     const target = file('backup.snap', 'of before');
-    const snapshot = { bytes: 10 } as Extract<
-      NonNullable<SaveSnapshotResponse['part']>,
-      { $case: 'snapshot' }
-    >['value'];
-    const chunk = { part: { $case: 'chunk' as const, value: Buffer.alloc(8) } };
-    const first = { part: { $case: 'snapshot' as const, value: snapshot } };
-    const verify = async () => ({ info: { index: 1, term: 1 } });
-    async function* sent(...parts: (SaveSnapshotResponse | Error)[]): AsyncGenerator<SaveSnapshotResponse> {
-      for (const part of parts) {
-        if (part instanceof Error) throw part;
-        yield part;
-      }
-    }
-    async function* endless(): AsyncGenerator<SaveSnapshotResponse> {
-      yield first;
-      for (;;) yield chunk;
+    const save = (chunks: AsyncIterable<Buffer>) => saveSnapshotFile(target, { bytes: 10, chunks, cancel() {} });
+    async function* sent(count: number, error?: Error) {
+      for (let at = 0; at < count; at++) yield Buffer.alloc(8);
+      if (error) throw error;
     }
     const lost = new RaftctlError('E_CONN_REFUSED', 'the connection was lost');
-    await expect(saveSnapshotFile(target, sent(first, chunk, lost), verify)).rejects.toBe(lost);
-    await expect(saveSnapshotFile(target, sent(first, chunk), verify)).rejects.toThrow(
-      'sent 8 bytes of a snapshot, 10',
-    );
-    await expect(saveSnapshotFile(target, sent(chunk), verify)).rejects.toThrow('than the 0 bytes it promised');
-    await expect(saveSnapshotFile(target, endless(), verify)).rejects.toThrow('more of a snapshot than the 10 bytes');
+    await expect(save(sent(1, lost))).rejects.toBe(lost);
+    await expect(save(sent(1))).rejects.toThrow('has 8 bytes, and 10 were announced');
+    await expect(save(sent(Infinity))).rejects.toThrow('more than the 10 bytes');
     expect(
       execFileSync('sh', ['-c', 'cat backup.snap; ls *.partial 2>/dev/null || true'], {
         cwd: folder,

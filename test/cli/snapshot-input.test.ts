@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +9,8 @@ import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 import { readRestorable } from '../../src/offline/snapshot-files.js';
 import { installSnapshotFile, withStore } from '../../src/storage/offline/index.js';
+import { etcdSnapshot as etcd, etcdDatabase } from '../clusters/etcd/snapshot/database.js';
+import { entriesOf, tarOf } from '../clusters/hashicorp/archive-bytes.js';
 import { kvRecords } from '../kv/machine/kv-client.js';
 import { clusterSpec, snapshotFile } from '../storage/snapshot-bytes.js';
 import { allCommands } from './all-commands.js';
@@ -47,17 +48,15 @@ const snapshotOf = (pairs: [string, string][]) => snapshotFile({ index: 50, term
 const own = snapshotOf([['app/colour', 'green'.repeat(200)]]);
 const empty = fileWith(snapshotFile({}, []), 'empty.snap');
 
-/** A bbolt file of four pages. */
-const database = Buffer.alloc(4 * 4096);
-database.write('edda0ced', 16, 'hex');
-database.writeUInt32LE(4096, 24);
-database.writeUInt32LE(4, 56);
-const etcd = Buffer.concat([database, createHash('sha256').update(database).digest()]);
+const hashicorp = gzipSync(await tarOf(entriesOf('state')));
 
 test.each([
   ['verify', 'own', own, []],
   ['verify', 'etcd', etcd, []],
+  ['verify', 'hashicorp', hashicorp, []],
   ['inspect', 'own', own, []],
+  ['inspect', 'etcd', etcd, []],
+  ['inspect', 'hashicorp', hashicorp, []],
   ['decode', 'own', own, []],
   ['diff', 'own', own, [empty]],
 ])('%s gives the same result for gzip and standard input: %s', async (verb, _, bytes, more) => {
@@ -105,12 +104,28 @@ test.each([
   }
 });
 
-test('the database of an etcd member is named, and a part of it is damaged', async () => {
-  expect(await run('verify', fileWith(database))).toMatchObject({
-    exitCode: 2,
-    stderr: expect.stringMatching('no checksum'),
+test.each([
+  ['etcd', etcd],
+  ['Vault, Nomad or Consul', hashicorp],
+])('commands that cannot read a snapshot of %s name it', async (product, content) => {
+  for (const [verb = '', ...more] of [['decode'], ['diff', empty], ['restore:plan', '--dry-run']]) {
+    const stderr = expect.stringContaining(`is a snapshot of ${product}, which this command cannot`);
+    expect(await run(verb, fileWith(content), ...more)).toMatchObject({ exitCode: 2, stderr });
+  }
+});
+
+test('the database of an etcd member is verified without a hash, and a part of it is damaged', async () => {
+  const stdout = expect.stringContaining('not checked: the SHA-256');
+  expect(await run('verify', fileWith(etcdDatabase()))).toMatchObject({ exitCode: 0, stdout });
+  expect(await run('verify', fileWith(etcdDatabase().subarray(0, 8192)))).toMatchObject({ exitCode: 14 });
+});
+
+test('a pipe with a database needs a temporary folder', async () => {
+  vi.stubEnv('TMPDIR', join(folder, 'missing'));
+  expect(await run('verify', pipeIn(etcd))).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('set TMPDIR'),
   });
-  expect(await run('verify', fileWith(database.subarray(0, 8192)))).toMatchObject({ exitCode: 14 });
 });
 
 test('a gzip file that is cut anywhere is damaged, and no record of it is printed', async () => {

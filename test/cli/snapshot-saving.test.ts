@@ -13,8 +13,8 @@ import {
   writeWholeFile,
 } from '../../src/cli/files/write-file.js';
 import { saveSnapshotFile } from '../../src/cli/snapshot/save.js';
-import { SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
-import { SaveSnapshotResponse } from '../../src/gen/raftctl/v1/snapshot.js';
+import type { Download } from '../../src/clusters/snapshots.js';
+import { snapshotFile } from '../storage/snapshot-bytes.js';
 import { documentOf, runCommand } from './run-command.js';
 
 let folder: string;
@@ -23,18 +23,18 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-/** The parts of a snapshot with this content. The last part waits for `go`. */
-async function* partsOf(content: string, go: Promise<void> = Promise.resolve()): AsyncGenerator<SaveSnapshotResponse> {
-  const chunk = (text: string) => SaveSnapshotResponse.create({ part: { $case: 'chunk', value: Buffer.from(text) } });
-  yield SaveSnapshotResponse.create({
-    part: { $case: 'snapshot', value: SnapshotInfo.create({ bytes: content.length }) },
-  });
-  yield chunk(content.slice(0, 1));
-  await go;
-  yield chunk(content.slice(1));
-}
+const snapshotAt = (index: number) => snapshotFile({ index }, []);
 
-const verify = async () => ({ info: { index: 1, term: 1 } });
+/** The download of a snapshot at this index. Its end waits for `go`. */
+function downloadAt(index: number, go: Promise<void> = Promise.resolve()): Download {
+  const content = snapshotAt(index);
+  async function* chunks() {
+    yield content.subarray(0, 1);
+    await go;
+    yield content.subarray(1);
+  }
+  return { chunks: chunks(), bytes: content.length, cancel() {} };
+}
 
 test.each([
   ['ENOSPC', 'E_DISK', 'no space is left on the disk'],
@@ -62,13 +62,19 @@ describe('saving a snapshot', () => {
   test('twice at once under one name corrupts neither file', async () => {
     const path = join(folder, 'prod.snap');
     let go = () => {};
-    const slow = saveSnapshotFile(path, partsOf('slow', new Promise((resolve) => (go = resolve))), verify);
-    await saveSnapshotFile(path, partsOf('fast'), verify);
-    expect(readFileSync(path, 'utf8')).toBe('fast');
+    const slow = saveSnapshotFile(path, downloadAt(1, new Promise((resolve) => (go = resolve))));
+    await saveSnapshotFile(path, downloadAt(2));
+    expect(readFileSync(path)).toEqual(snapshotAt(2));
     go();
     await slow;
-    expect(readFileSync(path, 'utf8')).toBe('slow');
+    expect(readFileSync(path)).toEqual(snapshotAt(1));
     expect(readdirSync(folder)).toEqual(['prod.snap']);
+  });
+
+  test('leaves no file if it lacks the announced hash', async () => {
+    const saving = saveSnapshotFile(join(folder, 'prod.snap'), { ...downloadAt(1), sha256: '00' });
+    await expect(saving).rejects.toThrow('does not have the announced SHA-256');
+    expect(readdirSync(folder)).toEqual([]);
   });
 
   test('is refused for an empty name or a folder', async () => {
@@ -76,7 +82,7 @@ describe('saving a snapshot', () => {
     const path = join(folder, 'folder');
     mkdirSync(path);
     const message = `${path} cannot be replaced: it is a directory`;
-    await expect(saveSnapshotFile(path, partsOf('text'), verify)).rejects.toMatchObject({ code: 'E_USAGE', message });
+    await expect(saveSnapshotFile(path, downloadAt(1))).rejects.toMatchObject({ code: 'E_USAGE', message });
     expect(readdirSync(folder)).toEqual(['folder']);
   });
 });

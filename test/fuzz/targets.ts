@@ -6,6 +6,7 @@ import { fuzzFrames } from './frame-target.js';
 import type { Target } from './fuzzing.js';
 import { fuzzMaelstrom } from './maelstrom-target.js';
 import { fuzzPeer } from './peer-target.js';
+import { fuzzSnapshots } from './snapshot-target.js';
 
 /** All fuzz targets. Add a new one here: the command and the test both read this table. */
 export const targets: Readonly<Record<string, Target>> = {
@@ -16,4 +17,5 @@ export const targets: Readonly<Record<string, Target>> = {
   frames: fuzzFrames,
   maelstrom: fuzzMaelstrom,
   peer: fuzzPeer,
+  snapshots: fuzzSnapshots,
 };

@@ -24,7 +24,7 @@ const pure = `${deterministic} Promise`;
 const protobuf = '@bufbuild/protobuf';
 const grpc = `@grpc/grpc-js ${protobuf} node:*`;
 const ofMachines = { types: 'node', packages: `${protobuf} node:buffer node:zlib`, forbids: pure };
-const ofCommands = 'base cli client clusters diagnosis input planning/recovery';
+const ofCommands = 'base cli client clusters clusters/snapshot-formats.ts diagnosis input planning/recovery';
 
 /** From the bottom up: no area imports one that stands after it, except for types. */
 export const areas: readonly Area[] = [
@@ -91,11 +91,22 @@ export const areas: readonly Area[] = [
   { path: 'src/clusters/raftctl', imports: 'base client gen', types: 'clusters' },
   {
     path: 'src/clusters',
-    imports: 'base base/poll.ts client gen planning/members',
+    imports: 'base base/poll.ts client gen input planning/members',
     types: 'clusters/raftctl',
-    packages: grpc,
+    packages: `${grpc} modern-tar`,
   },
   { path: 'src/clusters/kinds.ts', imports: 'clusters clusters/raftctl' },
+  {
+    path: 'src/clusters/snapshot-formats.ts',
+    imports: 'base clusters clusters/raftctl/snapshot-format.ts',
+    types: 'input',
+  },
+  {
+    path: 'src/clusters/raftctl/snapshot-format.ts',
+    imports: 'base input',
+    types: 'clusters',
+    onDemand: 'diagnosis offline',
+  },
   // `assess` reads the clock only if it is given no time.
   {
     path: 'src/diagnosis',
@@ -104,7 +115,8 @@ export const areas: readonly Area[] = [
   },
   {
     path: 'src/cli',
-    imports: 'base client clusters clusters/kinds.ts credentials diagnosis input planning/members planning/recovery',
+    imports:
+      'base client clusters clusters/kinds.ts clusters/snapshot-formats.ts credentials diagnosis input planning/members planning/recovery',
     types: 'clusters/raftctl daemon offline',
     onDemand: 'clusters/raftctl',
     packages: '@oclif/core chalk cli-table3 modern-tar yaml node:*',

@@ -1,49 +1,10 @@
-import { isoTime, orUnknown } from '../../base/units.js';
-import { formatBytes } from '../../base/words.js';
+import { isoTime } from '../../base/units.js';
 import type { Member } from '../../client/index.js';
 import { toEvent } from '../../client/library/records.js';
-import { configText, toConfigData } from '../../diagnosis/configuration.js';
-import type { InspectedSnapshot, ReadableRecord } from '../../offline/snapshot-files.js';
-import type { Output } from '../command/base-command.js';
+import type { ReadableRecord } from '../../offline/snapshot-files.js';
 import { encodeBytes } from '../kv/payload.js';
-import { storedText } from '../kv/values.js';
 import { toRecordData } from '../member/change-data.js';
 import { toEventData } from '../status/events.js';
-import { factsText } from '../terminal/style.js';
-import { renderTable, type TableOptions } from '../terminal/table.js';
-
-/** Output of `snapshot inspect`. Old files have no incarnation. */
-export function inspectionOutput(path: string, file: InspectedSnapshot, options: TableOptions): Output {
-  const { header, info, groups, sha256 } = file;
-  const { index, term, bytes } = info;
-  const { clusterId, stateMachine } = header;
-  const id = `${index}-${term}`;
-  const createdAt = new Date(info.createdMs).toISOString();
-  const clusterName = header.bootstrap?.name || null;
-  const incarnation = header.incarnation || null;
-  const config = toConfigData(header.configIndex, header.confState);
-  const keys = groups.reduce((sum, group) => sum + group.keys, 0);
-  const cluster = { clusterId, clusterName, incarnation, stateMachine, config };
-  const data = { path, id, index, term, bytes, sha256, createdAt, ...cluster, keys, groups };
-  const facts = factsText([
-    ['ID', id],
-    ['SIZE', formatBytes(bytes)],
-    ['INDEX', String(index)],
-    ['TERM', String(term)],
-    ['CREATED', createdAt],
-    ['CLUSTER', `${clusterName ?? '-'}  ${clusterId}   incarnation ${orUnknown(incarnation)}`],
-    ['MACHINE', stateMachine],
-    ['CONFIG', configText(config)],
-    ['RECORDS', String(keys)],
-    ['SHA256', sha256],
-  ]);
-  const rows = groups.map((group) => {
-    const prefix = group.prefix === null ? '(others)' : storedText(group.prefix) || '-';
-    return [group.type, prefix, String(group.keys), formatBytes(group.bytes)];
-  });
-  const text = async () => `${facts}\n\n${await renderTable(['TYPE', 'PREFIX', 'KEYS', 'SIZE'], rows, options)}`;
-  return { data, text, names: [`snapshot/${id}`] };
-}
 
 /** One line of `snapshot decode`. */
 export function toRecordLine({ name, bytes, content }: ReadableRecord): object {

@@ -26,7 +26,7 @@ const patterns: readonly (readonly [RegExp, string])[] = [
   [/(?<=^TERMS +)\d+: \d+\.\.\d+( +\d+: \d+\.\.\d+)*/gm, '<n>: <n>'],
   [/(?<=^ID +)\d+-\d+$/gm, '<n>-<n>'],
   [/(?<= @|^@|--if-config-index )(?!1\b)\d+/g, '<n>'],
-  [/\b\d+(?= (?:entries|keys|records of the state)\b)(?<!1000)/g, '<n>'],
+  [/\b\d+(?= (?:entries|keys|records of the state|pages in use|records$)\b)(?<!1000)/gm, '<n>'],
   [/(?<!values of )\b\d+(\.\d)? (B|[KMGT]iB)\b/g, '<size>'],
   [/(?<![\w.])[+-]?(\d+(\.\d)? ?ms|\d+\.\ds|\d+m\d\ds)\b/g, '<duration>'],
   [/(?<![\w.])\d+(\.\d+)?\/s\b/g, '<rate>'],
@@ -103,6 +103,7 @@ function maskedJson(json: string, mask: (text: string) => string): Tree {
     }
     if (typeof value === 'number' && isVarying(value, field, parent)) return '<n>';
     if (typeof value !== 'string') return JSON.stringify(value);
+    if (field === 'clusterVersion') return JSON.stringify(value.replace(/^\d+\.\d+\.0$/, '<version>'));
     if (field === 'checksum') return JSON.stringify(value.replace(/^[\da-f]{8}$/, '<checksum>'));
     return JSON.stringify(field === 'observedAt' ? masked(value) : mask(value));
   };

@@ -39,7 +39,7 @@ describeWithEtcd('operations on etcd', () => {
       grep -q green restored/member/snap/db
       head -c -1 ours.db >short.db`);
     expect(saved.exitCode, saved.stderr).toBe(0);
-    expect((await cluster.raftctl(['snapshot', 'inspect', 'ours.db'])).stderr).toContain('etcdutl snapshot status');
+    expect((await cluster.raftctl(['snapshot', 'inspect', 'ours.db'])).stdout).toMatch(/^KEYS +1$/m);
     changeValueIn(join(cluster.home, 'ours.db'));
     for (const file of ['ours.db', 'short.db']) {
       expect(await cluster.raftctl(['snapshot', 'verify', file])).toMatchObject({ exitCode: 14 });

@@ -1,0 +1,76 @@
+/** The output of `snapshot save`, `verify` and `inspect`, for every format. */
+import { formatBytes } from '../../base/words.js';
+import type { InFormat } from '../../clusters/snapshot-formats.js';
+import type { RecordGroup, SnapshotDescription, SnapshotMember, VerifiedSnapshot } from '../../clusters/snapshots.js';
+import type { Output } from '../command/base-command.js';
+import { storedText } from '../kv/values.js';
+import { escapeControl, factsText } from '../terminal/style.js';
+import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
+
+/** A file that was saved or verified. */
+interface SnapshotFile {
+  /** `-` for standard output or standard input. */
+  readonly path: string;
+  readonly snapshot: InFormat<VerifiedSnapshot>;
+  /** Whether acknowledged writes may be missing. Null for `snapshot verify`, which cannot know. */
+  readonly stale: boolean | null;
+  /** The member that has sent it. */
+  readonly source?: string | undefined;
+}
+
+/** `data` of `snapshot save`, and of each file of `snapshot verify`. */
+export function snapshotFileData({ path, snapshot, stale, source }: SnapshotFile) {
+  return { path, ...snapshotData(snapshot), verified: true, stale, ...(source && { from: source }) };
+}
+
+function snapshotData(snapshot: InFormat<VerifiedSnapshot>) {
+  const { format, index, term, bytes, sha256, details, members, checked, notChecked } = snapshot;
+  return { format, index, term, bytes, sha256, ...details, ...(members && { members }), checked, notChecked };
+}
+
+export function snapshotFileText(
+  { path, snapshot, stale, source }: SnapshotFile,
+  done: string,
+  width?: number,
+): string {
+  const { bytes, summary, members = [], sha256 } = snapshot;
+  const lines = [
+    [formatBytes(bytes), ...summary, ...(source ? [`from ${source}`] : [])].join('  '),
+    ...(members.length > 0 ? [`members ${members.map(({ id, name }) => name ?? id).join(', ')}`] : []),
+    `sha256 ${sha256}`,
+    ...checkLines(snapshot),
+    ...(stale ? ['stale: newer writes may be missing'] : []),
+  ];
+  return [`${done}  ${path}`, ...lines.map((line) => fitSentence(`  ${escapeControl(line)}`, width, '    '))].join(
+    '\n',
+  );
+}
+
+function checkLines({ checked, notChecked }: VerifiedSnapshot): string[] {
+  return [
+    `checked: ${checked.join(', ')}`,
+    ...notChecked.map(({ check, reason }) => `not checked: ${check}: ${reason}`),
+  ];
+}
+
+/** Output of `snapshot inspect`. */
+export function inspectionOutput(path: string, file: InFormat<SnapshotDescription>, options: TableOptions): Output {
+  const { id, facts, sha256, members = [], groups } = file;
+  const text = async () => {
+    const parts = [factsText([...facts, ['SHA256', sha256]])];
+    if (members.length > 0)
+      parts.push(await renderTable(['ID', 'NAME', 'ROLE', 'PEER'], members.map(memberRow), options));
+    if (groups) parts.push(await renderTable(['TYPE', 'PREFIX', 'KEYS', 'SIZE'], groups.map(groupRow), options));
+    const checks = checkLines(file).map((line) => fitSentence(line, options.width, '  '));
+    return [...parts, checks.join('\n')].join('\n\n');
+  };
+  return { data: { path, id, ...snapshotData(file), ...(groups && { groups }) }, text, names: [`snapshot/${id}`] };
+}
+
+function memberRow({ id, name, role, peerAddresses }: SnapshotMember): string[] {
+  return [id, name ?? '-', role, peerAddresses.join(', ')];
+}
+
+function groupRow({ type, prefix, keys, bytes }: RecordGroup): string[] {
+  return [type, prefix === null ? '(others)' : storedText(prefix) || '-', String(keys), formatBytes(bytes)];
+}

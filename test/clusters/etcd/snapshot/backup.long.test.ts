@@ -1,0 +1,69 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { describeWithEtcd, type EtcdCluster, startEtcd } from '../cluster.js';
+
+/** Writes 100 keys in one transaction. */
+const putMany = `many() { { echo; for i in $(seq 100); do echo "put $1/$i $2"; done; echo; echo; } | etcdctl txn; }`;
+
+async function run(cluster: EtcdCluster, script: string): Promise<void> {
+  const { exitCode, stderr } = await cluster.shell(`set -e\n${putMany}\n${script}`);
+  expect(exitCode, stderr).toBe(0);
+}
+
+/** What etcd itself says of its data. */
+async function stateOf(cluster: EtcdCluster) {
+  const { header, count = 0 } = JSON.parse(await cluster.etcdctl(['get', '', '--prefix', '--limit=1', '-w', 'json']));
+  const members = (await cluster.memberList()).map(({ id }) => expect.objectContaining({ id }));
+  return { revision: header.revision, keys: count, members };
+}
+
+describeWithEtcd('a backup of etcd', () => {
+  test('has the revision, keys and members that etcd reports, at each stage of its life', async () => {
+    const cluster = await startEtcd({ members: 1, password: 'secret' });
+    const stages = [
+      'true',
+      'for n in $(seq 10); do many "app/$((n % 6))" "$(printf %0300d $n)"; done; etcdctl del app/1 --prefix',
+      `etcdctl put leased yes --lease "$(etcdctl lease grant 600 | cut -d' ' -f2)"
+       for n in 1 2 3 4; do head -c 1400000 /dev/urandom | etcdctl put "large/$n"; done
+       etcdctl role add reader; etcdctl role grant-permission reader read app/ --prefix`,
+      'etcdctl del large/2; etcdctl compact 18 --physical',
+      'etcdctl defrag; many app/1 again',
+    ];
+    for (const stage of stages) {
+      await run(cluster, stage);
+      const saved = await cluster.raftctl(['snapshot', 'save', 'backup.db', '--overwrite', '--json']);
+      expect(JSON.parse(saved.stdout).data, stage).toMatchObject(await stateOf(cluster));
+    }
+    const state = { ...(await stateOf(cluster)), leases: 1, compactRevision: 18, authEnabled: true };
+    await cluster.kill('infra1');
+    for (const file of ['backup.db', 'infra1/member/snap/db']) {
+      const { data } = JSON.parse((await cluster.raftctl(['snapshot', 'inspect', file, '--json'])).stdout);
+      expect(data).toMatchObject(state);
+      expect(JSON.stringify(data.notChecked)).not.toContain('not known');
+    }
+  });
+
+  test("is refused if 256 KiB of the member's database are zeroed, and leaves no file", async () => {
+    const cluster = await startEtcd({ members: 1 });
+    await run(cluster, 'for n in $(seq 20); do many "app/$n" "$(printf %0500d $n)"; done; etcdctl defrag');
+    // The running etcd does not read these pages again.
+    const path = join(cluster.member('infra1').dataDir, 'member/snap/db');
+    const start = 512 * 1024;
+    writeFileSync(
+      path,
+      readFileSync(path)
+        .subarray(0, start + 256 * 1024)
+        .fill(0, start),
+      { flag: 'r+' },
+    );
+
+    const refused = await cluster.raftctl(['snapshot', 'save', 'backup.db']);
+    expect(refused).toMatchObject({ exitCode: 14, stdout: '', stderr: expect.stringMatching('is damaged: page') });
+    expect(readdirSync(cluster.home).filter((name) => name.startsWith('backup'))).toEqual([]);
+    const { stdout } = await cluster.shell(`raftctl snapshot save - >piped.db; echo $?
+      etcdctl snapshot save theirs.db >/dev/null
+      for file in piped.db theirs.db; do raftctl snapshot verify $file; echo $?; done`);
+    expect(stdout).toBe('14\n14\n14\n');
+  });
+});
