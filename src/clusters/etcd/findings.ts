@@ -7,6 +7,7 @@ import { formatShare, orUnknown } from '../../base/units.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
 import type { Finding, Member, Observation } from '../observation.js';
 import { startAdvice } from './advice.js';
+import { silenceCause, silenceHint } from './errors.js';
 import { isTelling, reaches } from './liveness.js';
 import type { Look, SeenMember } from './look.js';
 import { isLocal } from './peer-ports.js';
@@ -160,6 +161,23 @@ const rules: Readonly<Record<string, (facts: Facts) => Iterable<Finding>>> = {
           quorum === 'proven'
             ? [remove, `or ${start}`]
             : [...startAdvice(member, members), `or, when the quorum is back: ${remove}`],
+        nodes: [id],
+        replaces: ['W_UNREACHABLE'],
+        checks: { members: 'warn' },
+      };
+    }
+  },
+
+  *silentSurvivor({ look, leader }) {
+    for (const { id, error, peerPorts } of leader === undefined ? look.members : []) {
+      if (error?.code !== 'E_CONN_TIMEOUT' || !peerPorts.some(({ state }) => state === 'open')) continue;
+      yield {
+        id: 'unreachable-node',
+        code: 'W_UNREACHABLE',
+        severity: 'acts-now',
+        what: `${memberName(id, look.members)} listens for its peers, but answers nothing`,
+        evidence: [silenceCause],
+        next: [silenceHint],
         nodes: [id],
         replaces: ['W_UNREACHABLE'],
         checks: { members: 'warn' },
