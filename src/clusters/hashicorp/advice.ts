@@ -4,6 +4,7 @@ import { memberWord } from '../../base/member-id.js';
 import { quotedWord, shellWord } from '../../base/shell-word.js';
 import type { Advice, Member, Observation } from '../observation.js';
 import { textAt } from './fields.js';
+import { survives } from './observe.js';
 
 /** The advice of Nomad and Consul. Vault changes parts of it. */
 export const agentAdvice: Advice = {
@@ -33,7 +34,7 @@ export const agentAdvice: Advice = {
 
 /** The voters that still run. */
 export function survivorsOf({ members }: Observation): Member[] {
-  return members.filter(({ role, liveness }) => role === 'voter' && liveness !== 'down');
+  return members.filter((member) => member.role === 'voter' && survives(member));
 }
 
 /** The commands that save a stopped server's data, and make these peers its whole cluster at the next start. */

@@ -4,7 +4,7 @@ import { compareIds } from '../../base/member-id.js';
 import type { Target } from '../model.js';
 import type { Finding, Member, NotChecked, Observation } from '../observation.js';
 import { certificatesIn } from '../port-probe.js';
-import type { Server, Survey } from './survey.js';
+import { type Server, type Survey, uninitialized } from './survey.js';
 
 export function observationOf(survey: Survey, target: Target): Observation {
   const servers = survey.servers.toSorted((a, b) => compareIds(a.name, b.name));
@@ -41,7 +41,12 @@ function quorumOf(voters: readonly Member[], hasLeader: boolean, survey: Survey)
     return (survey.isVerified ?? isConfirmed) ? 'proven' : 'unknown';
   }
   const hasWitness = voters.some(({ seenBy }) => seenBy === 'itself');
-  return hasWitness && !survey.isPartial && !isMajority(({ liveness }) => liveness !== 'down') ? 'lost' : 'unknown';
+  return hasWitness && !survey.isPartial && !isMajority(survives) ? 'lost' : 'unknown';
+}
+
+/** Whether a server may still run with its data. */
+export function survives({ liveness, state }: Member): boolean {
+  return liveness !== 'down' && state !== uninitialized;
 }
 
 function livenessOf(server: Server, survey: Survey): Pick<Member, 'liveness' | 'seenBy'> {
@@ -49,9 +54,8 @@ function livenessOf(server: Server, survey: Survey): Pick<Member, 'liveness' | '
   if (own) return { liveness: 'live', seenBy: 'itself' };
   if (isHeard || (id === survey.leader && survey.isLeaderHeard)) return { liveness: 'live', seenBy: 'leader' };
   if (port?.state === 'open') {
-    // The kernel also accepts connections for a process that hangs.
-    const hangs = silence?.error.code === 'E_CONN_TIMEOUT' || missedBy !== undefined;
-    return hangs ? { liveness: 'unknown', seenBy: 'nobody' } : { liveness: 'live', seenBy: 'port' };
+    // The kernel also accepts connections for a process that hangs, so no verdict may count on this server.
+    return { liveness: 'unknown', seenBy: 'port' };
   }
   // A firewall refuses connections too, but then at every server.
   const areOthersOpen = survey.servers.some((other) => other.port?.state === 'open');

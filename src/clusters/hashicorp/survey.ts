@@ -64,6 +64,9 @@ export interface OwnWord {
   readonly dataDir?: string | undefined;
 }
 
+/** The state of a server that has lost its data, or has never had any. */
+export const uninitialized = 'uninitialized';
+
 export interface Silence {
   readonly url: string;
   readonly error: RaftctlError;

@@ -15,6 +15,7 @@ import {
   probePeers,
   type Server,
   type Survey,
+  uninitialized,
 } from '../hashicorp/survey.js';
 import type { LookOptions } from '../model.js';
 import { outageOf, stateFindings } from './findings.js';
@@ -109,12 +110,15 @@ export async function surveyVault(api: Api, memory: Memory, { signal }: LookOpti
   const serverOf = (peer: Peer, contact: Contact | undefined): Server => {
     const judged = fieldAt(autopilot, 'servers', peer.id);
     const isMissed = flagAt(judged, 'healthy') === false;
+    const isHeard = heard.has(peer.id) && !isMissed;
+    // An advertised address need not be meant for this client.
+    const isExcused = (isHeard || peer === leader) && !api.endpoints.includes(contact?.url ?? '');
     return {
       ...peer,
       own: contact?.identity && ownWordOf(contact, leader, isMissed),
-      silence: contact?.error && { url: contact.url, error: contact.error },
+      silence: contact?.error && !isExcused ? { url: contact.url, error: contact.error } : undefined,
       port: ports.get(peer.id),
-      isHeard: heard.has(peer.id) && !isMissed,
+      isHeard,
       missedBy: isMissed ? 'leader' : undefined,
       version: textAt(sealOf(contact), 'version') ?? textAt(judged, 'version'),
     };
@@ -167,7 +171,7 @@ const isActive = (contact: Contact | undefined) => flagAt(leaderOf(contact), 'is
 function stateOf(contact: Contact): string | undefined {
   const seal = sealOf(contact);
   if (flagAt(seal, 'removed_from_cluster')) return 'removed';
-  if (flagAt(seal, 'initialized') === false) return 'uninitialized';
+  if (flagAt(seal, 'initialized') === false) return uninitialized;
   return flagAt(seal, 'sealed') ? 'sealed' : undefined;
 }
 
@@ -189,7 +193,7 @@ function refuseWithoutRaft(contacts: readonly Contact[]): void {
     const hint = types.includes('consul') ? 'its Raft cluster is that of Consul: raftctl help consul' : undefined;
     throw new RaftctlError('E_REFUSED', `this Vault has no Raft cluster: its storage is ${types[0]}`, { hint });
   }
-  if (contacts.every((contact) => stateOf(contact) === 'uninitialized')) {
+  if (contacts.every((contact) => stateOf(contact) === uninitialized)) {
     const hint = 'if this is a new cluster: vault operator init';
     throw new RaftctlError('E_NOT_BOOTSTRAPPED', 'this Vault is not initialized', { hint });
   }

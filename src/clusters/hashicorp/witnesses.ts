@@ -1,0 +1,132 @@
+/** What the agents of Nomad and Consul say of themselves. That needs no leader. */
+import { optional, orError, RaftctlError } from '../../base/errors.js';
+import type { Api, Contact } from './api.js';
+import { countAt, fieldAt, flagAt, listAt, serversMax, textAt } from './fields.js';
+import type { Peer, Server } from './survey.js';
+
+/** What differs between the two products. */
+export interface Dialect {
+  /** Reads `/v1/agent/self`. */
+  self(json: unknown): Self;
+  /** The word for the scope of one Raft cluster. It is also the key in the target's settings. */
+  readonly scope: 'region' | 'datacenter';
+  /** The tags that a server of this scope has in gossip. */
+  tags(scope: string): Readonly<Record<string, string>>;
+  /** A server's name without its scope. */
+  shortName(name: string, scope: string): string;
+  /** The rules that a token needs. */
+  readonly needs: Readonly<Record<'self' | 'gossip' | 'configuration' | 'autopilot', string>>;
+  /** A read that the leader answers only after a majority has confirmed it. */
+  readonly verifiedRead?: string;
+  /** The byte that makes a Raft port switch to TLS. */
+  readonly tlsByte: number;
+}
+
+interface Self {
+  readonly scope: string | undefined;
+  /** Its entry in gossip. */
+  readonly member: unknown;
+  /** The figures of Raft. A client agent has none. */
+  readonly raft: unknown;
+  /** The Raft address of the leader that it hears. */
+  readonly leaderAddress: string | undefined;
+  readonly dataDir: string | undefined;
+  readonly hasPeerTls: boolean;
+}
+
+/** A server that has answered for itself. */
+export type Witness = Self & { readonly id: string; readonly contact: Contact };
+export type Get = (url: string, path: string, needs: string, accepts?: number[]) => Promise<unknown>;
+
+/** Asks every agent about itself. */
+export async function askAgents(api: Api, dialect: Dialect, contacts: readonly Contact[], get: Get) {
+  const asked = contacts.filter(({ isOwn }) => isOwn);
+  if (asked.length === 0) {
+    const hint = 'start as many servers as bootstrap_expect says, with retry_join naming each other';
+    throw new RaftctlError('E_NOT_BOOTSTRAPPED', 'the servers that answer have not formed a cluster yet', { hint });
+  }
+  const answers = await Promise.all(asked.map(({ url }) => orError(get(url, 'agent/self', dialect.needs.self))));
+  const failures = contacts.flatMap(({ url, error }) => (error ? { url, error } : []));
+  const witnesses: Witness[] = [];
+  let scope = '';
+  let denial: RaftctlError | undefined;
+  for (const [at, contact] of asked.entries()) {
+    const answer = answers[at];
+    if (answer instanceof RaftctlError) {
+      if (answer.code === 'E_PERMISSION') denial = answer;
+      else failures.push({ url: contact.url, error: answer });
+      continue;
+    }
+    const self = dialect.self(answer);
+    const id = textAt(self.member, 'Tags', 'id');
+    scope = self.scope ?? scope;
+    if (self.raft && id && !witnesses.some((other) => other.id === id)) witnesses.push({ ...self, id, contact });
+  }
+  const wanted = api.target.settings?.[dialect.scope];
+  if (wanted && !scope && denial) throw denial;
+  if (wanted && scope && wanted !== scope) {
+    const message = `the endpoints are in the ${dialect.scope} ${scope}, and not in ${wanted}`;
+    throw new RaftctlError('E_WRONG_CLUSTER', message, { hint: `name the servers of ${wanted} with -e` });
+  }
+  return { witnesses, scope, denial, failures };
+}
+
+export const isLeader = ({ raft }: Witness) => textAt(raft, 'state') === 'Leader';
+const termOf = ({ raft }: Witness) => countAt(raft, 'term');
+
+/** The configuration of the leader, or else of the server with the newest log. It needs no leader and few rights. */
+export function ownConfiguration(witnesses: readonly Witness[]) {
+  const byNewest = (key: string) => (a: Witness, b: Witness) =>
+    (countAt(b.raft, key) ?? 0) - (countAt(a.raft, key) ?? 0);
+  const newest = witnesses.toSorted(byNewest('last_log_index')).sort(byNewest('last_log_term'));
+  const leading = newest.filter(isLeader).sort(byNewest('term'))[0];
+  const text = fieldAt((leading ?? newest[0])?.raft, 'latest_configuration');
+  const entries = String(text).matchAll(/\{Suffrage:(\w{1,16}) ID:(\S{1,300}) Address:([^\s}]{1,300})\}/g);
+  const peers = [...entries.take(serversMax)].map(
+    ([, suffrage, id = '', address]): Peer => ({
+      id,
+      name: id,
+      address,
+      role: suffrage === 'Voter' ? 'voter' : 'learner',
+    }),
+  );
+  if (peers.length === 0) throw new RaftctlError('E_VERSION_SKEW', 'the servers tell no Raft configuration');
+  const voters = newest.filter(({ id }) => peers.some((peer) => peer.id === id && peer.role === 'voter'));
+  const address = voters.sort(byNewest('term')).find(({ leaderAddress }) => leaderAddress)?.leaderAddress;
+  return { peers, claimed: peers.find((peer) => (leading ? peer.id === leading.id : peer.address === address)) };
+}
+
+/** The configuration of the leader or else of any server, if no server answers for itself. */
+export async function relayedConfiguration(
+  url: string,
+  { needs }: Dialect,
+  get: Get,
+  denial: RaftctlError | undefined,
+) {
+  const read = (query: string) => get(url, `operator/raft/configuration${query}`, needs.configuration);
+  const json = (await optional(read(''))) ?? (await read('?stale').catch((thrown) => Promise.reject(denial ?? thrown)));
+  const listed = listAt(json, 'Servers').slice(0, serversMax);
+  const peers = listed.map((server): Peer => {
+    const [id = '', name] = [textAt(server, 'ID'), textAt(server, 'Node')];
+    const role = flagAt(server, 'Voter') ? 'voter' : 'learner';
+    return { id, name: name === '(unknown)' ? id : (name ?? id), address: textAt(server, 'Address'), role };
+  });
+  if (peers.length === 0) throw new RaftctlError('E_VERSION_SKEW', `${url} tells no Raft configuration`);
+  return { peers, claimed: peers[listed.findIndex((server) => flagAt(server, 'Leader'))] };
+}
+
+export function ownWordOf(witness: Witness, claimed: Peer | undefined, leading: Witness | undefined): Server['own'] {
+  const { raft, contact, leaderAddress, dataDir } = witness;
+  const [term, index] = [countAt(raft, 'last_log_term'), countAt(raft, 'last_log_index')];
+  const isInTerm = leading === undefined || termOf(witness) === termOf(leading);
+  return {
+    url: contact.url,
+    certificates: contact.certificates,
+    follows: textAt(raft, 'state') === 'Follower' && leaderAddress === claimed?.address && isInTerm,
+    term: termOf(witness),
+    commit: countAt(raft, 'commit_index'),
+    applied: countAt(raft, 'applied_index'),
+    lastEntry: term === undefined || index === undefined ? undefined : { term, index },
+    dataDir,
+  };
+}

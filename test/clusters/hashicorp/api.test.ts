@@ -1,0 +1,179 @@
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { describe, expect, test } from 'vitest';
+import { Api } from '../../../src/clusters/hashicorp/api.js';
+import { durationMsAt } from '../../../src/clusters/hashicorp/fields.js';
+import type { Target } from '../../../src/clusters/model.js';
+import { openCluster as openNomad } from '../../../src/clusters/nomad/cluster.js';
+import { nomad } from '../../../src/clusters/nomad/product.js';
+import { openCluster as openVault } from '../../../src/clusters/vault/cluster.js';
+import { vault } from '../../../src/clusters/vault/product.js';
+import { CertificateAuthority } from '../../../src/credentials/index.js';
+import { afterThisTest } from '../../clean-up.js';
+import { temporaryFolder } from '../../end-to-end/binary.js';
+
+type Handler = (response: ServerResponse, request: IncomingMessage) => unknown;
+
+const period = { notBefore: new Date(Date.now() - 86_400_000), notAfter: new Date(Date.now() + 86_400_000) };
+const authority = CertificateAuthority.create({ name: 'test', ...period });
+
+/** A server that gives fixed JSON for some paths, and notes the secrets that it gets. */
+async function mock(pages: Record<string, unknown>, other: Handler = (response) => response.end('{}'), mode = 'http') {
+  const secrets: unknown[] = [];
+  const handle = (request: IncomingMessage, response: ServerResponse) => {
+    const { 'x-vault-token': vaultToken, 'x-nomad-token': nomadToken } = request.headers;
+    if (vaultToken ?? nomadToken) secrets.push(vaultToken ?? nomadToken);
+    const page = pages[request.url ?? ''];
+    return page === undefined ? other(response, request) : response.end(JSON.stringify(page));
+  };
+  const identity = () => authority.issue({ name: 'server', hosts: ['127.0.0.1'], ...period });
+  const server = mode === 'https' ? createSecureServer(identity(), handle) : createServer(handle);
+  const folder = temporaryFolder();
+  const path = join(folder.path, 'socket');
+  await once(mode === 'unix' ? server.listen(path) : server.listen(0, '127.0.0.1'), 'listening');
+  afterThisTest(() => {
+    server.close().closeAllConnections();
+    folder.remove();
+  });
+  const url = mode === 'unix' ? `unix:${path}` : `${mode}://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return { url, secrets };
+}
+
+const vaultPages = (clusterId: string, leader = '') => ({
+  '/v1/sys/seal-status': { sealed: false, cluster_id: clusterId },
+  '/v1/sys/leader': { leader_address: leader },
+  '/v1/sys/health': {},
+});
+const peers = (...addresses: string[]) => ({ '/v1/status/peers?stale': addresses });
+const answer =
+  (status: number, text: string): Handler =>
+  (response) =>
+    response.writeHead(status).end(text);
+const redirect =
+  (location: string): Handler =>
+  (response) =>
+    response.writeHead(307, { location }).end();
+const targetOf = (servers: { url: string }[], more: Partial<Target> = {}): Target => ({
+  endpoints: servers.map(({ url }) => url),
+  token: 'secret',
+  tls: { ca: authority.cert },
+  timeoutMs: 10_000,
+  dialTimeoutMs: 10_000,
+  discover: true,
+  ...more,
+});
+const read = { path: '/v1/page', needs: 'a right' };
+const write = { ...read, method: 'PUT' } as const;
+
+describe('the token', () => {
+  test('follows a redirect to the active server of the same cluster', async () => {
+    const active = await mock(vaultPages('a'));
+    const standby = await mock(vaultPages('a', active.url), redirect(`${active.url}/v1/page`));
+    expect((await new Api(vault, targetOf([standby])).call(read)).url).toBe(active.url);
+    expect(active.secrets).toEqual(['secret']);
+  });
+
+  test.each([
+    ['is not listed', { id: 'a', isListed: false }],
+    ['is in another cluster', { id: 'b' }],
+    ['has no TLS', { id: 'a', mode: 'https' }],
+    ['may not be discovered', { id: 'a', discover: false }],
+  ])('does not follow a redirect to a server that %s', async (_, situation) => {
+    const { id, isListed, mode, discover } = { isListed: true, mode: 'http', discover: true, ...situation };
+    const other = await mock(vaultPages(id));
+    const standby = await mock(vaultPages('a', isListed ? other.url : ''), redirect(other.url), mode);
+    const call = new Api(vault, targetOf([standby], { discover })).call(read);
+    await expect(call).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
+    expect(other.secrets).toEqual([]);
+  });
+
+  test('goes to no server if the endpoints lead to two clusters', async () => {
+    const vaults = [await mock(vaultPages('a')), await mock(vaultPages('b'))];
+    const nomads = [await mock(peers('a:1', 'b:1')), await mock(peers('c:1'))];
+    await expect(openVault(targetOf(vaults)).observe()).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
+    await expect(openNomad(targetOf(nomads)).observe()).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
+    expect([...vaults, ...nomads].flatMap(({ secrets }) => secrets)).toEqual([]);
+  });
+
+  test('goes neither to another program nor to a server without a cluster', async () => {
+    const servers = [await mock({}), await mock(peers()), await mock(peers('a:1'))];
+    await new Api(nomad, targetOf(servers)).call(read);
+    expect(servers.map(({ secrets }) => secrets)).toEqual([[], [], ['secret']]);
+  });
+
+  test('is not shown if it is malformed', () => {
+    expect(() => new Api(nomad, targetOf([], { token: 'secret\n' }))).toThrow(/^the token has a line break/);
+  });
+});
+
+describe('a call', () => {
+  test.each(['https', 'unix'])('works over %s', async (mode) => {
+    const server = await mock({ ...peers('a:1'), '/v1/page': 42 }, undefined, mode);
+    expect((await new Api(nomad, targetOf([server])).call(read)).json).toBe(42);
+  });
+
+  test('refuses a certificate of an unknown authority', async () => {
+    const server = await mock(peers('a:1'), undefined, 'https');
+    const call = new Api(nomad, targetOf([server], { tls: undefined })).call(read);
+    await expect(call).rejects.toMatchObject({ code: 'E_TLS' });
+  });
+
+  test('names the right that it lacks', async () => {
+    const server = await mock(peers('a:1'), answer(403, 'Permission denied'));
+    const call = new Api(nomad, targetOf([server])).call(read);
+    await expect(call).rejects.toMatchObject({ code: 'E_PERMISSION', facts: ['GET /v1/page needs: a right'] });
+  });
+
+  test('waits for a leader', async () => {
+    const answers = [answer(500, 'No cluster leader'), answer(200, '42')];
+    const server = await mock(peers('a:1'), (...exchange) => answers.shift()?.(...exchange));
+    expect((await new Api(nomad, targetOf([server])).call(write)).json).toBe(42);
+  });
+
+  test.each<[string, Handler]>([
+    ['an error of Raft', answer(500, 'leadership lost while committing log')],
+    ['a broken connection', (response) => response.destroy()],
+  ])('does not repeat a write after %s', async (_, handler) => {
+    const server = await mock(peers('a:1'), handler);
+    const call = new Api(nomad, targetOf([server])).call(write);
+    await expect(call).rejects.toMatchObject({ code: 'E_OUTCOME_UNKNOWN', changed: 'unknown' });
+    expect(server.secrets).toHaveLength(1);
+  });
+
+  test('limits an answer, but not a download', async () => {
+    const server = await mock(peers('a:1'), answer(200, 'x'.repeat(17 << 20)));
+    const api = new Api(nomad, targetOf([server]));
+    await expect(api.call(read)).rejects.toThrow('is larger than 16 MiB');
+    expect((await buffer((await api.download(read)).body)).length).toBe(17 << 20);
+  });
+
+  test('fails if a download breaks off', async () => {
+    const server = await mock(peers('a:1'), (response) => response.write('x', () => response.destroy()));
+    const { body } = await new Api(nomad, targetOf([server])).download(read);
+    await expect(buffer(body)).rejects.toMatchObject({ code: 'E_CONN_REFUSED' });
+  });
+});
+
+describe('Vault without a Raft cluster', () => {
+  test.each([
+    [{ sealed: false, cluster_id: 'a', storage_type: 'file' }, 'its storage is file'],
+    [{ sealed: true, initialized: false, storage_type: 'raft' }, 'is not initialized'],
+  ])('%j is an error, and no verdict', async (seal, message) => {
+    const server = await mock({ '/v1/sys/seal-status': seal }, answer(404, '{"errors":[]}'));
+    await expect(openVault(targetOf([server])).observe()).rejects.toThrow(message);
+  });
+});
+
+test("Go's durations are read", () => {
+  expect(['24h0m0s', '1m30s', '1.5ms', '0', 7].map((text) => durationMsAt(text))).toEqual([
+    86_400_000,
+    90_000,
+    1.5,
+    undefined,
+    undefined,
+  ]);
+});
