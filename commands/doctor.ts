@@ -2,15 +2,15 @@ import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { fileFlag, overwriteFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
 import { withCredentials } from '../src/cli/command/hints.js';
 import { refuseToOverwrite } from '../src/cli/files/write-file.js';
-import { clocksText, doctorText, examine } from '../src/cli/health/doctor.js';
+import { clocksText, doctorText } from '../src/cli/health/doctor.js';
 import { bundleText, writeBundle } from '../src/cli/health/support-bundle.js';
 import { usualWidth } from '../src/cli/terminal/table.js';
-import { diagnose, doctorError } from '../src/diagnosis/assess.js';
+import { assess, diagnose, doctorError } from '../src/diagnosis/assess.js';
 
 export default class Doctor extends ClusterCommand<typeof Doctor> {
   static override summary = 'find what is wrong, why, and what to do next';
   static override description =
-    'Checks leader, quorum, membership changes, node identities, links, replication, disks, certificates and clocks. Needs no leader, and changes nothing. Exits with 5 if a finding is critical ("acts-now" in JSON), and with 0 if there are only warnings. -o wide also lists all clocks. A support bundle has the findings, status, history, audit trail, and the settings and last log lines of each node. It has no secrets and no values. Settings and logs need the role operator. For etcd it has only findings and status.';
+    'Checks leader, quorum, membership changes, node identities, links, replication, disks, certificates and clocks. Needs no leader, and changes nothing. Exits with 5 if a finding is critical ("acts-now" in JSON), and with 0 if there are only warnings. Checks that could not run are listed, and do not change the exit code. -o wide also lists all clocks. A support bundle has the findings, status, history, audit trail, and the settings and last log lines of each node. It has no secrets and no values. Settings and logs need the role operator. For other products it has only findings and status.';
   static override examples = [
     'raftctl doctor',
     'raftctl doctor --out case.tar.gz',
@@ -26,8 +26,8 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
   async execute() {
     const { out, overwrite } = this.flags;
     if (out !== undefined) await refuseToOverwrite(out, overwrite);
-    const client = await this.adapter();
-    const cluster = await examine(client, await this.view(), !this.flags['no-discover']);
+    const client = await this.open();
+    const cluster = assess(await this.observe({ isThorough: true }), client.advice);
     const data = diagnose(cluster);
     const bundle = out === undefined ? null : await writeBundle(out, client, cluster, this.config.version);
     this.answer(doctorError(data));

@@ -1,6 +1,7 @@
 import { RaftctlError } from '../src/base/errors.js';
 import { progressOf, progressText, toProgressListData } from '../src/cli/status/progress.js';
 import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
+import { observationsOf } from '../src/clusters/raftctl/diagnosis/observation.js';
 
 export default class Progress extends WatchCommand<typeof Progress> {
   static override summary = 'show the replication progress of each node';
@@ -20,7 +21,13 @@ export default class Progress extends WatchCommand<typeof Progress> {
       text: () => progressText(data, this.wide, this.tableOptions),
       names: [...data.peers, ...data.nodes].map(({ id }) => `node/${id}`),
     });
-    if (this.flags.watch) return this.watch((view) => render(progressOf(view)));
+    if (this.flags.watch) {
+      const nodes = await this.ownCluster();
+      return this.watch(
+        (signal) => observationsOf(nodes.watch(signal)),
+        ({ facts }) => render(progressOf(facts.view)),
+      );
+    }
     try {
       const { leader, status } = await (await this.ownCluster()).leader();
       this.source = { node: leader.id, consistency: 'local', term: leader.term };

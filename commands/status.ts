@@ -1,6 +1,7 @@
 import { RaftctlError } from '../src/base/errors.js';
 import { nodeOutput } from '../src/cli/status/nodes.js';
 import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
+import { cannotTellText, isUncertain } from '../src/diagnosis/cluster-rules.js';
 
 export default class Status extends WatchCommand<typeof Status> {
   static override summary = 'show the cluster on one screen';
@@ -15,18 +16,20 @@ export default class Status extends WatchCommand<typeof Status> {
   static override kind = 'ClusterStatus';
 
   async execute() {
-    if (this.flags.watch) return this.watch(this.renderStatus);
+    if (this.flags.watch) return this.watchStatus();
     const node = await this.askedNode();
     if (node !== undefined) {
       this.kind = 'Node';
       return nodeOutput(await this.ownView(node), await this.ownCluster(), this.tableOptions);
     }
-    const { error, ...screen } = this.renderStatus(await this.view());
-    // view() has already warned of nodes of another cluster.
+    const seen = await this.observe();
+    const { error, ...screen } = this.renderStatus(seen, (await this.open()).advice);
+    // observe() has already warned of nodes of another cluster.
     for (const warning of screen.warnings) if (warning.code !== 'W_WRONG_CLUSTER') this.note(warning);
     // The screen already says why the cluster is unavailable.
     const isShown = error && screen.data.health === 'unavailable' && (this.format === 'table' || this.wide);
-    this.fail(isShown ? new RaftctlError(error.code, 'the cluster is unavailable', { hint: error.hint }) : error);
+    const outage = isUncertain(seen) ? cannotTellText : 'the cluster is unavailable';
+    this.fail(isShown ? new RaftctlError(error.code, outage, { hint: error.hint }) : error);
     return screen;
   }
 }

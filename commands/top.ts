@@ -14,8 +14,6 @@ export default class Top extends WatchCommand<typeof Top> {
   async execute() {
     const { stdout, stdin, env } = process;
     const fits = stdout.isTTY && stdin.isTTY && stdout.columns >= 80 && env['TERM'] !== 'dumb';
-    return fits && this.format === 'table'
-      ? runTop(await this.adapter(), (signal) => this.views(signal), this.style)
-      : this.watch(this.renderStatus);
+    return fits && this.format === 'table' ? runTop(await this.open(), this.style) : this.watchStatus();
   }
 }

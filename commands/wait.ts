@@ -25,7 +25,7 @@ export default class Wait extends ClusterCommand<typeof Wait> {
   async execute() {
     const conditions = this.args.conditions.map(parseCondition);
     // --timeout is for the whole wait, so each request needs its own.
-    const client = await this.adapter({ timeoutMs: 10_000 });
+    const client = await this.open({ timeoutMs: 10_000 });
     const log = this.verbose ? this.progress : undefined;
     const { data, error } = await waitFor(client, conditions, this.flags.timeout, log);
     this.fail(error);

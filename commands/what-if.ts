@@ -1,9 +1,10 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
-import { idSetFlag, inputFlag, numberFlag, partitionFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
+import { inputFlag, memberGroupsFlag, memberSetFlag, numberFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
+import { resolveMembers } from '../src/cli/command/node-names.js';
 import { readPlanDocument, toSavedPlan } from '../src/cli/health/saved-plan.js';
 import { whatIfText } from '../src/cli/health/what-if.js';
-import { ofOneCluster } from '../src/diagnosis/cluster-data.js';
+import { ofOneCluster } from '../src/diagnosis/members.js';
 import { toWhatIfData, whatIfError } from '../src/diagnosis/what-if.js';
 
 export default class WhatIf extends ClusterCommand<typeof WhatIf> {
@@ -17,9 +18,9 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
   ];
   static override baseFlags = wholeClusterFlags;
   static override flags = {
-    down: idSetFlag({ description: 'nodes that fail' }),
+    down: memberSetFlag({ description: 'nodes that fail' }),
     zone: Flags.string({ description: 'zone that fails', helpValue: 'ZONE', multiple: true, multipleNonGreedy: true }),
-    partition: partitionFlag({ description: 'groups that cannot reach each other: 1,2/3' }),
+    partition: memberGroupsFlag({ description: 'groups that cannot reach each other: 1,2/3' }),
     'leader-lost': Flags.boolean({ description: 'the leader fails' }),
     'add-dead': numberFlag({ description: 'add N voters that never start', max: 100, default: 0 }),
     during: inputFlag({ description: 'check each phase of this plan from member plan --out' }),
@@ -30,16 +31,23 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
 
   async execute() {
     const { down = [], zone: zones = [], 'leader-lost': leaderLost, 'add-dead': addDead } = this.flags;
-    const { partition = [], matrix, 'require-tolerance': requireTolerance } = this.flags;
+    const { partition: groups = [], matrix, 'require-tolerance': requireTolerance } = this.flags;
     const file = this.flags.during;
     const plan = file === undefined ? undefined : await readPlanDocument(file);
-    const view = ofOneCluster(await this.view());
-    const during = file === undefined ? undefined : toSavedPlan(file, plan, view);
-    const assumption = { down, zones, leaderLost, addDead, partition, during };
-    const data = toWhatIfData(view, assumption, { matrix, requireTolerance });
+    const seen = ofOneCluster(await this.observe());
+    const during = file === undefined ? undefined : toSavedPlan(file, plan, seen);
+    // A member that the plan adds has only a name so far.
+    const planned = during?.phases.flatMap(({ sets }) => sets.flat()) ?? [];
+    const unknown = [...new Set(planned)].filter((id) => seen.members.every((member) => member.id !== id));
+    const named = [...seen.members, ...unknown.map((id) => ({ id, name: '' }))];
+    // No member may be on two sides.
+    resolveMembers(groups.flat(), named);
+    const partition = groups.map((group) => resolveMembers(group, named));
+    const assumption = { down: resolveMembers(down, named), zones, leaderLost, addDead, partition, during };
+    const data = toWhatIfData(seen, assumption, { matrix, requireTolerance });
     const error = whatIfError(data, requireTolerance);
     this.answer(error);
     const options = { ...this.tableOptions, style: this.style, exitCode: error?.exitCode ?? 0, seenAt: new Date() };
-    return { data, text: () => whatIfText(data, { ...options, nodes: view.nodes }) };
+    return { data, text: () => whatIfText(data, { ...options, nodes: seen.members }) };
   }
 }

@@ -2,7 +2,7 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { checkText } from '../../src/cli/measure/checks.js';
 import { checkNetError, netLinksText, sampleViews, toCheckNetData } from '../../src/cli/measure/net-check.js';
-import { ofOneCluster } from '../../src/diagnosis/cluster-data.js';
+import { ofOneCluster } from '../../src/diagnosis/members.js';
 
 export default class CheckNet extends ClusterCommand<typeof CheckNet> {
   static override summary = 'check whether the network is good enough for the cluster';

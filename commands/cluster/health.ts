@@ -3,13 +3,14 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { healthText } from '../../src/cli/health/health.js';
 import { assess, outageOf } from '../../src/diagnosis/assess.js';
-import { ofOneCluster } from '../../src/diagnosis/cluster-data.js';
+import { isUncertain } from '../../src/diagnosis/cluster-rules.js';
 import { healthError, toHealthData } from '../../src/diagnosis/health.js';
+import { ofOneCluster } from '../../src/diagnosis/members.js';
 
 export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> {
   static override summary = 'check the cluster, with the verdict as exit code';
   static override description =
-    'Exits with 0 if the cluster is healthy, 5 if a check is not ok, and 6 if it has no leader or no majority. -o wide adds the start time, observed value, threshold and warning code of each check.';
+    'Exits with 0 if the cluster is healthy, 5 if a check finds a problem, and 6 if no quorum is proven. Checks that could not run are listed. -o wide adds the start time, observed value, threshold and warning code of each check.';
   static override examples = [
     'raftctl cluster health',
     'raftctl cluster health --require-tolerance 1 -q',
@@ -25,9 +26,10 @@ export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> 
 
   async execute() {
     const { 'require-tolerance': requireTolerance, 'max-lag': maxLag } = this.flags;
-    const cluster = assess(ofOneCluster(await this.view()), { requireTolerance, maxLag });
+    const seen = ofOneCluster(await this.observe());
+    const cluster = assess(seen, (await this.open()).advice, { requireTolerance, maxLag });
     const data = toHealthData(cluster);
     this.fail(healthError(data, outageOf(cluster), cluster.findings));
-    return { data, text: () => healthText(data, this.wide, this.style, this.tableOptions) };
+    return { data, text: () => healthText(data, this.wide, this.style, this.tableOptions, isUncertain(seen)) };
   }
 }

@@ -1,5 +1,8 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { originOf } from '../../src/cli/command/documents.js';
+import { awaitLeader } from '../../src/cli/status/observations.js';
 import { escapeControl } from '../../src/cli/terminal/style.js';
+import { termText } from '../../src/diagnosis/members.js';
 
 export default class LeaderShow extends ClusterCommand<typeof LeaderShow> {
   static override summary = 'show the leader';
@@ -11,11 +14,24 @@ export default class LeaderShow extends ClusterCommand<typeof LeaderShow> {
   static override kind = 'Leader';
 
   async execute() {
-    const { leader, status } = await (await this.adapter()).leader();
-    this.source = { node: leader.id, consistency: 'local', term: leader.term };
-    this.cluster = { id: status.clusterId, name: status.clusterName, incarnation: status.incarnation };
-    const { id, name, address, leaderForMs } = status;
-    const text = `leader ${escapeControl(name)} term ${leader.term} at ${address}`;
-    return { data: { id, name, address, term: leader.term, leaderForMs }, text, names: [`member/${id}`] };
+    const data = await this.#find();
+    const at = data.address && ` at ${data.address}`;
+    const text = escapeControl(`leader ${data.name}${termText(data.term, ' ')}${at}`);
+    return { data, text, names: [`member/${data.id}`] };
+  }
+
+  async #find() {
+    const cluster = await this.open();
+    if (cluster.findLeader) {
+      const { leader, status } = await cluster.findLeader();
+      this.source = { node: leader.id, consistency: 'local', term: leader.term };
+      this.cluster = { id: status.clusterId, name: status.clusterName, incarnation: status.incarnation };
+      const { id, name, address, leaderForMs } = status;
+      return { id, name, address, term: leader.term, leaderForMs };
+    }
+    const { seen, leader } = await awaitLeader(cluster, this.flags.timeout);
+    ({ source: this.source, cluster: this.cluster } = originOf(seen));
+    const { id, name, address = '' } = leader;
+    return { id, name, address, term: seen.leader?.term ?? null, leaderForMs: seen.leader?.forMs ?? 0 };
   }
 }

@@ -5,7 +5,7 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
 import { alreadyMoved, sessionOf, transferOutput } from '../../src/cli/node/leading.js';
 import { confirm } from '../../src/cli/terminal/confirm.js';
-import { assess } from '../../src/diagnosis/assess.js';
+import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 
 export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer> {
   static override summary = 'move the leadership to another voter';
@@ -37,7 +37,7 @@ export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer
     if (view) {
       this.progress(await this.clusterLine(view.clusterId));
       // The transfer refuses a corrupt successor, but cannot always tell which member is corrupt.
-      const alarm = assess(view).findings.find(({ code }) => code === 'W_CORRUPT');
+      const alarm = assessNodes(view).findings.find(({ code }) => code === 'W_CORRUPT');
       if (alarm) this.caution({ code: alarm.code, message: `${alarm.what}; compare with raftctl cluster verify` });
       if (!this.flags.yes) await confirm(`Move the leadership to ${id === undefined ? 'another voter' : nameOf(id)}?`);
     }

@@ -4,9 +4,9 @@ import { inputFlag } from '../../src/cli/command/flags.js';
 import { typedConnection } from '../../src/cli/command/hints.js';
 import { differenceError, diffMembers, type MemberDiffData, memberDiffText } from '../../src/cli/member/member-diff.js';
 import { readSpec } from '../../src/cli/member/member-file.js';
-import { toMemberListData } from '../../src/cli/member/members.js';
-import { assess } from '../../src/diagnosis/assess.js';
-import { ofOneCluster } from '../../src/diagnosis/cluster-data.js';
+import { readMembers } from '../../src/cli/status/member-list.js';
+import { assess, outageOf } from '../../src/diagnosis/assess.js';
+import { ofOneCluster } from '../../src/diagnosis/members.js';
 
 export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
   static override summary = 'compare the members with a file';
@@ -25,16 +25,17 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
 
   async execute() {
     const spec = await readSpec(this.flags.file);
-    const { members, view } = await this.membersAndView();
-    if (this.flags['detailed-exitcode'] && view.ledBy === undefined) throw view.absence;
-    const list = toMemberListData(members, ofOneCluster(view));
-    const diff = diffMembers(list, spec, members.clusterId);
+    const cluster = await this.open();
+    const { seen, list, warning } = await readMembers(cluster);
+    if (warning) this.caution(warning);
+    if (this.flags['detailed-exitcode'] && seen.leader === undefined) throw outageOf(assess(seen, cluster.advice));
+    const diff = diffMembers(list, spec, ofOneCluster(seen).cluster.id);
     if (list.phase === 'joint') {
       const message = 'the configuration is joint: the file is compared with its target. Finish that change first';
       this.caution({ code: 'W_JOINT', message });
     }
     // A file cannot show that a member has lost its data.
-    for (const { code, what, nodes } of assess(view).findings) {
+    for (const { code, what, nodes } of seen.findings) {
       if (code === 'W_WIPED' && nodes?.length) this.caution({ code, message: `${what}; see raftctl doctor` });
     }
     // Scripts run these commands, so they must name the same cluster.

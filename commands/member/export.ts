@@ -4,8 +4,8 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { overwriteFlag } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, standardOutput, writeWholeFile } from '../../src/cli/files/write-file.js';
 import { specOf, specText } from '../../src/cli/member/member-file.js';
-import { toMemberListData } from '../../src/cli/member/members.js';
-import { ofOneCluster } from '../../src/diagnosis/cluster-data.js';
+import { readMembers } from '../../src/cli/status/member-list.js';
+import { ofOneCluster } from '../../src/diagnosis/members.js';
 
 export default class MemberExport extends ClusterCommand<typeof MemberExport> {
   static override summary = 'export the members as YAML';
@@ -23,8 +23,9 @@ export default class MemberExport extends ClusterCommand<typeof MemberExport> {
   async execute() {
     const file = this.args.file === standardOutput ? undefined : this.args.file;
     if (file !== undefined) await refuseToOverwrite(file, this.flags.overwrite);
-    const { members, view } = await this.membersAndView();
-    const data = specOf(toMemberListData(members, ofOneCluster(view)), members.clusterId);
+    const { seen, list, warning } = await readMembers(await this.open());
+    if (warning) this.caution(warning);
+    const data = specOf(list, ofOneCluster(seen).cluster.id);
     const { voters, learners } = data;
     const names = [...voters, ...learners].map(({ id }) => `member/${id}`);
     const yaml = await specText(data);

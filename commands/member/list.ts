@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { sortFlag } from '../../src/cli/command/flags.js';
-import { memberListText, toMemberListData } from '../../src/cli/member/members.js';
+import { memberListText, readMembers } from '../../src/cli/status/member-list.js';
 import { sortRows } from '../../src/cli/status/nodes.js';
 
 export default class MemberList extends ClusterCommand<typeof MemberList> {
@@ -19,9 +19,9 @@ export default class MemberList extends ClusterCommand<typeof MemberList> {
   static override kind = 'MemberList';
 
   async execute() {
-    const { members, view } = await this.membersAndView();
-    const list = toMemberListData(members, view);
-    const data = { ...list, members: [...sortRows(list.members, this.flags['sort-by'], view)] };
+    const { list, nodes, warning } = await readMembers(await this.open());
+    if (warning) this.caution(warning);
+    const data = { ...list, members: [...sortRows(list.members, this.flags['sort-by'], nodes)] };
     const text = () =>
       memberListText(this.flags.removed ? data : { ...data, removed: [] }, this.wide, this.tableOptions);
     return { data, text, names: data.members.map(({ id }) => `member/${id}`) };

@@ -1,6 +1,6 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { idArg } from '../../src/cli/command/flags.js';
-import { memberOutput, toMemberListData } from '../../src/cli/member/members.js';
+import { memberArg } from '../../src/cli/command/flags.js';
+import { memberOutput, readMembers } from '../../src/cli/status/member-list.js';
 
 export default class MemberShow extends ClusterCommand<typeof MemberShow> {
   static override summary = 'show a member, or a removed voter';
@@ -10,11 +10,12 @@ export default class MemberShow extends ClusterCommand<typeof MemberShow> {
     "raftctl member show 3 --json | jq -r '.data.zone'",
     'raftctl member show 3 -o yaml',
   ];
-  static override args = { id: idArg({ description: 'id or name of the member', required: true }) };
+  static override args = { id: memberArg({ description: 'id or name of the member', required: true }) };
   static override kind = 'Member';
 
   async execute() {
-    const { members, view } = await this.membersAndView();
-    return memberOutput(toMemberListData(members, view), this.args.id);
+    const { list, warning } = await readMembers(await this.open());
+    if (warning) this.caution(warning);
+    return memberOutput(list, this.args.id);
   }
 }

@@ -1,7 +1,8 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { sortFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { nodeListText, sortRows } from '../../src/cli/status/nodes.js';
-import { ofOneCluster, toStatusData } from '../../src/diagnosis/cluster-data.js';
+import { ofOneCluster } from '../../src/diagnosis/members.js';
+import { toStatusData, withDetails } from '../../src/diagnosis/status-data.js';
 
 export default class NodeList extends ClusterCommand<typeof NodeList> {
   static override summary = 'list the nodes, each with its own view';
@@ -18,8 +19,9 @@ export default class NodeList extends ClusterCommand<typeof NodeList> {
   static override kind = 'NodeList';
 
   async execute() {
-    const view = ofOneCluster(await this.view());
-    const nodes = sortRows(toStatusData(view, new Date()).nodes, this.flags['sort-by'], view);
+    const seen = ofOneCluster(await this.observe());
+    const all = withDetails(toStatusData(seen, new Date()), seen).nodes;
+    const nodes = sortRows(all, this.flags['sort-by'], all);
     const names = nodes.map(({ id }) => `node/${id}`);
     return { data: { nodes }, names, text: () => nodeListText(nodes, this.wide, this.tableOptions) };
   }

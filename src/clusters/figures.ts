@@ -62,7 +62,8 @@ export interface LogData {
   readonly bytes: number;
 }
 
-interface ChangeState {
+/** How far the running membership change has come. */
+export interface ChangeState {
   readonly phase: string;
   readonly text: string;
   readonly startedAt: string | null;

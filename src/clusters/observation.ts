@@ -108,7 +108,7 @@ export interface Member<Id extends MemberId = MemberId> {
   readonly isLowOnSpace?: boolean | undefined;
   /** Why it would not serve a client now, although it replicates. */
   readonly notReady?: string | undefined;
-  /** The end of its log. If no member tells it, any voter may win an election. */
+  /** The end of its log. Without it, any voter may win an election. */
   readonly lastEntry?: { readonly term: number; readonly index: number } | undefined;
   /** The product's word for an unusual state, such as `sealed` or `not started`. It is shown as the role. */
   readonly state?: string | undefined;

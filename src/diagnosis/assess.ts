@@ -1,42 +1,23 @@
-import { compareClocks } from './clocks.js';
-import { nameOf, statusesOf } from './cluster-data.js';
 /**
  * The one list of findings. `status` and `top` show it as warnings, `doctor` adds evidence and advice,
  * `cluster health` sorts it into checks, and `wait` and `check perf` act on it.
  *
- * To add a warning, add one function to one of the sets of rules imported below. If it also applies to etcd, name it in
- * `etcdRules`.
+ * A rule for every kind is one function in one of the sets imported below. A kind's own rules are in its folder.
  */
 
 import { RaftctlError } from '../base/errors.js';
 import { MAX_LAG_DEFAULT } from '../base/limits.js';
-import { withNames } from '../base/node-names.js';
+import { memberName } from '../base/member-id.js';
 import type { ClusterView } from '../client/index.js';
-import { clusterTime } from './clocks.js';
-import { toStatusData } from './cluster-data.js';
+import type { Advice, Finding, Observation } from '../clusters/observation.js';
+import { assessNodes } from '../clusters/raftctl/diagnosis/advice.js';
+import { certificateRules } from './certificate-rules.js';
 import { clusterRules } from './cluster-rules.js';
-import { credentialRules } from './credential-rules.js';
-import { diskRules } from './disk-rules.js';
-import { etcdMachineRules } from './etcd-machine-rules.js';
-import { etcdMemberRules } from './etcd-member-rules.js';
-import type { Facts, Finding, Rules } from './finding.js';
-import { identityRules } from './identity-rules.js';
-import { networkRules } from './network-rules.js';
-import { nodeRules } from './node-rules.js';
-import { regionRules } from './region-rules.js';
+import { type Facts, type Rules, runRules } from './facts.js';
+import { memberRules } from './member-rules.js';
+import { answers, membersOf } from './members.js';
+import { toStatusData } from './status-data.js';
 
-/** Causes come before effects: an earlier finding often explains later ones. */
-const rules = [clusterRules, identityRules, networkRules, nodeRules, diskRules, credentialRules, regionRules].flatMap(
-  (set: Rules) => Object.values(set),
-);
-const { noMargin, tolerance, versionSkew } = clusterRules;
-const { expiringCertificate } = credentialRules;
-/** etcd has other faults and other remedies. */
-const etcdRules = [
-  etcdMemberRules,
-  etcdMachineRules,
-  { noMargin, tolerance, versionSkew, expiringCertificate },
-].flatMap((set: Rules) => Object.values(set));
 const severities = ['acts-now', 'warning', 'note'] as const;
 
 /** The facts about a cluster, and what the rules found in them. */
@@ -45,50 +26,46 @@ export interface Assessment extends Facts {
   readonly findings: readonly Finding[];
   /** The findings that no other finding explains. People are shown only these. */
   readonly causes: readonly Finding[];
+  /** `unavailable` means that no quorum is proven. */
   readonly health: 'healthy' | 'degraded' | 'unavailable';
 }
 
-type AssessOptions = Partial<Omit<Facts, 'view' | 'data' | 'members' | 'localNow'>>;
+/** `now` is the time of this machine. */
+export type AssessOptions = Partial<Pick<Facts, 'now' | 'maxLag' | 'requireTolerance'>>;
 
-/** Runs all rules on a view of the cluster. */
-export function assess(view: ClusterView, { now: localNow = new Date(), ...options }: AssessOptions = {}): Assessment {
-  const now = clusterTime(view, localNow);
-  const data = toStatusData(view, now);
-  const members = data.nodes.filter(({ set }) => set !== '-');
-  const facts = { view, data, members, now, localNow, maxLag: MAX_LAG_DEFAULT, ...options };
-  const found = (view.etcd ? etcdRules : rules)
-    .flatMap((rule) => [...rule(facts)])
-    .map(
-      (finding): Finding => ({
-        ...finding,
-        ...(finding.next && { next: finding.next.map((step) => withNames(step, view.nodes)) }),
-      }),
-    );
+/** Runs the general rules on an observation, and ranks their findings together with those of the kind. */
+export function assess(view: ClusterView): Assessment;
+export function assess(seen: Observation, advice: Advice, options?: AssessOptions): Assessment;
+export function assess(given: Observation | ClusterView, advice?: Advice, options: AssessOptions = {}): Assessment {
+  if (advice === undefined) return assessNodes(given as ClusterView);
+  const seen = given as Observation;
+  const { now: localNow = new Date(), maxLag = MAX_LAG_DEFAULT, requireTolerance } = options;
+  const now = new Date(localNow.getTime() + (seen.clockAheadMs ?? 0));
+  const data = toStatusData(seen, now);
+  const facts = { seen, advice, data, members: membersOf(seen), now, localNow, maxLag, requireTolerance };
+  const general = (...sets: Rules[]) =>
+    runRules(sets, facts)
+      .filter((finding) => !seen.findings.some((own) => covers(own, own.replaces, finding)))
+      .flatMap((finding) => (advice.refine ? (advice.refine(finding, seen) ?? []) : finding));
+  // Causes come before effects, and a missing member before a disk.
+  const { storage = [], other = [] } = Object.groupBy(seen.findings, ({ checks }) =>
+    checks?.storage ? 'storage' : 'other',
+  );
+  const found = [...general(clusterRules), ...other, ...general(memberRules), ...storage, ...general(certificateRules)];
   const findings = severities.flatMap((severity) => found.filter((finding) => finding.severity === severity));
-  const causes = findings.filter((effect) => !findings.some((cause) => explains(cause, effect)));
+  const causes = findings.filter((effect) => !findings.some((cause) => covers(cause, cause.explains, effect)));
   return { ...facts, findings, causes, health: healthOf(findings, facts) };
 }
 
-/** The error of `status` and `cluster health` if the cluster is unavailable, or its leader does not answer. */
-export function outageOf({ view, findings }: Assessment): RaftctlError | undefined {
-  const outage = findings.find(isOutage);
-  if (outage === undefined || view.ledBy === undefined || view.absence?.code === 'E_NO_QUORUM') return view.absence;
-  // A leader that has lost its majority takes an election timeout to step down.
-  const details = { facts: outage.evidence ?? [], retryable: true, hint: 'raftctl doctor' };
-  return new RaftctlError('E_NO_QUORUM', outage.what, details);
-}
-
-function isOutage({ code }: Finding): boolean {
-  return code === 'W_NO_LEADER';
-}
-
-function explains(cause: Finding, { code, nodes = [] }: Finding): boolean {
-  return cause.explains?.includes(code) === true && nodes.some((id) => cause.nodes?.includes(id));
+function covers(cause: Finding, codes: Finding['explains'], effect: Finding): boolean {
+  const { code, nodes = [] } = effect;
+  return cause !== effect && codes?.includes(code) === true && nodes.some((id) => cause.nodes?.includes(id));
 }
 
 function healthOf(findings: readonly Finding[], { data: { quorum } }: Facts): Assessment['health'] {
-  if (findings.some(isOutage)) return 'unavailable';
-  return findings.some(degrades) || quorum.tolerates < quorum.toleratesNominal ? 'degraded' : 'healthy';
+  if (quorum.state !== 'proven') return 'unavailable';
+  const lacksMargin = quorum.tolerates < quorum.toleratesNominal || quorum.unknown.length > 0;
+  return lacksMargin || findings.some(degrades) ? 'degraded' : 'healthy';
 }
 
 /**
@@ -100,24 +77,40 @@ export function degrades({ id, checks = {} }: Finding): boolean {
   return id !== 'lag' && (checks.leader ?? checks.quorum ?? checks.members ?? checks.replication) !== undefined;
 }
 
+/** The error of `status` and `cluster health` if no quorum is proven, or the kind gives a reason to fail. */
+export function outageOf({ seen, data, findings }: Assessment): RaftctlError | undefined {
+  const { absence, leader, quorum } = seen;
+  const outage = findings.find(({ code }) => code === 'W_NO_LEADER');
+  // A leader that has lost its majority takes an election timeout to step down.
+  if (absence && (quorum === 'proven' || leader === undefined || absence.code === 'E_NO_QUORUM')) return absence;
+  if (quorum === 'proven') return undefined;
+  const details = { facts: outage?.evidence ?? [], retryable: true, hint: 'raftctl doctor' };
+  const code = leader === undefined && data.quorum.available ? 'E_NO_LEADER' : 'E_NO_QUORUM';
+  return new RaftctlError(code, outage?.what ?? 'no quorum is proven', details);
+}
+
 /** `data` of `doctor`. */
 export type DoctorData = ReturnType<typeof diagnose>;
 
 /** Ranks the findings that are causes. */
-export function diagnose({ view, data, causes, extra }: Assessment) {
+export function diagnose({ seen, members, causes }: Assessment) {
+  const unread = [...members, { id: null, name: 'this machine' }].map(({ id: node, name }) => {
+    return { node, name, aheadMs: null, uncertainMs: null };
+  });
   return {
     looked: {
-      nodes: data.nodes.length,
-      reachable: statusesOf(view).length,
-      leader: data.leader?.id ?? null,
-      leaderName: data.leader && nameOf(data.leader.id, view),
+      nodes: seen.members.length,
+      reachable: seen.members.filter(answers).length,
+      leader: seen.leader?.id ?? null,
+      leaderName: seen.leader ? memberName(seen.leader.id, seen.members) : null,
     },
     findings: causes
       .filter(({ severity }) => severity !== 'note')
       .map(({ id, severity, what, evidence = [], next = [], nodes = [] }, at) => {
         return { rank: at + 1, id, severity, what, evidence, next, nodes };
       }),
-    ...compareClocks(view, extra?.earlier),
+    ...(seen.clocks ?? { reference: null, clocks: unread }),
+    notChecked: seen.notChecked,
   };
 }
 

@@ -1,36 +1,30 @@
 import { RaftctlError } from '../base/errors.js';
 import { isoTime } from '../base/units.js';
-import { counted } from '../base/words.js';
+import type { Measurement } from '../clusters/observation.js';
 import type { Assessment } from './assess.js';
-import { nameOf, statusesOf } from './cluster-data.js';
-import { phaseText } from './configuration.js';
-import { diskFreeBytesWanted, usableBytesOf } from './disk-rules.js';
-import type { CheckId, Facts } from './finding.js';
+import { toleranceText } from './cluster-rules.js';
+import type { Facts } from './facts.js';
+import { answers, leaderOf, namesOf, termText } from './members.js';
+import { phaseText } from './status-data.js';
 
 export type HealthData = ReturnType<typeof toHealthData>;
 
-/** `data` of `cluster health`. The cluster is healthy only if every check is ok. */
+/** A check that lacks its figures changes no verdict, if the product does not give them to every client. */
+type Check = Measurement & { readonly isOptional?: boolean };
+
+/** `data` of `cluster health`. */
 export function toHealthData(assessment: Assessment) {
-  const checks = [...measurements(assessment)].map((measurement) => toCheck(measurement, assessment));
-  const hasProblem = assessment.health === 'healthy' && checks.some(({ status }) => status !== 'ok');
+  const measured = [...measurements(assessment)];
+  const checks = measured.map((measurement) => toCheck(measurement, assessment));
+  const passes = checks.every(
+    ({ status }, at) => status === 'ok' || (status === 'unknown' && measured[at]?.isOptional),
+  );
   return {
-    verdict: hasProblem ? 'degraded' : assessment.health,
+    verdict: assessment.health === 'healthy' && !passes ? 'degraded' : assessment.health,
     tolerates: assessment.data.quorum.tolerates,
     checks,
+    notChecked: assessment.seen.notChecked,
   } as const;
-}
-
-/** The figures that a check shows. Whether it passes is up to the findings. */
-interface Measurement {
-  readonly id: CheckId;
-  /** The message if there is no finding. */
-  readonly ok: string;
-  /** Why the check cannot be judged, if so. */
-  readonly unknown?: string | false;
-  readonly value: number | string | null;
-  readonly threshold?: number | string;
-  readonly nodes?: readonly number[];
-  readonly forMs?: number | null;
 }
 
 function toCheck(measurement: Measurement, { findings, now }: Assessment) {
@@ -51,10 +45,10 @@ function toCheck(measurement: Measurement, { findings, now }: Assessment) {
   };
 }
 
-function* measurements(assessment: Assessment): Iterable<Measurement> {
-  const { view, members, findings, requireTolerance } = assessment;
+function* measurements(assessment: Assessment): Iterable<Check> {
+  const { seen, members, findings, requireTolerance } = assessment;
   const { leader, quorum, config, change, changeState } = assessment.data;
-  const leads = leader ? `${nameOf(leader.id, view)} leads in term ${leader.term}` : '';
+  const leads = leader ? `${namesOf([leader], seen)} leads${termText(leader.term, ' in ')}` : '';
   const forMs = leader?.forMs ?? null;
   // An operator has chosen these states, so the check names them and still passes.
   const declining = findings.filter(({ code }) => code === 'W_DRAINED' || code === 'W_ELECTIONS_PAUSED');
@@ -62,14 +56,22 @@ function* measurements(assessment: Assessment): Iterable<Measurement> {
   yield { id: 'leader', ok, value: leader?.id ?? null, nodes: leader ? [leader.id] : [], forMs };
 
   const margin = quorum.available ? quorum.tolerates : null;
-  const sets = quorum.sets.map((set) => `${set.name}: ${set.live} of ${set.size} live, ${set.needed} needed`);
+  const atLeast = quorum.unknown.length > 0 ? 'at least ' : '';
+  const sets = quorum.sets.map((set) => `${set.name}: ${atLeast}${set.live} of ${set.size} live, ${set.needed} needed`);
   yield { id: 'quorum', ok: sets.join('; '), value: margin, threshold: Math.min(1, quorum.toleratesNominal) };
 
-  const answering = members.length - findings.filter(({ checks }) => checks?.members).length;
-  yield { id: 'members', ok: `all ${members.length} answer`, value: answering, threshold: members.length };
+  const faulty = findings.flatMap(({ checks, nodes = [] }) => (checks?.members ? nodes : []));
+  const sound = members.filter(({ id, liveness }) => liveness === 'live' && !faulty.includes(id)).length;
+  const all = `all ${members.length} ${members.every(answers) ? 'answer' : 'run'}`;
+  const isWhole = sound === members.length;
+  yield {
+    id: 'members',
+    ok: isWhole ? all : `${sound} of ${members.length} run`,
+    value: sound,
+    threshold: members.length,
+  };
   yield replication(assessment);
-  // etcd does not test new connections. Its broken links count against `quorum`.
-  if (!view.etcd) yield network(assessment);
+  yield* ofKind('network', assessment);
   yield {
     id: 'configuration',
     ok: `${phaseText(config)}${change === null ? '' : `; change ${change} waits: ${changeState?.text}`}`,
@@ -78,43 +80,50 @@ function* measurements(assessment: Assessment): Iterable<Measurement> {
     threshold: 'stable',
     forMs: changeState?.runsMs ?? null,
   };
-
-  const disks = statusesOf(view).filter(({ id }) => members.some((member) => member.id === id));
-  const [free = null] = disks.flatMap((status) => usableBytesOf(status) ?? []).sort((a, b) => a - b);
-  const wanted = diskFreeBytesWanted(disks.find((status) => usableBytesOf(status) === free));
-  const noDisks = free === null && 'no node reports its disk';
-  yield view.etcd
-    ? { id: 'storage', ok: 'there is no alarm', value: null }
-    : { id: 'storage', ok: 'every disk has space', unknown: noDisks, value: free, threshold: wanted };
+  yield* ofKind('storage', assessment);
 
   const versions = [...new Set(members.flatMap(({ version }) => version ?? []))];
-  const noVersions = versions.length === 0 && 'no node reports its version';
-  yield { id: 'versions', ok: versions.join(), unknown: noVersions, value: versions.length || null, threshold: 1 };
+  const unknown = versions.length === 0 && 'no node reports its version';
+  yield {
+    id: 'versions',
+    ok: versions.join(),
+    unknown,
+    isOptional: true,
+    value: versions.length || null,
+    threshold: 1,
+  };
 
   if (requireTolerance === undefined) return;
-  const tolerates = `tolerates ${counted(quorum.tolerates, 'failure')}, ${requireTolerance} required`;
+  const tolerates = `${toleranceText(quorum, 'failure')}, ${requireTolerance} required`;
   yield { id: 'tolerance', ok: tolerates, value: margin, threshold: requireTolerance };
 }
 
-function replication({ view, members, maxLag }: Facts): Measurement {
-  const check = { id: 'replication', ok: `no member lags more than ${maxLag} entries`, threshold: maxLag } as const;
-  if (view.leader === undefined) return { ...check, unknown: 'only the leader knows the lag', value: null };
-  const unheard = members.filter(({ progress }) => progress?.lag === null);
-  const names = unheard.map(({ name }) => name).join(', ');
-  return {
-    ...check,
-    unknown:
-      unheard.length > 0 &&
-      (view.etcd ? `no index is known of ${names}` : `the leader has not heard from ${names} yet`),
-    value: Math.max(0, ...members.map(({ progress }) => progress?.lag ?? 0)),
-    nodes: unheard.map(({ id }) => id),
-  };
+/** A check that only some kinds make. Without the kind's figures, it appears only if a finding fails it. */
+function ofKind(id: 'network' | 'storage', { seen, findings }: Assessment): Check[] {
+  const own = seen.measurements?.find((measurement) => measurement.id === id);
+  if (own !== undefined) return [own];
+  return findings.some(({ checks }) => checks?.[id]) ? [{ id, ok: '', value: null }] : [];
 }
 
-function network({ members }: Facts): Measurement {
-  const hidden = members.filter(({ reachable }) => !reachable);
-  const unknown = hidden.length > 0 && `the links of ${hidden.map(({ name }) => name).join(', ')} are not known`;
-  return { id: 'network', ok: 'no broken link was found', unknown, value: null, nodes: hidden.map(({ id }) => id) };
+function replication({ seen, members, maxLag }: Facts): Check {
+  const check = { id: 'replication', ok: `no member lags more than ${maxLag} entries`, threshold: maxLag } as const;
+  const leader = leaderOf(seen);
+  const isTracked = members.some(({ figures }) => figures?.progress !== undefined);
+  if (leader === undefined || (isTracked && !answers(leader))) {
+    return { ...check, unknown: 'only the leader knows the lag', value: null };
+  }
+  const unknown = members.filter(({ id, lag, figures }) =>
+    isTracked ? figures?.progress?.lag === null : lag === undefined && id !== leader.id,
+  );
+  const names = namesOf(unknown, seen);
+  const reason = isTracked ? `the leader has not heard from ${names} yet` : `no index is known of ${names}`;
+  return {
+    ...check,
+    unknown: unknown.length > 0 && reason,
+    isOptional: !isTracked,
+    value: Math.max(0, ...members.map(({ lag = 0 }) => lag)),
+    nodes: unknown.map(({ id }) => id),
+  };
 }
 
 /** The error to exit with, unless the cluster is healthy. @param outage from `outageOf` */

@@ -7,7 +7,7 @@ import { checkDiskError, type DiskFacts, toCheckDiskData } from '../../src/cli/m
 import { checkNetError, netLinksText, toCheckNetData } from '../../src/cli/measure/net-check.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ClusterView } from '../../src/client/index.js';
-import { assess } from '../../src/diagnosis/assess.js';
+import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import { toHealthData } from '../../src/diagnosis/health.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { temporaryFolder } from '../offline/offline-fixture.js';
@@ -122,7 +122,7 @@ describe('check net', () => {
   ])('agrees with the findings and with cluster health if a link %s', (_, to, fault) => {
     const view = linked(steady());
     Object.assign(view.nodes[1]?.status?.links.find(({ id }) => id === to) ?? {}, fault);
-    const assessment = assess(view);
+    const assessment = assessNodes(view);
     expect(checkNetError(toCheckNetData([view]))?.facts).toContain('links-up: 5, must be >= 6');
     expect(assessment.causes[0]?.code).toBe('W_LINK');
     const { checks } = toHealthData(assessment);
@@ -156,7 +156,7 @@ describe('check net', () => {
     const data = toCheckNetData([view]);
     const advice =
       'restart the nodes one at a time with --tick 300ms; a failover then takes 3.0s to 6.0s instead of 1.0s to 2.0s';
-    const { findings, health } = assess(view);
+    const { findings, health } = assessNodes(view);
     expect([checkNetError(data), health]).toEqual([undefined, 'healthy']);
     expect(findings).toMatchObject([{ severity: 'warning', next: [advice] }]);
     expect(data.results.at(-1)).toMatchObject({ warning: findings[0]?.what, advice });
@@ -166,7 +166,7 @@ describe('check net', () => {
     const view = linked(steady());
     Object.assign(view.nodes[0]!.status!, { tickMs: 300, electionTimeoutMs: 3000 });
     Object.assign(view.nodes[1]!.status!, { tickMs: 100, electionTimeoutMs: 1000 });
-    const { what, next } = assess(view).findings[0]!;
+    const { what, next } = assessNodes(view).findings[0]!;
     const row = { name: 'election-timeouts', pass: true, warning: what, advice: next?.[0] };
     expect(what).toContain('different election timeouts');
     expect(toCheckNetData([view]).results.at(-1)).toMatchObject(row);
@@ -176,7 +176,7 @@ describe('check net', () => {
     expect(checkNetError(toCheckNetData([linked(steady(), 600)]))?.hint).toContain(
       '500ms, then again with --tick 700ms',
     );
-    const assessment = assess(linked(steady(), 600));
+    const assessment = assessNodes(linked(steady(), 600));
     expect([toHealthData(assessment).verdict, assessment.health]).toEqual(['degraded', 'healthy']);
     const view = linked(steady());
     view.leader!.links.find(({ id }) => id === 4)!.baseRttMs = 600;

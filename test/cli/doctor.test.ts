@@ -2,8 +2,10 @@ import { describe, expect, test } from 'vitest';
 import { doctorText } from '../../src/cli/health/doctor.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ClusterView } from '../../src/client/index.js';
-import { assess, type DoctorData, diagnose, doctorError } from '../../src/diagnosis/assess.js';
+import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
+import { type DoctorData, diagnose, doctorError } from '../../src/diagnosis/assess.js';
 import { toHealthData } from '../../src/diagnosis/health.js';
+import { withDetails } from '../../src/diagnosis/status-data.js';
 import { type NodeStatus, ProgressState, SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { ChangePhase, ChangeRecord, GetChangeResponse, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
@@ -21,7 +23,7 @@ interface More {
 
 function examined(view: ClusterView, { before, change, events = [], misplaced: ids = [] }: More = {}): DoctorData {
   const misplaced = view.nodes.flatMap(({ id, status }) => (status && ids.includes(id) ? status : []));
-  return diagnose(assess(view, { now, extra: { earlier: before, change, events, misplaced } }));
+  return diagnose(assessNodes(view, { now, extra: { earlier: before, change, events, misplaced } }));
 }
 
 const ids = (view: ClusterView, more?: More) => examined(view, more).findings.map(({ id, severity }) => [id, severity]);
@@ -67,7 +69,7 @@ describe('the doctor', () => {
     expect(down?.next).toMatchSnapshot();
     const change = GetChangeResponse.fromPartial({
       stuck: true,
-      catchUp: [{ id: down?.nodes[0] ?? 0, required: true }],
+      catchUp: [{ id: Number(down?.nodes[0]), required: true }],
     });
     expect(ids(view, { change })).toEqual([['change-stuck', 'acts-now']]);
   });
@@ -260,7 +262,7 @@ describe('between nodes', () => {
   });
 
   test('a cut between two voters degrades the cluster, because they could not elect a leader', () => {
-    const assessment = assess(saying(steady(), 2, { links: [link(3, { connected: false })] }), { now });
+    const assessment = assessNodes(saying(steady(), 2, { links: [link(3, { connected: false })] }), { now });
     expect(assessment.health).toBe('degraded');
     expect(toHealthData(assessment).checks.find(({ id }) => id === 'quorum')).toMatchObject({ code: 'W_LINK' });
   });
@@ -268,9 +270,9 @@ describe('between nodes', () => {
   test('a node that only dials out is a warning, and degrades the cluster while it leads', () => {
     const undialable = (id: number) => saying(steady(), 2, { links: [link(id, { dialError: 'no answer' })] });
     expect(ids(undialable(3))).toEqual([['undialable', 'warning']]);
-    expect(assess(undialable(3), { now }).health).toBe('healthy');
+    expect(assessNodes(undialable(3), { now }).health).toBe('healthy');
     expect(ids(undialable(1))).toEqual([['undialable', 'acts-now']]);
-    expect(assess(undialable(1), { now }).health).toBe('degraded');
+    expect(assessNodes(undialable(1), { now }).health).toBe('degraded');
   });
 
   test('a leader with a wrong address in the member list is one finding, with the command that repairs it', () => {
@@ -299,7 +301,7 @@ describe('between nodes', () => {
   test('a cut between a follower and a learner is only a warning', () => {
     const view = saying(steady(), 2, { links: [link(4, { connected: false })] });
     expect(ids(view)).toEqual([['broken-link', 'warning']]);
-    expect(assess(view, { now }).health).toBe('healthy');
+    expect(assessNodes(view, { now }).health).toBe('healthy');
   });
 
   test('there are many elections', () => {
@@ -329,7 +331,8 @@ describe('clocks', () => {
     const slow = withClocks([0, 700, 0, 0], 800);
     expect(examined(slow, { before: withClocks([0, 3, 0, 0]) }).clocks[1]?.aheadMs).toBe(3);
     expect(ids(slow)).toEqual([]);
-    const { nodes } = assess(withClocks([0, 390, 9000, 0], 800)).data;
+    const { data, seen } = assessNodes(withClocks([0, 390, 9000, 0], 800));
+    const { nodes } = withDetails(data, seen);
     expect(nodes.map(({ clockAheadMs }) => clockAheadMs)).toEqual([0, 0, 9000, 0]);
   });
 

@@ -11,6 +11,7 @@ import { toSavedPlan } from '../../src/cli/health/saved-plan.js';
 import { parseTxn } from '../../src/cli/kv/txn-input.js';
 import { storedText } from '../../src/cli/kv/values.js';
 import { matchMembers, readSpec, specText } from '../../src/cli/member/member-file.js';
+import { toObservation } from '../../src/clusters/raftctl/diagnosis/observation.js';
 import { sealDocument } from '../../src/planning/recovery/index.js';
 import { collected } from '../planning/recovery/collected.js';
 import { snapshotFile } from '../storage/snapshot-bytes.js';
@@ -200,7 +201,7 @@ describe('input past a limit is refused before the rest is parsed', () => {
 
   test('in a saved plan', () => {
     const safety = Array.from({ length: 300 }, () => ({ phase: 'now', sets: [{ voters: [1, 2, 3] }] }));
-    expect(() => toSavedPlan('plan', { safety }, steady())).toThrow('holds no plan');
+    expect(() => toSavedPlan('plan', { safety }, toObservation(steady()))).toThrow('holds no plan');
   });
 });
 

@@ -11,7 +11,7 @@ import MemberUpdate from '../../commands/member/update.js';
 import { toChangeData } from '../../src/cli/member/change-data.js';
 import { planText } from '../../src/cli/member/plan-text.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
-import { toConfigData } from '../../src/diagnosis/configuration.js';
+import { toConfigData } from '../../src/clusters/raftctl/diagnosis/configuration.js';
 import type { ConfState } from '../../src/gen/raft/v1/raft.js';
 import {
   ChangeMembersRequest,

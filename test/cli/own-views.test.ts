@@ -6,7 +6,7 @@ import Status from '../../commands/status.js';
 import { healthText } from '../../src/cli/health/health.js';
 import { progressText, toProgressListData } from '../../src/cli/status/progress.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
-import { assess } from '../../src/diagnosis/assess.js';
+import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import { toHealthData } from '../../src/diagnosis/health.js';
 import { PeerProgress } from '../../src/gen/raftctl/v1/cluster.js';
 import { GetLogInfoResponse } from '../../src/gen/raftctl/v1/log.js';
@@ -102,7 +102,7 @@ describe('status of one node', () => {
 
 describe('a check with an unknown result is not ok', () => {
   const statuses = (view: ReturnType<typeof steady>) =>
-    Object.fromEntries(toHealthData(assess(view)).checks.map(({ id, status }) => [id, status]));
+    Object.fromEntries(toHealthData(assessNodes(view)).checks.map(({ id, status }) => [id, status]));
 
   test('without a leader, lag and configuration are unknown', () => {
     expect(statuses(leaderless())).toMatchObject({ leader: 'fail', replication: 'unknown', configuration: 'unknown' });
@@ -134,7 +134,7 @@ describe('a check with an unknown result is not ok', () => {
 describe('a check', () => {
   const now = new Date('2026-09-15T10:22:31Z');
   const health = (view: ReturnType<typeof steady>) =>
-    toHealthData(assess(view, { now, requireTolerance: 1, maxLag: 100 }));
+    toHealthData(assessNodes(view, { now, requireTolerance: 1, maxLag: 100 }));
   const found = (view: ReturnType<typeof steady>, id: string) => health(view).checks.find((check) => check.id === id);
 
   test('has a start time, a value, a threshold and a warning code', () => {
@@ -163,7 +163,7 @@ describe('a check', () => {
     Object.assign(view.leader ?? {}, { version: '1.0.0' });
     Object.assign(view.leader?.progress[1] ?? {}, { match: 500 });
     expect(health(view).checks.flatMap(({ code }) => code ?? [])).toEqual(['W_LAG', 'W_VERSIONS']);
-    expect([health(view).verdict, assess(view).health]).toEqual(['degraded', 'healthy']);
+    expect([health(view).verdict, assessNodes(view).health]).toEqual(['degraded', 'healthy']);
   });
 
   test('of the network is unknown if a member does not answer', () => {
@@ -194,6 +194,6 @@ describe('a check', () => {
     const waits = ChangeRecord.fromPartial({ id: 'ab12', phase: ChangePhase.READY, text: '4 ready: waiting' });
     if (view.leader !== undefined) Object.assign(view.leader, { runningChange: 'ab12', change: waits });
     expect(found(view, 'configuration')).toMatchSnapshot({ status: 'ok' });
-    expect(assess(view, { now }).findings).toMatchObject([{ code: 'W_CHANGE' }]);
+    expect(assessNodes(view, { now }).findings).toMatchObject([{ code: 'W_CHANGE' }]);
   });
 });

@@ -4,12 +4,12 @@ import { startAdvice } from '../../src/base/lost-quorum.js';
 import { parseZonedAddress } from '../../src/cli/command/flag-values.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
-import { assess, outageOf } from '../../src/diagnosis/assess.js';
-import { toQuorumData } from '../../src/diagnosis/configuration.js';
+import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
+import { outageOf } from '../../src/diagnosis/assess.js';
 import { ChangePhase, ChangeRecord, Member } from '../../src/gen/raftctl/v1/member.js';
 import { leaderless, link, oneDown, steady } from './views.js';
 
-const found = (view: ClusterView) => assess(view).findings.map(({ what }) => what);
+const found = (view: ClusterView) => assessNodes(view).findings.map(({ what }) => what);
 
 test('an address may end with a zone', () => {
   expect(parseZonedAddress('1=[::1]:7400@eu-west')).toEqual({ id: 1, address: '[::1]:7400', zone: 'eu-west' });
@@ -42,7 +42,7 @@ test('doctor does not suggest a hand-over to a zone that lags', () => {
   const view = steady();
   view.leader!.preferredZone = 'b';
   for (const peer of view.leader!.progress) if (peer.id !== 1) peer.match = 1500;
-  expect(assess(view).findings.find(({ id }) => id === 'leader-zone')).toMatchObject({
+  expect(assessNodes(view).findings.find(({ id }) => id === 'leader-zone')).toMatchObject({
     what: expect.stringContaining('once a voter there keeps up with the writes'),
     next: ['raftctl progress --watch'],
   });
@@ -53,7 +53,7 @@ test('doctor suggests a voter for an empty preferred zone before it suggests end
   view.leader!.preferredZone = 'c';
   const [, , third] = view.nodes;
   delete third!.member!.zone;
-  expect(assess(view).findings[0]?.next).toMatchSnapshot();
+  expect(assessNodes(view).findings[0]?.next).toMatchSnapshot();
 });
 
 test('status names a broken link that keeps the leader elsewhere', () => {
@@ -66,7 +66,7 @@ test('status names a broken link that keeps the leader elsewhere', () => {
 test('doctor advises the return from a chosen leader only after a broken link is repaired', () => {
   const view = steady();
   Object.assign(view.leader!, { preferredZone: 'b', pinned: true });
-  const advice = () => assess(view).findings.find(({ id }) => id === 'leader-zone')?.next;
+  const advice = () => assessNodes(view).findings.find(({ id }) => id === 'leader-zone')?.next;
   expect(advice()).toEqual(['raftctl leader prefer b']);
   view.nodes[1]!.status!.links = [link(3, { connected: false })];
   expect(advice()).toEqual(['after the repair: raftctl leader prefer b']);
@@ -105,7 +105,7 @@ function heardByFollower(lastSeenMs: number, change?: ChangeRecord) {
   view.leader!.links[1] = link(3, { connected: false, lastSeenMs });
   view.nodes[1]!.status!.links = [link(1), link(3), link(4)];
   const nodes = view.nodes.map((node) => ({ ...node, isRunning: true }));
-  return assess({ ...view, nodes }).findings.find(({ id }) => id === 'unreachable-node');
+  return assessNodes({ ...view, nodes }).findings.find(({ id }) => id === 'unreachable-node');
 }
 
 test('doctor does not advise starting or replacing a node that a follower hears', () => {
@@ -123,7 +123,7 @@ test('a learner that has lost the leader is critical, also if this client does n
   view.nodes[3]!.status!.links = [link(1, { connected: false })];
   const hidden = { status: undefined, error: new RaftctlError('E_CONN_TIMEOUT', 'no answer') };
   const nodes = view.nodes.map((node) => (node.id === 1 ? { ...node, ...hidden } : node));
-  const [first] = assess({ ...view, nodes, leader: undefined }).findings;
+  const [first] = assessNodes({ ...view, nodes, leader: undefined }).findings;
   expect(first).toMatchSnapshot({ severity: 'acts-now' });
 });
 
@@ -139,7 +139,7 @@ test('if the leader is hidden from this client, a voter that does not follow it 
   const hidden = { status: undefined, error: new RaftctlError('E_CONN_TIMEOUT', 'no answer') };
   const nodes = view.nodes.map((node) => (node.id === 1 ? { ...node, ...hidden } : node));
   const fromAfar = { ...view, nodes, leader: undefined };
-  expect(toQuorumData(fromAfar)).toMatchObject({ available: true, tolerates: 0 });
+  expect(assessNodes(fromAfar).data.quorum).toMatchObject({ available: true, tolerates: 0 });
   expect(found(fromAfar)).toMatchSnapshot();
 });
 
@@ -148,15 +148,15 @@ test('a hidden leader without a majority is an outage, and not only a refusal of
   const absence = new RaftctlError('E_PERMISSION', 'n1 leads, but does not serve this client');
   for (const { status } of view.nodes.slice(1, 3)) status!.leader = 0;
   const nodes = view.nodes.map((node) => (node.id === 1 ? { ...node, status: undefined } : node));
-  expect(outageOf(assess({ ...view, nodes, leader: undefined, absence }))?.exitCode).toBe(6);
+  expect(outageOf(assessNodes({ ...view, nodes, leader: undefined, absence }))?.exitCode).toBe(6);
 });
 
 test('without a leader, a voter that runs with an empty data directory is not live', () => {
   const view = leaderless();
   const nodes = view.nodes.map((node) => (node.id === 2 ? { ...node, isRunning: true } : node));
   const strangers = [{ id: 2, address: '10.0.0.2:7400', clusterId: '', incarnation: 0 }];
-  expect(toQuorumData({ ...view, nodes }).available).toBe(true);
-  expect(toQuorumData({ ...view, nodes, strangers }).available).toBe(false);
+  expect(assessNodes({ ...view, nodes }).data.quorum.available).toBe(true);
+  expect(assessNodes({ ...view, nodes, strangers }).data.quorum.available).toBe(false);
 });
 
 test.each(['E_CONN_TIMEOUT', 'E_CONN_REFUSED'] as const)(
@@ -165,7 +165,7 @@ test.each(['E_CONN_TIMEOUT', 'E_CONN_REFUSED'] as const)(
     const view = leaderless();
     const error = new RaftctlError(code, 'failed');
     const nodes = view.nodes.map((node) => ({ ...node, member: undefined, ...(!node.status && { error }) }));
-    const next = assess({ ...view, nodes }).findings[0]?.next?.join('\n');
+    const next = assessNodes({ ...view, nodes }).findings[0]?.next?.join('\n');
     expect(next).toMatch(/^the network may be cut/);
     expect(next).not.toContain('raftctl recover');
   },
@@ -179,14 +179,14 @@ test('the advice says how many nodes a majority lacks', () => {
 test('doctor does not advise a rolling restart while it would stop writes', () => {
   const view = oneDown();
   view.leader!.links[0]!.baseRttMs = 240;
-  const finding = assess(view).findings.find(({ id }) => id === 'short-timeout');
+  const finding = assessNodes(view).findings.find(({ id }) => id === 'short-timeout');
   expect(finding?.next?.[0]).toMatch(/^once all voters are live, restart the nodes/);
 });
 
 test('doctor does not postpone a longer tick if the timeout keeps the live voters from electing a leader', () => {
   const view = oneDown();
   view.leader!.links[0]!.baseRttMs = 2400;
-  const finding = assess({ ...view, leader: undefined, ledBy: undefined }).findings.find(
+  const finding = assessNodes({ ...view, leader: undefined, ledBy: undefined }).findings.find(
     ({ id }) => id === 'short-timeout',
   );
   expect(finding?.next?.[0]).toMatch(/^if no leader is elected, restart the nodes/);
@@ -195,7 +195,7 @@ test('doctor does not postpone a longer tick if the timeout keeps the live voter
 test('doctor advises a restart only for the voters whose timeout is too short', () => {
   const view = steady();
   view.leader!.links[0]!.baseRttMs = 240;
-  const advice = () => assess(view).findings.find(({ id }) => id === 'short-timeout')?.next;
+  const advice = () => assessNodes(view).findings.find(({ id }) => id === 'short-timeout')?.next;
   const values = 'with the values of n3: --tick 300ms --election-ticks 10';
   Object.assign(view.nodes[2]!.status!, { tickMs: 300, electionTimeoutMs: 3000 });
   expect(advice()).toEqual([`restart n1, n2 one at a time ${values}`]);
@@ -207,7 +207,7 @@ test('doctor does not base a new tick on a line that a snapshot may fill', () =>
   const view = steady();
   view.leader!.links[0]!.baseRttMs = 800;
   view.leader!.progress[3]!.snapshotBytesSent = 262_144;
-  const finding = assess(view).findings.find(({ id }) => id === 'short-timeout');
+  const finding = assessNodes(view).findings.find(({ id }) => id === 'short-timeout');
   expect(finding?.next?.[0]).toMatch(/^if this lasts beyond the running snapshot, restart the nodes/);
 });
 
@@ -259,7 +259,7 @@ test('a running node that was not asked is not said to refuse this client', () =
 test('doctor advises repeating an interrupted bootstrap, and no recovery', () => {
   const empty = { clusterId: '', incarnation: 1, hasMissedBootstrap: true };
   const strangers = [2, 3].map((id) => ({ ...empty, id, address: `10.0.0.${id}:7400` }));
-  const causes = assess({ ...leaderless(), strangers }).causes.filter(({ nodes }) => nodes?.includes(2));
+  const causes = assessNodes({ ...leaderless(), strangers }).causes.filter(({ nodes }) => nodes?.includes(2));
   expect(causes.map(({ id }) => id)).toEqual(['no-quorum', 'unfinished-bootstrap']);
   for (const { next } of causes) expect(next?.at(-1)).toMatch(/^repeat the bootstrap/);
 });

@@ -1,12 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { sortRows } from '../../src/cli/status/nodes.js';
-import { toStatusData } from '../../src/diagnosis/cluster-data.js';
+import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import { oneDown } from './views.js';
 
 describe('a list of nodes', () => {
-  const view = oneDown();
-  const rows = toStatusData(view, new Date()).nodes;
-  const order = (key?: string) => sortRows(rows, key, view).map(({ id }) => id);
+  const rows = assessNodes(oneDown()).data.nodes;
+  const order = (key?: string) => sortRows(rows, key, rows).map(({ id }) => id);
 
   test('keeps its order without a key', () => expect(order()).toEqual([1, 2, 3, 4]));
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { statusScreen } from '../../src/cli/status/screen.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
-import { assess } from '../../src/diagnosis/assess.js';
-import { toStatusData } from '../../src/diagnosis/cluster-data.js';
+import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
+import { toStatusData } from '../../src/clusters/raftctl/diagnosis/cluster-data.js';
 import { type NodeStatus, SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { ChangePhase, ChangeRecord, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import { joint, leaderless, link, oneDown, saying, steady } from './views.js';
@@ -11,7 +11,7 @@ const now = new Date('2026-09-15T10:22:31Z');
 
 function rendered(view: ReturnType<typeof steady>, width?: number, wide = false) {
   const options = { style: plainStyle, headers: true, width, wide, hints: width !== undefined };
-  return statusScreen(assess(view, { now }), options);
+  return statusScreen(assessNodes(view, { now }), options);
 }
 
 const screen = (...args: Parameters<typeof rendered>) => rendered(...args).text();
@@ -149,8 +149,8 @@ describe('what status warns of', () => {
     const dialling = (view: ReturnType<typeof steady>, from: number, toSecond: Parameters<typeof link>[1]) =>
       saying(view, from, { links: [link(2, toSecond), link(from === 1 ? 3 : 1)] });
     const failed = dialling(dialling(steady(), 1, { dialError: 'no answer' }), 4, { dialError: 'no answer' });
-    expect(assess(dialling(failed, 3, {}), { now }).health).toBe('healthy');
-    expect(assess(dialling(failed, 3, { dialUntested: true }), { now }).health).toBe('degraded');
+    expect(assessNodes(dialling(failed, 3, {}), { now }).health).toBe('healthy');
+    expect(assessNodes(dialling(failed, 3, { dialUntested: true }), { now }).health).toBe('degraded');
   });
 
   test('not the clock of the machine that runs the command', () => {

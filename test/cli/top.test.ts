@@ -7,6 +7,7 @@ import { FullScreen } from '../../src/cli/top/full-screen.js';
 import { topScreen } from '../../src/cli/top/screen.js';
 import { commitRate, emptyState, press, sample, seeCluster, seeEvent, type TopState } from '../../src/cli/top/state.js';
 import { toEvent } from '../../src/client/library/records.js';
+import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import { EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { oneDown, steady } from './views.js';
 
@@ -24,7 +25,10 @@ function event(seq: number, text: string, fields: Partial<HistoryEvent> = {}) {
 
 describe('a frame of top', () => {
   const state = seeEvent(
-    seeEvent(seeCluster(emptyState, oneDown(), now), event(1, 'node 1 was elected', { type: EventType.LEADER })),
+    seeEvent(
+      seeCluster(emptyState, assessNodes(oneDown(), { now })),
+      event(1, 'node 1 was elected', { type: EventType.LEADER }),
+    ),
     event(2, 'node 3 is out of reach'),
   );
 
@@ -70,10 +74,12 @@ describe('a frame of top', () => {
 
   test('reports a cluster that is not found yet, or was lost', () => {
     expect(topScreen(emptyState, now, size)[0]).toContain('looking for the cluster');
-    const lost = seeCluster(state, new RaftctlError('E_CONN_REFUSED', 'nobody answers'), now);
+    const lost = seeCluster(state, new RaftctlError('E_CONN_REFUSED', 'nobody answers'));
     expect(topScreen(lost, now, size).join('\n')).toContain('! nobody answers');
     expect(topScreen(lost, now, size).join('\n')).not.toMatch(/leader n1|quorum/);
-    expect(topScreen(seeCluster(lost, steady(), now), now, size).join('\n')).not.toContain('nobody answers');
+    expect(topScreen(seeCluster(lost, assessNodes(steady(), { now })), now, size).join('\n')).not.toContain(
+      'nobody answers',
+    );
   });
 
   test('escapes control characters in events', () => {
@@ -83,7 +89,7 @@ describe('a frame of top', () => {
 });
 
 describe('keys', () => {
-  const state = seeCluster(emptyState, oneDown(), now);
+  const state = seeCluster(emptyState, assessNodes(oneDown(), { now }));
   const shown = (keys: string) =>
     topScreen(pressed(state, keys), now, size).flatMap((line) => /^[ >] *(\d+) {2}n\d/.exec(line)?.[1] ?? []);
 
@@ -97,8 +103,8 @@ describe('keys', () => {
 
   test('p freezes the screen until it is pressed again', () => {
     const paused = pressed(state, 'p');
-    expect(seeCluster(paused, steady(), now)).toBe(paused);
-    expect(seeCluster(pressed(paused, 'p'), steady(), now).cluster?.health).toBe('healthy');
+    expect(seeCluster(paused, assessNodes(steady(), { now }))).toBe(paused);
+    expect(seeCluster(pressed(paused, 'p'), assessNodes(steady(), { now })).cluster?.health).toBe('healthy');
   });
 
   test('e shows only events, c the configuration', () => {
@@ -162,7 +168,7 @@ test('the commit rate covers the last seconds', () => {
   const at = (commit: number, ms: number, before: TopState) => {
     const view = steady();
     if (view.leader?.log !== undefined) view.leader.log = { ...view.leader.log, commit };
-    return sample(seeCluster(before, view, now), ms);
+    return sample(seeCluster(before, assessNodes(view, { now })), ms);
   };
   const first = at(1000, 0, emptyState);
   expect(commitRate(first)).toBeUndefined();

@@ -1,16 +1,15 @@
 import { expect, test } from 'vitest';
 import { toCheckNetData } from '../../src/cli/measure/net-check.js';
 import type { ClusterView, NodeStatus } from '../../src/client/index.js';
-import { assess } from '../../src/diagnosis/assess.js';
+import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import { toHealthData } from '../../src/diagnosis/health.js';
-import { toOkToStopData, toWhatIfData } from '../../src/diagnosis/what-if.js';
 import { PeerLink, SpaceStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
-import { link, steady } from './views.js';
+import { link, okToStop, steady, whatIf } from './views.js';
 
 // Scripts stop a node after a yes. Node 1 leads the voters 1, 2 and 3.
 
-const stoppable = (view: ClusterView) => [1, 2, 3].filter((id) => toOkToStopData(view, [id]).ok);
+const stoppable = (view: ClusterView) => [1, 2, 3].filter((id) => okToStop(view, [id]).ok);
 const statusOf = (view: ClusterView, id: number): NodeStatus => view.nodes[id - 1]!.status!;
 
 /** The view of a client that does not reach these nodes. */
@@ -25,7 +24,7 @@ test.each([
 ])('cluster health names a voter that does not want to lead, and still passes: %o', (state, words) => {
   const view = steady();
   Object.assign(statusOf(view, 2), state);
-  const { verdict, checks } = toHealthData(assess(view));
+  const { verdict, checks } = toHealthData(assessNodes(view));
   expect([verdict, checks[0]?.message]).toEqual(['healthy', expect.stringContaining(words)]);
 });
 
@@ -40,9 +39,9 @@ test('a node may not stop if the majority would then need a link that keeps brea
   const view = steady();
   view.leader!.links[1]!.flaps = 3;
   expect(stoppable(view)).toEqual([1, 3]);
-  expect(toOkToStopData(view, [2]).reasons).toMatchSnapshot();
-  expect(toWhatIfData(view, { down: [2] }).verdict).toBe('unsteady');
-  expect(assess(view)).toMatchObject({
+  expect(okToStop(view, [2]).reasons).toMatchSnapshot();
+  expect(whatIf(view, { down: [2] }).verdict).toBe('unsteady');
+  expect(assessNodes(view)).toMatchObject({
     health: 'degraded',
     causes: [{ what: 'the link between n1 and n3 keeps breaking' }, { id: 'no-margin' }],
   });
@@ -55,7 +54,7 @@ test('writes that pass a link that keeps breaking have not stopped, and a dead n
   view.leader!.links[0]!.connected = false;
   view.leader!.links[1]!.flaps = 3;
   expect(stoppable(hiding(view, 2))).toEqual([2]);
-  expect(toWhatIfData(hiding(view, 2), {})).toMatchObject({ verdict: 'unsteady', phases: [{ writes: true }] });
+  expect(whatIf(hiding(view, 2), {})).toMatchObject({ verdict: 'unsteady', phases: [{ writes: true }] });
 });
 
 test('a node may not stop while it cannot use its new certificate, because it would not start again', () => {
@@ -68,14 +67,17 @@ test('the leader may not stop while the followers do not reach each other', () =
   const view = steady();
   statusOf(view, 2).links = [PeerLink.create({ id: 3, connected: false })];
   expect(stoppable(view)).toEqual([2, 3]);
-  expect(assess(view).data.quorum).toMatchObject({ tolerates: 0, minimalCuts: [[1], [2, 3]] });
+  expect(assessNodes(view).data.quorum).toMatchObject({ tolerates: 0, minimalCuts: [[1], [2, 3]] });
 });
 
 test('a voter that is seconds behind does not count, however few entries it lacks', () => {
   const view = steady();
   Object.assign(view.leader!.progress[2]!, { match: 1990, farBehind: true });
   expect(stoppable(view)).toEqual([3]);
-  expect(assess(view)).toMatchObject({ health: 'degraded', findings: [{ id: 'far-behind' }, { id: 'no-margin' }] });
+  expect(assessNodes(view)).toMatchObject({
+    health: 'degraded',
+    findings: [{ id: 'far-behind' }, { id: 'no-margin' }],
+  });
 });
 
 test('a voter with a low disk acknowledges entries, but takes no writes as a leader', () => {
@@ -84,14 +86,14 @@ test('a voter with a low disk acknowledges entries, but takes no writes as a lea
   for (const id of [2, 3]) statusOf(view, id).space = space;
   expect(stoppable(view)).toEqual([2, 3]);
   statusOf(view, 1).space = space;
-  expect(toWhatIfData(view, {}).verdict).toBe('writes-stop');
+  expect(whatIf(view, {}).verdict).toBe('writes-stop');
 });
 
 test('a hidden voter counts if the leader vouches for it, and not if the leader is hidden too', () => {
   expect(stoppable(hiding(steady(), 3))).toEqual([1, 2, 3]);
   const blind = hiding(steady(), 1, 3);
   expect(stoppable(blind)).toEqual([]);
-  expect(toWhatIfData(blind, {}).assume).toEqual([expect.stringContaining('n3 caught up')]);
+  expect(whatIf(blind, {}).assume).toEqual([expect.stringContaining('n3 caught up')]);
 });
 
 test('while one voter is drained, no other may stop', () => {

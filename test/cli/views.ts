@@ -1,5 +1,10 @@
 import { RaftctlError } from '../../src/base/errors.js';
 import type { ClusterView, NodeView } from '../../src/client/index.js';
+import { nodesAdvice } from '../../src/clusters/raftctl/diagnosis/advice.js';
+import { toObservation } from '../../src/clusters/raftctl/diagnosis/observation.js';
+import type { Assumption } from '../../src/diagnosis/assumption.js';
+import { toOkToStopData } from '../../src/diagnosis/ok-to-stop.js';
+import { toWhatIfData } from '../../src/diagnosis/what-if.js';
 import type { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { NodeStatus, PeerLink, PeerProgress, ProgressState, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import type { Member } from '../../src/gen/raftctl/v1/member.js';
@@ -150,3 +155,9 @@ export function saying(view: ClusterView, id: number, fields: Partial<NodeStatus
 
 export const link = (id: number, fields: Partial<PeerLink> = {}) =>
   PeerLink.fromPartial({ id, address: `10.0.0.${id}:7400`, connected: true, lastSeenMs: 20, ...fields });
+
+export const okToStop = (view: ClusterView, ids: readonly number[], requireTolerance?: number) =>
+  toOkToStopData(toObservation(view), nodesAdvice, ids, requireTolerance);
+
+export const whatIf = (view: ClusterView, assumption: Assumption, options = {}) =>
+  toWhatIfData(toObservation(view), assumption, options);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseCondition } from '../../src/cli/health/wait.js';
-import type { Adapter } from '../../src/clusters/adapter.js';
-import { assess } from '../../src/diagnosis/assess.js';
+import type { Cluster } from '../../src/clusters/model.js';
+import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import { steady } from './views.js';
 
 /** A cluster whose leader has committed up to 2000, and whose node 2 has applied up to `applied`. */
@@ -11,12 +11,12 @@ function clusterAt({ term, last, applied }: { term: number; last: number; applie
   leader!.log = { ...leader!.log!, last };
   leader!.hardState = { ...leader!.hardState!, term };
   follower!.log = { ...follower!.log!, applied };
-  return assess({ ...view, ledBy: { id: 1, term } });
+  return assessNodes({ ...view, ledBy: { id: 1, term } });
 }
 
 function caughtUp() {
   const { check } = parseCondition('node=2:caught-up');
-  return async (state: Parameters<typeof clusterAt>[0]) => (await check(clusterAt(state), {} as Adapter)).met;
+  return async (state: Parameters<typeof clusterAt>[0]) => (await check(clusterAt(state), {} as Cluster)).met;
 }
 
 test('a node has caught up when it has applied the log of the start of the wait, although the log grows', async () => {
@@ -33,9 +33,9 @@ test('a new leader that drops entries lowers the target', async () => {
 });
 
 test('a node that trails steady writes by seconds has not caught up, although it has passed the target', async () => {
-  const { view } = clusterAt({ term: 7, last: 2000, applied: 2000 });
+  const view = steady();
   view.leader!.progress.find(({ id }) => id === 2)!.farBehind = true;
-  expect(await parseCondition('node=2:caught-up').check(assess(view), {} as Adapter)).toMatchSnapshot();
+  expect(await parseCondition('node=2:caught-up').check(assessNodes(view), {} as Cluster)).toMatchSnapshot();
 });
 
 test.each([
@@ -43,5 +43,5 @@ test.each([
   { applied: 2001, detail: 'applied 2001' },
 ])('the target is shown only until it is reached: $detail', async ({ applied, detail }) => {
   const cluster = clusterAt({ term: 7, last: 2000, applied });
-  expect(await parseCondition('node=2:caught-up').check(cluster, {} as Adapter)).toMatchObject({ detail });
+  expect(await parseCondition('node=2:caught-up').check(cluster, {} as Cluster)).toMatchObject({ detail });
 });

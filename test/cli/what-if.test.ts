@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { standInFor } from '../../src/base/wide-ids.js';
 import { toSavedPlan } from '../../src/cli/health/saved-plan.js';
 import { whatIfText } from '../../src/cli/health/what-if.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
+import { toObservation } from '../../src/clusters/raftctl/diagnosis/observation.js';
 import type { Assumption } from '../../src/diagnosis/assumption.js';
-import { toOkToStopData, toWhatIfData, whatIfError } from '../../src/diagnosis/what-if.js';
-import { joint, leaderless, oneDown, steady } from './views.js';
+import { whatIfError } from '../../src/diagnosis/what-if.js';
+import { joint, leaderless, okToStop, oneDown, steady, whatIf } from './views.js';
 
-const suppose = (assumption: Assumption, view = steady(), options = {}) => toWhatIfData(view, assumption, options);
+const suppose = (assumption: Assumption, view = steady(), options = {}) => whatIf(view, assumption, options);
 
 describe('what-if', () => {
   test('shows the margin after the loss of a voter, and which further loss stops writes', async () => {
@@ -116,18 +116,18 @@ describe('what-if', () => {
 
 describe('node ok-to-stop', () => {
   test('says yes if a majority remains, and gives the margin', () => {
-    expect(toOkToStopData(steady(), [2])).toMatchObject({ ok: true, toleratesNow: 1, toleratesThen: 0 });
-    expect(toOkToStopData(steady(), [4])).toMatchObject({ ok: true, toleratesThen: 1 });
-    expect(toOkToStopData(steady(), [1])).toMatchObject({ ok: true, movesLeader: true });
+    expect(okToStop(steady(), [2])).toMatchObject({ ok: true, toleratesNow: 1, toleratesThen: 0 });
+    expect(okToStop(steady(), [4])).toMatchObject({ ok: true, toleratesThen: 1 });
+    expect(okToStop(steady(), [1])).toMatchObject({ ok: true, movesLeader: true });
   });
 
   test('says no if writes would stop or have stopped', () => {
-    expect(toOkToStopData(steady(), [1, 2])).toMatchSnapshot({ ok: false });
-    expect(toOkToStopData(oneDown(), [2])).toMatchObject({ ok: false });
+    expect(okToStop(steady(), [1, 2])).toMatchSnapshot({ ok: false });
+    expect(okToStop(oneDown(), [2])).toMatchObject({ ok: false });
     const view = leaderless();
-    expect(toOkToStopData(view, [4]).reasons[0]).toMatchSnapshot();
+    expect(okToStop(view, [4]).reasons[0]).toMatchSnapshot();
     const local = { ...view, nodes: view.nodes.map((node) => ({ ...node, address: `127.0.0.${node.id}:7400` })) };
-    expect(toOkToStopData(local, [4])).toMatchSnapshot({ ok: false });
+    expect(okToStop(local, [4])).toMatchSnapshot({ ok: false });
   });
 
   test.each([
@@ -138,16 +138,16 @@ describe('node ok-to-stop', () => {
     const nodes = view.nodes.map((node) =>
       node.status && node.id !== 1 ? { ...node, status: { ...node.status, ...settings } } : node,
     );
-    expect(toWhatIfData({ ...view, nodes }, { leaderLost: true }).verdict !== 'writes-stop').toBe(ok);
+    expect(whatIf({ ...view, nodes }, { leaderLost: true }).verdict !== 'writes-stop').toBe(ok);
     // Drained nodes may be stopped next.
-    expect(toOkToStopData({ ...view, nodes }, [1])).toMatchObject({ ok: false });
+    expect(okToStop({ ...view, nodes }, [1])).toMatchObject({ ok: false });
   });
 });
 
 describe('a saved plan', () => {
   const phase = (name: string, ...sets: number[][]) => ({ phase: name, sets: sets.map((voters) => ({ voters })) });
   const read = (safety: object[], { clusterId = steady().clusterId, members = [] as object[] } = {}) =>
-    toSavedPlan('plan.json', { clusterId, plan: { safety, members } }, steady());
+    toSavedPlan('plan.json', { clusterId, plan: { safety, members } }, toObservation(steady()));
   const present = [phase('now', [1, 2, 3])];
 
   test('is refused if it is stale, or for another cluster', () => {
@@ -171,8 +171,7 @@ describe('a saved plan', () => {
       { id: null, name: 'e2', peerUrl: '10.0.0.2:7400', now: null },
     ];
     const plan = { members: [first, second], steps: [{ action: 'promote', member: second }] };
-    const voter = standInFor(`0x${first.id}`);
-    const view = { ...steady(), confState: { ...steady().confState, voters: [voter] } };
-    expect(toSavedPlan('plan.json', plan, view).phases.at(-1)?.sets).toEqual([[voter, 2]]);
+    const seen = { ...toObservation(steady()), voterSets: [[first.id]] };
+    expect(toSavedPlan('plan.json', plan, seen).phases.at(-1)?.sets).toEqual([[first.id, 2]]);
   });
 });

@@ -2,8 +2,8 @@ import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import type { Daemon } from '../../src/daemon/index.js';
-import { assess } from '../../src/diagnosis/assess.js';
 import { applyRecovery, applyRestore, collectNode } from '../../src/offline/index.js';
 import { readRestorable, restoredSha256 } from '../../src/offline/snapshot-files.js';
 import { planRecovery, planRestore } from '../../src/planning/recovery/index.js';
@@ -94,7 +94,7 @@ describe.each([
     await expect(daemons.put(node(1), 'early')).rejects.toThrow('waits for n3');
     const view = await clientOf(1).view();
     expect(view.absence?.message).toContain('waits for n3');
-    expect(assess(view).findings[0]).toMatchObject({ id: 'first-election', nodes: [3] });
+    expect(assessNodes(view).findings[0]).toMatchObject({ id: 'first-election', nodes: [3] });
     await start(3);
     await write('new', 1, 2, 3);
     // Later elections need only a majority.

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { ofRunningNode } from '../../src/client/routing/no-leader.js';
-import { assess } from '../../src/diagnosis/assess.js';
-import { clusterTime } from '../../src/diagnosis/clocks.js';
+import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
+import { clusterTime } from '../../src/clusters/raftctl/diagnosis/clocks.js';
 import { ChangePhase, ChangeRecord } from '../../src/gen/raftctl/v1/member.js';
 import { link, oneDown, saying, steady } from '../cli/views.js';
 
@@ -20,13 +20,13 @@ test('a client whose clock is ahead reports no stuck change', () => {
   const times = { startedMs: nowMs - 4000, updatedMs: nowMs - 1000 };
   const change = ChangeRecord.fromPartial({ id: 'ab12', phase: ChangePhase.CATCHING_UP, ...times });
   const view = underTls(saying(steady(), 1, { runningChange: 'ab12', change }), -3 * dayMs);
-  expect(assess(view, { now: new Date(nowMs + 3 * dayMs) }).findings).toMatchObject([
+  expect(assessNodes(view, { now: new Date(nowMs + 3 * dayMs) }).findings).toMatchObject([
     { code: 'W_CHANGE', what: expect.stringContaining('has been running for 4.0s') },
   ]);
 });
 
 test('a certificate is judged by the later clock, and the warning says which one that is', () => {
-  const [first] = assess(underTls(steady(), -19 * dayMs), { now: new Date(nowMs + 19 * dayMs) }).findings;
+  const [first] = assessNodes(underTls(steady(), -19 * dayMs), { now: new Date(nowMs + 19 * dayMs) }).findings;
   expect(first?.what).toBe('the certificate of n1 expires in 1d0h, by the clock of this machine');
 });
 
@@ -38,7 +38,7 @@ function lockedOut(clockOffsetMs: number, cluster = steady()) {
     .reduce((sight, { id, status }) => (status ? saying(sight, id, { links }) : sight), cluster);
   const refusing = { status: undefined, error: new RaftctlError('E_CONN_REFUSED', 'closed') };
   const nodes = view.nodes.map((node) => (node.id === 1 ? { ...node, ...refusing } : node));
-  const { findings } = assess(underTls({ ...view, nodes, leader: undefined }, 0), { now: new Date(nowMs) });
+  const { findings } = assessNodes(underTls({ ...view, nodes, leader: undefined }, 0), { now: new Date(nowMs) });
   return findings.find(({ code }) => code === 'W_CLOCK');
 }
 
@@ -67,7 +67,7 @@ test('both clocks are suspects if only two nodes run, and they disagree', () => 
   const nodes = view.nodes
     .filter(({ id }) => id !== 4)
     .map((node) => (node.id === 1 ? { ...node, clockAheadMs: 600_000 } : node));
-  expect(assess({ ...view, nodes }).findings.find(({ code }) => code === 'W_CLOCK')).toMatchObject({
+  expect(assessNodes({ ...view, nodes }).findings.find(({ code }) => code === 'W_CLOCK')).toMatchObject({
     what: 'the clock of n2 is 10m00s behind the leader’s',
     next: ['let NTP set the clock of n2 and of n1'],
   });
@@ -84,6 +84,6 @@ test('without a leader, a tie between two clocks names both', () => {
   const nodes = view.nodes
     .filter(({ id }) => id !== 4)
     .map((node) => (node.id === 2 ? { ...node, clockAheadMs: 60_000 } : node));
-  const { findings } = assess({ ...view, nodes, leader: undefined, ledBy: undefined });
+  const { findings } = assessNodes({ ...view, nodes, leader: undefined, ledBy: undefined });
   expect(findings.find(({ code }) => code === 'W_CLOCK')?.what).toBe('the clock of n1 is 1m00s behind that of n2');
 });

@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest';
 import { whyNotReady } from '../../src/base/readiness.js';
-import { assess } from '../../src/diagnosis/assess.js';
-import { toOkToStopData } from '../../src/diagnosis/what-if.js';
+import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import { type NodeStatus, SpaceStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
-import { saying, steady } from '../cli/views.js';
+import { okToStop, saying, steady } from '../cli/views.js';
 
 const now = new Date('2026-09-15T10:22:31Z');
 const { AMPLE, LOW, FULL } = SpaceLevel;
@@ -19,7 +18,7 @@ test.each([
     (view, level, at) => saying(view, at + 1, { space: SpaceStatus.create({ level }) }),
     steady(),
   );
-  expect(assess(view, { now }).causes[0]?.what.startsWith('writes have stopped')).toBe(haveStopped);
+  expect(assessNodes(view, { now }).causes[0]?.what.startsWith('writes have stopped')).toBe(haveStopped);
 });
 
 test.each<[string, Partial<NodeStatus>]>([
@@ -28,8 +27,8 @@ test.each<[string, Partial<NodeStatus>]>([
   ['receives a snapshot', { receivesSnapshot: true }],
 ])('a voter that %s does not count for the tolerance', (_, fields) => {
   const view = saying(steady(), 3, fields);
-  expect(assess(view, { now })).toMatchObject({ health: 'degraded', data: { quorum: { tolerates: 0 } } });
-  expect([toOkToStopData(view, [2]).ok, toOkToStopData(view, [3]).ok]).toEqual([false, true]);
+  expect(assessNodes(view, { now })).toMatchObject({ health: 'degraded', data: { quorum: { tolerates: 0 } } });
+  expect([okToStop(view, [2]).ok, okToStop(view, [3]).ok]).toEqual([false, true]);
 });
 
 test('a follower with a full disk is ready until it falls behind, and then names the disk', () => {

@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { ClusterView } from '../../src/client/index.js';
-import { assess, diagnose } from '../../src/diagnosis/assess.js';
+import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
+import { diagnose } from '../../src/diagnosis/assess.js';
 import { Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { leaderless, link, oneDown, saying, steady } from '../cli/views.js';
 
-const examined = (view: ClusterView) => diagnose(assess(view));
+const examined = (view: ClusterView) => diagnose(assessNodes(view));
 
 describe('a later incarnation', () => {
   const copy = { id: 3, address: '10.0.9.3:7400', incarnation: 7 };
@@ -20,7 +21,7 @@ describe('a later incarnation', () => {
     ['was stopped long ago', []],
   ])('is critical at a member that %s, and the advice is not to start it', (_, laterNodes) => {
     const links = [link(2), link(3, { connected: false, lastSeenMs: 60_000, laterIncarnation: 7 }), link(4)];
-    const { causes } = assess(saying(oneDown(), 1, { laterNodes, links }));
+    const { causes } = assessNodes(saying(oneDown(), 1, { laterNodes, links }));
     const aboutThree = causes.filter(({ nodes, severity }) => nodes?.includes(3) && severity !== 'note');
     expect(aboutThree).toMatchObject([{ id: 'member-of-copy', severity: 'acts-now' }]);
     expect(aboutThree[0]?.next?.join()).toMatch(/do not start it again.*raftctl member replace 3/);
@@ -28,7 +29,7 @@ describe('a later incarnation', () => {
 
   test('at a stopped member is still reported without a leader, and only the other voter is to be started', () => {
     const links = [link(2, { connected: false }), link(3, { connected: false, laterIncarnation: 7 })];
-    const { causes } = assess(saying(leaderless(), 1, { links }));
+    const { causes } = assessNodes(saying(leaderless(), 1, { links }));
     expect(causes.map(({ id }) => id)).toContain('member-of-copy');
     expect(causes.flatMap(({ next = [] }) => next).filter((step) => step.startsWith('start n'))).toContain('start n2');
   });
@@ -40,7 +41,7 @@ describe('a later incarnation', () => {
   });
 
   test('that has fenced off the only running node causes no plain advice to start the old majority', () => {
-    const { causes } = assess(saying(leaderless(), 1, { supersededBy: 7, role: Role.NONE }));
+    const { causes } = assessNodes(saying(leaderless(), 1, { supersededBy: 7, role: Role.NONE }));
     const starts = causes.flatMap(({ next = [] }) => next).filter((step) => step.startsWith('start n'));
     expect(starts).toContainEqual(expect.stringContaining('start n2 only if'));
     expect(starts.filter((step) => !step.includes('only if'))).toEqual([]);
@@ -48,7 +49,8 @@ describe('a later incarnation', () => {
 
   test('is not healthy while the old nodes have a leader too', () => {
     const old = { id: 9, address: '10.0.0.9:7400', clusterId: steady().clusterId, incarnation: 1 };
-    const withOld = (hasLeader: boolean) => assess({ ...steady(), incarnation: 7, strangers: [{ ...old, hasLeader }] });
+    const withOld = (hasLeader: boolean) =>
+      assessNodes({ ...steady(), incarnation: 7, strangers: [{ ...old, hasLeader }] });
     expect(withOld(false).health).toBe('healthy');
     expect(withOld(true)).toMatchObject({ health: 'degraded', causes: [{ id: 'second-cluster' }] });
     expect(withOld(true).causes[0]?.next?.[0]).toContain('--stale --no-discover --endpoints 10.0.0.9:7400');
@@ -78,7 +80,7 @@ describe('a later incarnation', () => {
   });
 
   test('takes a fenced voter out of the quorum, although the leader hears it', () => {
-    const { health, data } = assess(saying(steady(), 3, { supersededBy: 7, role: Role.NONE, leader: 0 }));
+    const { health, data } = assessNodes(saying(steady(), 3, { supersededBy: 7, role: Role.NONE, leader: 0 }));
     expect([health, data.quorum.sets[0]?.live, data.quorum.tolerates]).toEqual(['degraded', 2, 0]);
   });
 
@@ -86,7 +88,7 @@ describe('a later incarnation', () => {
     const fenced = { supersededBy: 7, role: Role.NONE, leader: 0, laterNodes: [copy] };
     let all: ClusterView = { ...steady(), leader: undefined, ledBy: undefined };
     for (const id of [1, 2, 3, 4]) all = saying(all, id, fenced);
-    expect(assess(all).data.quorum).toMatchObject({ available: false, sets: [{ live: 0 }] });
+    expect(assessNodes(all).data.quorum).toMatchObject({ available: false, sets: [{ live: 0 }] });
     expect(examined(all).findings[0]?.evidence[0]).toContain('heard of 7 from n3 at 10.0.9.3:7400');
     expect(examined(all).findings).toMatchObject([
       {
@@ -111,7 +113,7 @@ test('an empty node at the address of a member that its peers reach is not taken
   const hidden = (node: (typeof view.nodes)[number]) =>
     node.id === 2 && node.member ? { ...node, status: undefined, member: { ...node.member, instance: 'f00d' } } : node;
   const strangers = [{ id: 2, address: '10.0.0.2:7400', clusterId: '', incarnation: 0 }];
-  expect(assess({ ...view, nodes: view.nodes.map(hidden), strangers }).findings).toMatchObject([
+  expect(assessNodes({ ...view, nodes: view.nodes.map(hidden), strangers }).findings).toMatchObject([
     { id: 'wrong-address', what: expect.stringContaining('the other members reach the real n2') },
     { id: 'unserved-here' },
   ]);

@@ -9,6 +9,7 @@ import { toChangeData } from '../../src/cli/member/change-data.js';
 import { readSpec, specText } from '../../src/cli/member/member-file.js';
 import { parsePlanFile, toPlanFile } from '../../src/cli/member/plan.js';
 import { settingsArguments } from '../../src/cli/node/start-flags.js';
+import { toObservation } from '../../src/clusters/raftctl/diagnosis/observation.js';
 import { CertificateAuthority, checkCertifiedKey, newToken, tokenLine } from '../../src/credentials/index.js';
 import { ChangeMembersRequest, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import { openDocument, planRecovery, sealDocument } from '../../src/planning/recovery/index.js';
@@ -69,7 +70,9 @@ async function kindsOf(): Promise<Readonly<Record<string, Kind>>> {
       (bytes) => asJson(inOrder(parsePlanFile('plan', text(bytes)))),
       asJson(inOrder(planFile)),
     ),
-    phases: of(asJson(plan), async (_, path) => toSavedPlan(path, await readPlanDocument(path), steady())),
+    phases: of(asJson(plan), async (_, path) =>
+      toSavedPlan(path, await readPlanDocument(path), toObservation(steady())),
+    ),
     facts: of(asJson(facts), (bytes) => asJson(openDocument('RecoveryFacts', text(bytes), 'facts')), asJson(facts)),
     recovery: of(asJson(sealed), (bytes) => asJson(openDocument('RecoveryPlan', text(bytes), 'plan')), asJson(sealed)),
     members: of(spec, (_, path) => readSpec(path)),

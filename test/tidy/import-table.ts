@@ -107,10 +107,18 @@ export const areas: readonly Area[] = [
     types: 'clusters',
     onDemand: 'diagnosis offline',
   },
+  // The rules of raftctl's own nodes need no gRPC, so commands may load them at their start.
+  {
+    path: 'src/clusters/raftctl/diagnosis',
+    imports: 'base client diagnosis planning/members planning/recovery',
+    types: 'clusters',
+    forbids: pure.replace(/Date|Promise/g, ''),
+  },
   // `assess` reads the clock only if it is given no time.
   {
     path: 'src/diagnosis',
-    imports: 'base client planning/members planning/recovery',
+    imports: 'base planning/members',
+    types: 'clusters',
     forbids: pure.replace('Date', ''),
   },
   {

@@ -1,14 +1,14 @@
 import type { Command } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { isOpenSecret } from '../../base/file-access.js';
-import { mayBeOutdated } from '../../base/lost-quorum.js';
 import { isNodeName } from '../../base/node-names.js';
 import { shellWord } from '../../base/shell-word.js';
-import type { Client, ClientOptions, ClusterSight, ClusterView, NodeStatus } from '../../client/index.js';
+import type { Client, ClientOptions, ClusterView, NodeStatus } from '../../client/index.js';
 import type { Adapter } from '../../clusters/adapter.js';
 import { notForEtcd, otherToolFor } from '../../clusters/etcd/other-tools.js';
 import { kindNamed, ownKind } from '../../clusters/kinds.js';
-import type { Ability, Cluster, Kind, Target } from '../../clusters/model.js';
+import type { Ability, Cluster, Kind, LookOptions, Target } from '../../clusters/model.js';
+import type { Observation } from '../../clusters/observation.js';
 import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import type { Context } from '../files/contexts.js';
 import { beforeFatalSignal } from '../terminal/interrupted.js';
@@ -29,7 +29,7 @@ import {
   withTrueKind,
 } from './connection.js';
 import { readToken, watchTlsFiles } from './credential-files.js';
-import { identityOf, sourceOf } from './documents.js';
+import { identityOf, originOf, sourceOf } from './documents.js';
 import { connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
 import { typedConnection } from './hints.js';
 import { type KnownNodes, resolveNode } from './node-names.js';
@@ -204,15 +204,6 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     return this.#onAnyKind(() => super.run());
   }
 
-  /** Like `Adapter.watch`. Its errors are yielded and not thrown, so it needs a detection of its own. */
-  protected async *views(signal: AbortSignal): AsyncGenerator<ClusterSight> {
-    for await (const sight of (await this.adapter()).watch(signal)) {
-      if (mayBeEtcd(sight) && (await this.#detectEtcd())) break;
-      yield sight;
-    }
-    if (!signal.aborted) yield* (await this.adapter()).watch(signal);
-  }
-
   get #name(): string {
     return this.id?.replaceAll(':', ' ') ?? '';
   }
@@ -316,27 +307,23 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     this.showAlways(fitMessage(`add ${typed} to the commands above${otherwise}`, 2));
   }
 
+  /** Observes a cluster of any kind, and records the source and the cluster for the document. */
+  protected async observe(options?: LookOptions): Promise<Observation> {
+    const seen = await (await this.open()).observe(options);
+    this.#nameOthers(seen.cluster.id, seen.foreigners ?? []);
+    this.#nodeAddresses = seen.members.flatMap(({ address }) => address ?? []);
+    ({ source: this.source, cluster: this.cluster } = originOf(seen));
+    return seen;
+  }
+
   /** Asks all nodes, and records the source and the cluster for the document. */
   protected async view(): Promise<ClusterView> {
     const view = await (await this.adapter()).view();
-    this.#nameOthers(view);
+    this.#nameOthers(view.clusterId, view.strangers);
     this.#nodeAddresses = view.nodes.map(({ address }) => address);
     this.source = sourceOf(view);
     this.cluster = identityOf(view);
     return view;
-  }
-
-  /** The member list, and a view of the cluster. Warns if the list may be outdated. */
-  protected async membersAndView() {
-    const cluster = await this.adapter();
-    const view = await cluster.view();
-    const members = await cluster.listMembers();
-    if (view.ledBy === undefined) {
-      this.caution({ code: 'W_NO_LEADER', message: mayBeOutdated });
-    } else if (members.configIndex < view.configIndex) {
-      this.caution({ code: 'W_OLD_MEMBERS', message: 'the node that answered has an outdated member list' });
-    }
-    return { members, view };
   }
 
   /** Warns if the last local read came from a node without a leader, as in a region that is cut off. */
@@ -348,7 +335,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   }
 
   /** A diagnosis must work while a second cluster runs at an endpoint. It shows one, and warns of the others. */
-  #nameOthers({ clusterId, strangers }: ClusterView): void {
+  #nameOthers(clusterId: string, strangers: NonNullable<Observation['foreigners']>): void {
     for (const { address, id, clusterId: other } of strangers) {
       if (other === '' || other === clusterId || this.#named.has(address)) continue;
       this.#named.add(address);

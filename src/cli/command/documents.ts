@@ -1,12 +1,14 @@
 import { type RaftctlError, usageError } from '../../base/errors.js';
 import { shownId, withShownIds } from '../../base/wide-ids.js';
 import type { ClusterView } from '../../client/index.js';
+import type { MemberId, Observation } from '../../clusters/observation.js';
+import { answers } from '../../diagnosis/members.js';
 import { type ColorChoice, colorChoices } from '../terminal/style.js';
 import { type OutputFormat, outputFormats, outputVariable } from './flags.js';
 
 /** Which node answered, and how fresh the answer is. */
 export interface Source {
-  readonly node: number;
+  readonly node: MemberId;
   readonly consistency: 'local' | 'quorum' | 'leader';
   readonly term: number | null;
 }
@@ -22,7 +24,7 @@ export interface ClusterIdentity {
 export interface Warning {
   readonly code: string;
   readonly message: string;
-  readonly nodes?: readonly number[];
+  readonly nodes?: readonly MemberId[];
 }
 
 /** The JSON or YAML document of every command. Within `raftctl/v1`, fields are only ever added. */
@@ -57,6 +59,19 @@ export function toEnvelope(outcome: Outcome, observedAt: Date) {
 
 function toErrorDocument({ code, message, facts, changed, retryable, leaderHint, hint }: RaftctlError) {
   return { code, message, facts, changed, retryable, leaderHint: leaderHint ?? null, hint: hint ?? null };
+}
+
+/** The member that an observation is based on, and its cluster. */
+export function originOf({ cluster, leader, members }: Observation): {
+  source: Source | undefined;
+  cluster: ClusterIdentity;
+} {
+  const answering = members.filter(answers);
+  const member = answering.find(({ id }) => id === leader?.id) ?? answering[0];
+  return {
+    source: member && { node: member.id, consistency: 'local', term: member.term ?? null },
+    cluster: { id: cluster.id, name: cluster.name, incarnation: cluster.incarnation ?? 0 },
+  };
 }
 
 /** The node that a view is based on. */

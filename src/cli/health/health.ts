@@ -1,11 +1,20 @@
 import { formatTime } from '../../base/units.js';
 import { formatBytes } from '../../base/words.js';
+import { cannotTellText } from '../../diagnosis/cluster-rules.js';
 import type { HealthData } from '../../diagnosis/health.js';
 import { escapeControl, type Style } from '../terminal/style.js';
-import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
+import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
+import { notCheckedText } from './not-checked.js';
 
 /** The checks as a table, followed by the verdict. */
-export async function healthText({ checks, verdict }: HealthData, wide: boolean, style: Style, options: TableOptions) {
+export async function healthText(
+  data: HealthData,
+  wide: boolean,
+  style: Style,
+  options: TableOptions,
+  isUncertain = false,
+) {
+  const { checks, verdict } = data;
   const heads = ['CHECK', 'STATUS', 'MESSAGE', ...(wide ? ['SINCE', 'OBSERVED', 'THRESHOLD', 'CODE'] : [])];
   const width = wide ? undefined : options.width && options.width - 'configuration  unknown  '.length;
   const rows = checks.flatMap(({ id, status, message, since, value, threshold, code }) => {
@@ -15,5 +24,7 @@ export async function healthText({ checks, verdict }: HealthData, wide: boolean,
     return [row, ...more.map((line) => ['', '', line])];
   });
   const color = { healthy: style.bold, degraded: style.yellow, unavailable: style.red }[verdict];
-  return `${await renderTable(heads, rows, options)}\n\n${color(verdict)}`;
+  const skipped = notCheckedText(data.notChecked, options.width ?? usualWidth);
+  const last = color(isUncertain ? cannotTellText : verdict);
+  return [await renderTable(heads, rows, options), skipped, last].filter(Boolean).join('\n\n');
 }

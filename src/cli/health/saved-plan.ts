@@ -1,11 +1,10 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
-import { isWideId, standInFor, standInForName } from '../../base/wide-ids.js';
-import type { ClusterView } from '../../client/index.js';
+import { compareIds, type MemberId } from '../../base/member-id.js';
+import type { Observation } from '../../clusters/observation.js';
 import type { Phase, SavedPlan } from '../../diagnosis/assumption.js';
 import { documents } from '../../input/formats.js';
 import { inputName } from '../../input/read-input.js';
-import { ascending } from '../../planning/members/target.js';
-import { type VoterSets, voterSets } from '../../planning/members/tolerance.js';
+import type { VoterSets } from '../../planning/members/tolerance.js';
 import { parseJson, readDocument } from '../files/read-file.js';
 import { isMapping } from '../files/yaml-file.js';
 import { escapeControl } from '../terminal/style.js';
@@ -24,21 +23,21 @@ export function readPlanDocument(path: string): Promise<unknown> {
  * Reads a plan file, or the JSON output of a dry run. Phases that the cluster has already passed are left out.
  * @throws RaftctlError E_USAGE if it is not a plan; E_WRONG_CLUSTER; E_CONFLICT if no phase has the present voters
  */
-export function toSavedPlan(path: string, document: unknown, view: ClusterView): SavedPlan {
+export function toSavedPlan(path: string, document: unknown, seen: Observation): SavedPlan {
   const file = inputName(path);
   const { data = document } = fieldsOf(document);
   const { clusterId, plan = data } = fieldsOf(data);
   const { safety, members } = fieldsOf(plan);
-  const phases = isList(safety) ? safety.map(toPhase) : phasesOfSteps(fieldsOf(plan), view);
+  const phases = isList(safety) ? safety.map(toPhase) : phasesOfSteps(fieldsOf(plan), seen);
   const hint = 'make a new one: raftctl member plan --help';
   if (phases.length === 0 || !phases.every((phase) => phase !== undefined)) {
     throw usageError(`${file} holds no plan of a membership change`, hint);
   }
-  // Only plan files and the dry runs for etcd name their cluster.
-  if (clusterId !== undefined && clusterId !== view.clusterId) {
+  // Only plan files and the dry runs of single steps name their cluster.
+  if (clusterId !== undefined && clusterId !== seen.cluster.id) {
     throw new RaftctlError('E_WRONG_CLUSTER', `the plan in ${file} is for another cluster`, { hint });
   }
-  const present = describeSets(voterSets(view.confState));
+  const present = describeSets(seen.voterSets);
   const at = phases.findIndex(({ sets }) => describeSets(sets) === present);
   if (at === -1) {
     throw new RaftctlError('E_CONFLICT', `the plan in ${file} is stale: the voters have changed since`, { hint });
@@ -46,9 +45,9 @@ export function toSavedPlan(path: string, document: unknown, view: ClusterView):
   return { phases: phases.slice(at), members: listOf(members).flatMap(toZoned) };
 }
 
-function describeSets(sets: VoterSets): string {
+function describeSets(sets: VoterSets<MemberId>): string {
   return sets
-    .map((set) => ascending(set).join())
+    .map((set) => set.toSorted(compareIds).join())
     .sort()
     .join(' ');
 }
@@ -64,15 +63,15 @@ function toPhase(row: unknown): Phase | undefined {
 }
 
 /** A plan of single steps has one phase before them, and one after each. */
-function phasesOfSteps({ members, steps }: Fields, view: ClusterView): (Phase | undefined)[] {
+function phasesOfSteps({ members, steps }: Fields, seen: Observation): (Phase | undefined)[] {
   if (!isList(steps)) return [];
-  const wideIdOf = ({ id }: Fields) => (typeof id === 'string' && isWideId(id) ? standInFor(`0x${id}`) : undefined);
-  const added = view.nodes.filter(({ id }) => !listOf(members).some((member) => wideIdOf(member) === id));
-  // etcd chooses the id of a new member. Once it is added, its peer URL identifies it.
-  const idOf = (member: Fields) =>
-    wideIdOf(member) ??
-    added.find((node) => node.member?.address === member['peerUrl'])?.id ??
-    standInForName(typeof member['name'] === 'string' ? escapeControl(member['name']) : '?');
+  const added = seen.members.filter(({ id }) => !listOf(members).some((member) => member['id'] === id));
+  // The cluster chooses the id of a new member. Once it is added, its peer address identifies it.
+  const idOf = ({ id, peerUrl, name }: Fields): MemberId =>
+    typeof id === 'string' && id !== ''
+      ? escapeControl(id)
+      : (added.find(({ peerAddresses }) => peerAddresses.join() === peerUrl)?.id ??
+        (typeof name === 'string' ? escapeControl(name) : '?'));
   const voters = new Set(listOf(members).flatMap((member) => (member['now'] === 'voter' ? idOf(member) : [])));
   const phase = (name: string) => (voters.size === 0 ? undefined : { name, sets: [[...voters]] });
   const phases = [phase('now')];

@@ -1,13 +1,14 @@
 /** `doctor --out`: one archive with everything that is needed to look into an incident later. */
 
 import { RaftctlError } from '../../base/errors.js';
-import { withShownIds } from '../../base/wide-ids.js';
 import { counted, formatBytes } from '../../base/words.js';
-import type { EventType, NodeView } from '../../client/index.js';
+import type { EventType } from '../../client/index.js';
 import { toEvent } from '../../client/library/records.js';
-import type { Adapter } from '../../clusters/adapter.js';
+import type { Cluster } from '../../clusters/model.js';
+import type { Member, Observation } from '../../clusters/observation.js';
 import type { Assessment } from '../../diagnosis/assess.js';
 import { diagnose } from '../../diagnosis/assess.js';
+import { type MemberRow, withDetails } from '../../diagnosis/status-data.js';
 import { toAuditData } from '../access/audit.js';
 import { documentText } from '../command/documents.js';
 import { writeWholeFile } from '../files/write-file.js';
@@ -31,15 +32,16 @@ interface Part {
  * are listed in the result and in `manifest.json`.
  * @throws RaftctlError E_USAGE if the file cannot be created
  */
-export async function writeBundle(file: string, client: Adapter, cluster: Assessment, clientVersion: string) {
-  const { view, now } = cluster;
+export async function writeBundle(file: string, client: Cluster, cluster: Assessment, clientVersion: string) {
+  const { seen, now } = cluster;
+  const rows = withDetails(cluster.data, seen).nodes;
   const parts = await Promise.all([
     reports(cluster),
     ...eventParts(client, now),
-    ...view.nodes.map((node) => nodePart(node, client)),
+    ...seen.members.map((member, at) => nodePart(member, rows[at], seen, client)),
   ]);
   const missing = parts.flatMap((part) => part.missing ?? []);
-  const files: Files = { 'manifest.json': { createdAt: now, clusterId: view.clusterId, clientVersion, missing } };
+  const files: Files = { 'manifest.json': { createdAt: now, clusterId: seen.cluster.id, clientVersion, missing } };
   for (const part of parts) Object.assign(files, part.files);
   const archive = await pack(files, now);
   await writeWholeFile(file, 0o600, (handle) => handle.writeFile(archive));
@@ -49,10 +51,9 @@ export async function writeBundle(file: string, client: Adapter, cluster: Assess
 // Importing the enum would load gRPC.
 const auditType: EventType.AUDIT = 9;
 
-function eventParts(client: Adapter, now: Date): Promise<Part>[] {
-  const list = client.listEvents?.bind(client);
-  if (list === undefined) return [];
-  const eventsOf = async (types: EventType[]) => (await list({ since: 0, types, limit: 0 })).events.map(toEvent);
+function eventParts({ events }: Cluster, now: Date): Promise<Part>[] {
+  if (events === undefined) return [];
+  const eventsOf = async (types: EventType[]) => (await events.list({ since: 0, types, limit: 0 })).events.map(toEvent);
   return [
     fetchPart('the history', async () => ({ 'history.json': toHistory(await eventsOf([]), now.getTime()) })),
     fetchPart('the audit trail', async () => ({
@@ -79,16 +80,24 @@ async function reports(cluster: Assessment): Promise<Part> {
   return { files };
 }
 
-async function nodePart({ id, name, address, status, error }: NodeView, client: Adapter): Promise<Part> {
-  const diagnostics = client.diagnostics?.bind(client);
-  if (diagnostics === undefined) return { files: status ? { [`node-${id}/status.json`]: status } : {} };
+async function nodePart(
+  member: Member,
+  row: MemberRow | undefined,
+  seen: Observation,
+  { diagnostics }: Cluster,
+): Promise<Part> {
+  const { id, name, address, error } = member;
+  // An id comes from the cluster, and must not name another folder.
+  const folder = `node-${encodeURIComponent(id)}`;
+  if (diagnostics === undefined) return { files: row?.reachable ? { [`${folder}/status.json`]: row } : {} };
+  const status = diagnostics.statusOf(id, seen);
   const what = `the settings and log of ${name}`;
   if (status === undefined) return { missing: { what, reason: error?.message ?? `no member answered at ${address}` } };
   const part = await fetchPart(what, async () => {
-    const { settings, logLines } = await diagnostics(id);
-    return { [`node-${id}/settings.json`]: settings, [`node-${id}/log.txt`]: logLines.map(escapeControl).join('\n') };
+    const { settings, logLines } = await diagnostics.get(id);
+    return { [`${folder}/settings.json`]: settings, [`${folder}/log.txt`]: logLines.map(escapeControl).join('\n') };
   });
-  return { ...part, files: { [`node-${id}/status.json`]: status, ...part.files } };
+  return { ...part, files: { [`${folder}/status.json`]: status, ...part.files } };
 }
 
 async function fetchPart(what: string, fetch: () => Promise<Files>): Promise<Part> {
@@ -105,10 +114,8 @@ async function pack(files: Files, mtime: Date): Promise<Buffer> {
   const [{ packTar }, { gzipSync }] = await Promise.all([import('modern-tar'), import('node:zlib')]);
   const folder = `raftctl-${mtime.toISOString().replaceAll(/[-:]|\.\d+/g, '')}`;
   const entries = Object.entries(files).map(async ([name, content]) => {
-    const body = Buffer.from(
-      typeof content === 'string' ? `${withShownIds(content)}\n` : await documentText(content, 'json'),
-    );
-    return { header: { name: `${folder}/${withShownIds(name)}`, size: body.length, mode: 0o600, mtime }, body };
+    const body = Buffer.from(typeof content === 'string' ? `${content}\n` : await documentText(content, 'json'));
+    return { header: { name: `${folder}/${name}`, size: body.length, mode: 0o600, mtime }, body };
   });
   return gzipSync(await packTar(await Promise.all(entries)));
 }

@@ -1,15 +1,16 @@
 import { RaftctlError } from '../../base/errors.js';
+import { memberWord } from '../../base/member-id.js';
 import { isNodeName } from '../../base/node-names.js';
-import { whyNotReady } from '../../base/readiness.js';
-import { isWideId, shownId } from '../../base/wide-ids.js';
 import { formatDuration } from '../../base/words.js';
 import { phaseNames, resultNames } from '../../client/wire-names.js';
-import type { Adapter } from '../../clusters/adapter.js';
+import type { Cluster } from '../../clusters/model.js';
+import type { Member } from '../../clusters/observation.js';
 import { type Assessment, assess, degrades } from '../../diagnosis/assess.js';
-import type { NodeData } from '../../diagnosis/cluster-data.js';
-import { phaseText } from '../../diagnosis/configuration.js';
+import { answers, commitOf, leaderOf, namesOf, termText } from '../../diagnosis/members.js';
+import { phaseText } from '../../diagnosis/status-data.js';
 import { parseId } from '../command/flag-values.js';
-import { resolveNode } from '../command/node-names.js';
+import { findMember } from '../command/node-names.js';
+import { observations } from '../status/observations.js';
 import { escapeControl } from '../terminal/style.js';
 
 /** The state of a condition. It is `impossible` if waiting cannot help any more. */
@@ -19,8 +20,8 @@ interface State {
   readonly impossible?: boolean;
 }
 
-/** Checks a condition. It may remember earlier views, so it serves one wait only. */
-type Check = (cluster: Assessment, client: Adapter) => State | Promise<State>;
+/** Checks a condition. It may remember earlier observations, so it serves one wait only. */
+type Check = (cluster: Assessment, client: Cluster) => State | Promise<State>;
 
 /**
  * Watches the cluster until all conditions are met, one becomes impossible, or the timeout expires.
@@ -28,7 +29,7 @@ type Check = (cluster: Assessment, client: Adapter) => State | Promise<State>;
  * @throws RaftctlError if waiting cannot help, as with a wrong address or another cluster
  */
 export async function waitFor(
-  client: Adapter,
+  client: Cluster,
   wanted: readonly ReturnType<typeof parseCondition>[],
   timeoutMs: number,
   log?: (line: string) => void,
@@ -44,9 +45,9 @@ export async function waitFor(
   let conditions = allUnmet('the cluster did not answer in time');
   let last: Assessment | RaftctlError | undefined;
   try {
-    for await (const view of client.watch(stop.signal, { fresh: true })) {
-      if (view instanceof RaftctlError && !view.retryable && view.code !== 'E_NOT_BOOTSTRAPPED') throw view;
-      last = view instanceof RaftctlError ? view : (view.twoClustersError ?? assess(view));
+    for await (const seen of observations(client, stop.signal, { isFresh: true })) {
+      if (seen instanceof RaftctlError && !seen.retryable && seen.code !== 'E_NOT_BOOTSTRAPPED') throw seen;
+      last = seen instanceof RaftctlError ? seen : (seen.twoClustersError ?? assess(seen, client.advice));
       const logged = conditions.map(conditionLine);
       conditions = last instanceof RaftctlError ? allUnmet(last.message) : await checkAll(last);
       for (const line of conditions.map(conditionLine)) if (!logged.includes(line)) log?.(line);
@@ -108,64 +109,82 @@ const grammar: readonly [RegExp, (...parameters: string[]) => Check][] = [
 
 const noLeader: State = { met: false, detail: 'no leader' };
 
-function hasLeader({ data: { leader } }: Assessment): State {
-  return leader === null ? noLeader : { met: true, detail: `node ${leader.id}, term ${leader.term}` };
+/** The state of any condition that needs a leader, if no quorum confirms one. */
+function withoutLeader({ seen }: Assessment): State | undefined {
+  if (seen.leader === undefined) return noLeader;
+  return seen.quorum === 'proven' ? undefined : { met: false, detail: 'no majority confirms the leader' };
 }
 
-function isHealthy({ health, findings }: Assessment): State {
-  if (health === 'healthy') return { met: true, detail: 'all members replicate' };
-  return { met: false, detail: findings.find(degrades)?.what ?? health };
+function hasLeader(cluster: Assessment): State {
+  const { leader, members } = cluster.seen;
+  if (leader === undefined) return noLeader;
+  return (
+    withoutLeader(cluster) ?? { met: true, detail: `node ${memberWord(leader.id, members)}${termText(leader.term)}` }
+  );
 }
 
-function isStable({ data: { config, change, changeState, leader } }: Assessment): State {
+function isHealthy({ health, findings, members }: Assessment): State {
+  if (health !== 'healthy') return { met: false, detail: findings.find(degrades)?.what ?? health };
+  return { met: true, detail: `all members ${members.every(({ replicates }) => replicates) ? 'replicate' : 'run'}` };
+}
+
+function isStable(cluster: Assessment): State {
+  const { config, change, changeState } = cluster.data;
   const step = changeState?.text ? `: ${changeState.text}` : '';
   if (change !== null) return { met: false, detail: `change ${change} is running${step}` };
   // The nodes that answer may have missed the start of a change.
-  if (leader === null) return noLeader;
-  return { met: !config.joint, detail: phaseText(config) };
+  return withoutLeader(cluster) ?? { met: !config.joint, detail: phaseText(config) };
 }
 
 function tolerates(failures: number): Check {
-  return ({ data: { quorum }, findings }) => {
-    if (!quorum.available) return { met: false, detail: 'no majority' };
-    if (findings.some(({ checks }) => checks?.quorum === 'fail')) return { met: false, detail: 'writes have stopped' };
-    return { met: quorum.tolerates >= failures, detail: `tolerates ${quorum.tolerates}` };
-  };
-}
-
-/** A condition on a node is never met while the node is unreachable or has lost entries. */
-function onMember(word: string, check: (node: NodeData, cluster: Assessment) => State): Check {
-  const typedId = isNodeName(word) || isWideId(word) ? undefined : parseId(word);
   return (cluster) => {
-    const id = typedId ?? memberNamed(word, cluster);
-    if (id === undefined) return { met: false, detail: `there is no node named "${word}"` };
-    const node = cluster.members.find((member) => member.id === id);
-    if (node === undefined) return { met: false, detail: 'not a member' };
-    const findings = cluster.findings.filter(({ nodes }) => nodes?.includes(id));
-    const obstacle = findings.find(({ code }) => ['W_UNREACHABLE', 'W_LOST_ENTRIES', 'W_NOT_STARTED'].includes(code));
-    return obstacle ? { met: false, detail: obstacle.what } : check(node, cluster);
+    const { quorum } = cluster.data;
+    if (!quorum.available)
+      return { met: false, detail: quorum.unknown.length > 0 ? 'no majority is known' : 'no majority' };
+    const hasStopped = cluster.findings.some(({ checks }) => checks?.quorum === 'fail');
+    const detail = `tolerates ${quorum.unknown.length > 0 ? 'at least ' : ''}${quorum.tolerates}`;
+    return (
+      withoutLeader(cluster) ??
+      (hasStopped ? { met: false, detail: 'writes have stopped' } : { met: quorum.tolerates >= failures, detail })
+    );
   };
 }
 
-/** An unknown name is not an error, because the node may join during the wait. */
-function memberNamed(name: string, { members }: Assessment): number | undefined {
-  const isKnown = members.some((member) => member.name === name || String(shownId(member.id)) === name);
-  return isKnown ? resolveNode(name, { members }) : undefined;
+/** A condition on a member is never met while it is unreachable or has lost entries. It may join during the wait. */
+function onMember(word: string, check: (member: Member, cluster: Assessment) => State): Check {
+  return (cluster) => {
+    const { members } = cluster;
+    const hasNumbers = members.every(({ id }) => typeof id === 'number');
+    const typedId = hasNumbers && !isNodeName(word) ? parseId(word) : undefined;
+    const member = findMember(String(typedId ?? word), members);
+    if (member === undefined) {
+      return { met: false, detail: typedId === undefined ? `there is no node named "${word}"` : 'not a member' };
+    }
+    const findings = cluster.findings.filter(({ nodes }) => nodes?.includes(member.id));
+    const obstacle = findings.find(({ code }) => ['W_UNREACHABLE', 'W_LOST_ENTRIES', 'W_NOT_STARTED'].includes(code));
+    if (obstacle) return { met: false, detail: obstacle.what };
+    return member.liveness === 'live' ? check(member, cluster) : { met: false, detail: 'it is not known to run' };
+  };
 }
 
-function answersLeader({ id }: NodeData, { findings }: Assessment): State {
-  const silent = findings.find(({ code, nodes }) => code === 'W_SILENT' && nodes?.includes(id));
-  return { met: silent === undefined, detail: silent?.what ?? 'answers' };
+function answersLeader(member: Member, { findings }: Assessment): State {
+  const silent = findings.find(({ code, nodes }) => code === 'W_SILENT' && nodes?.includes(member.id));
+  return { met: silent === undefined, detail: silent?.what ?? (answers(member) ? 'answers' : 'runs') };
 }
 
-/** The node replicates, and passes `node ready`. */
-function isReady({ id, role, progress }: NodeData, { data, view }: Assessment): State {
-  if (data.leader === null) return noLeader;
-  const status = view.etcd ? undefined : view.nodes.find((node) => node.id === id)?.status;
-  const [obstacle] = status ? whyNotReady(status) : [];
-  if (obstacle !== undefined) return { met: false, detail: obstacle };
-  if (role === 'leader') return { met: true, detail: role };
-  return { met: progress?.state === 'replicate', detail: progress?.state ?? 'the leader does not answer this client' };
+/** The member replicates, and would serve a client. */
+function isReady({ id, notReady, replicates, isStalled, state, figures }: Member, cluster: Assessment): State {
+  const obstacle = withoutLeader(cluster);
+  if (obstacle !== undefined) return obstacle;
+  if (notReady !== undefined) return { met: false, detail: notReady };
+  if (id === cluster.seen.leader?.id) return { met: true, detail: 'leader' };
+  const progress = figures?.progress;
+  if (progress === null) return { met: false, detail: 'the leader does not answer this client' };
+  if (progress !== undefined) return { met: progress.state === 'replicate', detail: progress.state };
+  if (replicates === undefined) return { met: false, detail: 'cannot tell whether it replicates' };
+  return replicates && !isStalled
+    ? { met: true, detail: 'replicate' }
+    : { met: false, detail: state ?? 'does not replicate' };
 }
 
 /**
@@ -174,33 +193,41 @@ function isReady({ id, role, progress }: NodeData, { data, view }: Assessment): 
  * A node that trails steady writes by seconds passes every target, but has not caught up.
  */
 function caughtUp(word: string): Check {
-  let target: { readonly index: number; readonly term: number } | undefined;
-  const check = onMember(word, (node) => {
-    if (target === undefined) return noLeader;
-    const state = hasApplied([node], target.index);
-    return state.met && node.progress?.farBehind ? { met: false, detail: 'does not keep up with the writes' } : state;
+  let target: { readonly index: number; readonly reign: string } | undefined;
+  const check = onMember(word, (member, { seen }) => {
+    if (target === undefined) return seen.leader ? { met: false, detail: 'no index is known' } : noLeader;
+    const state = hasApplied([member], target.index);
+    const trails = member.figures?.progress?.farBehind ?? (member.isStalled || member.replicates === false);
+    return state.met && trails ? { met: false, detail: 'does not keep up with the writes' } : state;
   });
   return (cluster, client) => {
-    const { leader, log } = cluster.data;
-    if (leader !== null && leader.term !== target?.term) target = { index: log.last, term: leader.term };
+    const { seen, data } = cluster;
+    const reign = seen.leader && `${seen.leader.id} ${seen.leader.term}`;
+    const index = data.log?.last ?? leaderOf(seen)?.lastEntry?.index ?? commitOf(seen);
+    if (reign !== undefined && index !== undefined && reign !== target?.reign) target = { index, reign };
     return check(cluster, client);
   };
 }
 
 function applied(index: number, onAll: boolean): Check {
-  return ({ members, data }) => hasApplied(onAll ? members : data.nodes.filter(({ role }) => role === 'leader'), index);
+  return ({ members, seen }) =>
+    hasApplied(onAll ? members : seen.members.filter(({ id }) => id === seen.leader?.id), index);
 }
 
-function hasApplied(nodes: readonly NodeData[], index: number): State {
-  if (nodes.length === 0) return noLeader;
-  const lowest = Math.min(...nodes.map((node) => node.applied ?? 0));
+function hasApplied(members: readonly Member[], index: number): State {
+  if (members.length === 0) return noLeader;
+  const unknown = members.filter((member) => member.applied === undefined).map(({ name }) => name);
+  if (unknown.length > 0) return { met: false, detail: `no index is known of ${unknown.join(', ')}` };
+  const lowest = Math.min(...members.flatMap((member) => member.applied ?? []));
   return { met: lowest >= index, detail: lowest >= index ? `applied ${lowest}` : `applied ${lowest} of ${index}` };
 }
 
 function runsVersion(version: string): Check {
-  return ({ members }) => {
-    const others = members.filter((node) => node.version !== version);
-    const detail = others.map((node) => `${node.name} ${node.version ?? 'does not answer'}`).join(', ');
+  return ({ members, seen }) => {
+    const others = members.filter((member) => member.version !== version);
+    const detail = others
+      .map((member) => `${namesOf([member], seen)} ${member.version ?? 'does not answer'}`)
+      .join(', ');
     return { met: others.length === 0, detail: detail || 'all nodes' };
   };
 }
@@ -208,9 +235,9 @@ function runsVersion(version: string): Check {
 function changeDone(id: string): Check {
   return async ({ data }, client) => {
     if (data.change === id && data.changeState !== null) return { met: false, detail: data.changeState.phase };
-    if (!client.changes) return { met: false, detail: 'this cluster keeps no record of changes', impossible: true };
+    if (!client.getChange) return { met: false, detail: 'this cluster keeps no record of changes', impossible: true };
     try {
-      const { change } = await client.changes.get(id);
+      const { change } = await client.getChange(id);
       if (change === undefined) return { met: false, detail: 'there is no such change', impossible: true };
       const result = resultNames[change.result];
       if (result === 'running') return { met: false, detail: phaseNames[change.phase] };

@@ -1,5 +1,5 @@
 import type { RaftctlError } from '../../base/errors.js';
-import { diskFreeBytesMin } from '../../diagnosis/disk-rules.js';
+import { diskFreeBytesMin } from '../../clusters/raftctl/diagnosis/disk-rules.js';
 import type { LatencySummary } from '../load/index.js';
 import { type CheckResult, checkError, judge, judgeWord } from './checks.js';
 

@@ -1,8 +1,9 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
-import { assess, degrades } from '../../diagnosis/assess.js';
-import { usableBytesOf } from '../../diagnosis/disk-rules.js';
+import { assessNodes } from '../../clusters/raftctl/diagnosis/advice.js';
+import { usableBytesOf } from '../../clusters/raftctl/diagnosis/disk-rules.js';
+import { degrades } from '../../diagnosis/assess.js';
 import { type LoadReport, pause } from '../load/index.js';
 import { type CheckResult, judge, judgeWord } from './checks.js';
 
@@ -84,7 +85,7 @@ function requireSpace({ nodes }: ClusterView, neededBytes: number): void {
 }
 
 function reasonToStop(view: ClusterView, start: ClusterView): string | undefined {
-  const { findings, health } = assess(view);
+  const { findings, health } = assessNodes(view);
   const finding = findings.find((found) => degrades(found) || found.code === 'W_NO_SPACE');
   if (finding !== undefined || health !== 'healthy') return finding?.what ?? `it is ${health}`;
   if (view.ledBy?.id === start.ledBy?.id) return undefined;

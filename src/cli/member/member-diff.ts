@@ -2,10 +2,10 @@ import { RaftctlError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
 import { nodeList } from '../../base/words.js';
 import { isJoinerName } from '../../planning/members/single-steps/goal.js';
+import type { MemberListData } from '../status/member-list.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { peerFlag } from './change-data.js';
 import { type DescribedMember, isEtcd, type MemberFile, matchMembers, type SpecId } from './member-file.js';
-import type { MemberListData } from './members.js';
 
 /** `data` of `member diff`. */
 export interface MemberDiffData {

@@ -1,10 +1,10 @@
 import { isDialable, normalizeAddress, splitAddresses } from '../../base/address.js';
 import { nameProblem } from '../../base/limits.js';
-import { isWideId, shownId } from '../../base/wide-ids.js';
+import { isWideId } from '../../base/wide-ids.js';
 import { documents } from '../../input/formats.js';
 import { priorityRange, zoneProblem } from '../command/flag-values.js';
 import { endpointAt, fieldsOf, needsQuotes, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
-import type { MemberData, MemberListData } from './members.js';
+import type { MemberData, MemberListData } from '../status/member-list.js';
 
 /** The content of a member file, and a function to reject a part of it. */
 export type MemberFile = Awaited<ReturnType<typeof readSpec>>;
@@ -23,7 +23,7 @@ export function specOf({ members }: MemberListData, clusterId: string): MemberSp
     members
       .filter(({ set }) => sets.includes(set))
       .map(({ id, name, role, address, zone, priority }) => ({
-        id: shownId(id),
+        id,
         name: role === 'not started' ? undefined : name,
         address,
         zone: zone ?? undefined,
@@ -132,7 +132,7 @@ export interface DescribedMember {
  */
 export function matchMembers(members: readonly MemberData[], file: MemberFile) {
   const staying = members.filter(({ set }) => set !== 'voter(out)');
-  const now = new Map(staying.map((member) => [shownId(member.id), describedNow(member)]));
+  const now = new Map(staying.map((member) => [member.id, describedNow(member)]));
   const normalize = isEtcd(members) ? normalizeForEtcd : normalizeForRaftctl;
   const entries = (['voter', 'learner'] as const).flatMap((set) =>
     file[`${set}s`].map((listed, place) => {
@@ -173,10 +173,10 @@ function normalizeForEtcd(member: SpecMember, refuse: RefuseField, members: read
     refuse('address', 'on etcd, an address is a peer URL that begins with http:// or https://');
   // A member that was replaced has a new id. One that has not started has no name.
   const known =
-    members.find((other) => shownId(other.id) === id) ??
+    members.find((other) => other.id === id) ??
     members.find((other) => (other.role === 'not started' ? other.address === address : other.name === name));
   if (known === undefined) return { ...member, id: name ?? id };
-  return { ...member, id: shownId(known.id), name: known.role === 'not started' ? undefined : name };
+  return { ...member, id: known.id, name: known.role === 'not started' ? undefined : name };
 }
 
 function describedNow({ set, name, address, zone, priority }: MemberData): DescribedMember {

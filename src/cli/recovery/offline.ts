@@ -1,7 +1,8 @@
 import { RaftctlError } from '../../base/errors.js';
 import { counted, formatBytes, nameOrDefault } from '../../base/words.js';
-import { serviceText } from '../../diagnosis/cluster-data.js';
-import { configText, toConfigData } from '../../diagnosis/configuration.js';
+import { serviceText } from '../../clusters/raftctl/diagnosis/cluster-data.js';
+import { toConfigData } from '../../clusters/raftctl/diagnosis/configuration.js';
+import { configText } from '../../diagnosis/status-data.js';
 import type { LookedAt, OfflineInfo, offlineCheck } from '../../offline/inspection.js';
 import type { Output } from '../command/base-command.js';
 import { factsText } from '../terminal/style.js';

@@ -4,7 +4,7 @@ import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import { formatTime, orUnknown } from '../../base/units.js';
 import type { ClusterEvent } from '../../client/index.js';
 import { eventTypeNames } from '../../client/wire-names.js';
-import { toConfigData } from '../../diagnosis/configuration.js';
+import { toConfigData } from '../../clusters/raftctl/diagnosis/configuration.js';
 import { closest } from '../command/errors.js';
 import { flagType } from '../command/flags.js';
 import { escapeControl } from '../terminal/style.js';

@@ -1,13 +1,16 @@
 import { RaftctlError } from '../../base/errors.js';
+import { compareIds, type MemberId } from '../../base/member-id.js';
 import { describeLoss, lossHint } from '../../base/peer-facts.js';
 import { formatOffset, formatShare, orUnknown } from '../../base/units.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
-import type { ClusterView, GetLogInfoResponse, NodeStatus, SnapshotInfo } from '../../client/index.js';
+import type { GetLogInfoResponse, NodeStatus, SnapshotInfo } from '../../client/index.js';
 import { roleName } from '../../client/wire-names.js';
 import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
-import { type NodeData, serviceText, toLoadData, toLogData, toStatusData } from '../../diagnosis/cluster-data.js';
-import { configText, toConfigData } from '../../diagnosis/configuration.js';
-import { flapsText } from '../../diagnosis/network-rules.js';
+import { type NodeData, serviceText, toLoadData, toLogData } from '../../clusters/raftctl/diagnosis/cluster-data.js';
+import { toConfigData } from '../../clusters/raftctl/diagnosis/configuration.js';
+import { flapsText } from '../../clusters/raftctl/diagnosis/network-rules.js';
+import type { MemberRow } from '../../diagnosis/status-data.js';
+import { configText } from '../../diagnosis/status-data.js';
 import type { Output } from '../command/base-command.js';
 import { closest } from '../command/errors.js';
 import { factsText } from '../terminal/style.js';
@@ -115,9 +118,11 @@ export function loadText({ fsyncP99Ms, applyP99Ms, cpuShare }: ReturnType<typeof
   return `fsync p99 ${fsync}   apply p99 ${apply}   cpu ${orUnknown(cpuShare, formatShare)}`;
 }
 
+type ListedNode = NodeData | MemberRow;
+
 /** The table of `node list`: each node's own view. */
-export function nodeListText(nodes: readonly NodeData[], wide: boolean, options: TableOptions): Promise<string> {
-  const columns: Columns<NodeData> = {
+export function nodeListText(nodes: readonly ListedNode[], wide: boolean, options: TableOptions): Promise<string> {
+  const columns: Columns<ListedNode> = {
     ID: ({ id }) => id,
     NAME: ({ name }) => name,
     ROLE: ({ reachable, role }) => (reachable ? role : 'unreachable'),
@@ -139,22 +144,29 @@ export function nodeListText(nodes: readonly NodeData[], wide: boolean, options:
   return renderColumns(columns, nodes, options, wide ? [] : ['LOG-FIRST', 'LOG-LAST', 'DB', 'FREE', 'VERSION']);
 }
 
+type SortFacts = Pick<MemberRow, 'id' | 'role' | 'lag' | 'zone'>;
+
 /**
  * Sorts rows of nodes by a field, or by `leader-last`, `lag` or `zone`. Ties go by id, and unknown values come last.
  * @throws RaftctlError E_USAGE for an unknown key
  */
-export function sortRows<Row extends { id: number }>(rows: readonly Row[], key: string | undefined, view: ClusterView) {
+export function sortRows<Row extends { id: MemberId }>(
+  rows: readonly Row[],
+  key: string | undefined,
+  nodes: readonly SortFacts[],
+) {
   if (key === undefined) return rows;
-  const { nodes } = toStatusData(view, new Date());
   const fieldsOf = (row: Row) => {
-    const { role, progress, zone = null } = nodes.find(({ id }) => id === row.id) ?? {};
-    const derived = { 'leader-last': role === 'leader', lag: role === 'leader' ? 0 : (progress?.lag ?? null), zone };
+    const { role, lag = null, zone = null } = nodes.find(({ id }) => id === row.id) ?? {};
+    const derived = { 'leader-last': role === 'leader', lag, zone };
     const fields = Object.entries({ ...row, ...derived });
     return new Map<string, unknown>(fields.filter(([, value]) => value === null || typeof value !== 'object'));
   };
   const keys = [...new Set(rows.flatMap((row) => [...fieldsOf(row).keys()]))].sort();
   if (rows.length === 0 || keys.includes(key)) {
-    return rows.toSorted((a, b) => compare(fieldsOf(a).get(key) ?? null, fieldsOf(b).get(key) ?? null) || a.id - b.id);
+    return rows.toSorted(
+      (a, b) => compare(fieldsOf(a).get(key) ?? null, fieldsOf(b).get(key) ?? null) || compareIds(a.id, b.id),
+    );
   }
   const near = closest(key, keys);
   throw new RaftctlError('E_USAGE', `--sort-by: there is no field "${key}"`, {

@@ -1,8 +1,14 @@
 import { orUnknown } from '../../base/units.js';
 import { formatBytes, formatDuration, nameIn } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
-import { type NodeData, toLogData, toProgressData, toStatusData } from '../../diagnosis/cluster-data.js';
-import { setOf, toConfigData } from '../../diagnosis/configuration.js';
+import {
+  type NodeData,
+  toLogData,
+  toProgressData,
+  toStatusData,
+} from '../../clusters/raftctl/diagnosis/cluster-data.js';
+import { toConfigData } from '../../clusters/raftctl/diagnosis/configuration.js';
+import { setOf } from '../../diagnosis/status-data.js';
 import { type Columns, renderColumns, type TableOptions } from '../terminal/table.js';
 import { nodeListText } from './nodes.js';
 

@@ -1,12 +1,16 @@
+import { memberName, memberWord } from '../../base/member-id.js';
 import { orUnknown } from '../../base/units.js';
-import { counted, formatBytes, formatDuration } from '../../base/words.js';
+import { formatBytes, formatDuration } from '../../base/words.js';
+import type { Finding } from '../../clusters/observation.js';
 import type { Assessment } from '../../diagnosis/assess.js';
-import { type ClusterStatusData, type NodeData, nameOf } from '../../diagnosis/cluster-data.js';
-import { configText } from '../../diagnosis/configuration.js';
-import type { Finding } from '../../diagnosis/finding.js';
+import { cannotTellText, isUncertain, toleranceText } from '../../diagnosis/cluster-rules.js';
+import { answers, cannotBeAsked, leaderOf, termText } from '../../diagnosis/members.js';
+import { configText, type MemberRow, withDetails } from '../../diagnosis/status-data.js';
 import { describeCuts } from '../../planning/members/words.js';
+import { notCheckedLine } from '../health/not-checked.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { type Columns, fitParts, fitSentence, renderColumns, type TableOptions } from '../terminal/table.js';
+import { identityColumns, livenessText } from './member-columns.js';
 import { logText } from './nodes.js';
 
 interface ScreenOptions extends TableOptions {
@@ -19,65 +23,83 @@ interface ScreenOptions extends TableOptions {
 const indent = ' '.repeat(9);
 const nextCommandsMax = 3;
 
-/** The output of `status`. Its warnings are the findings; `../findings/assess.ts` says how to add one. */
+/** The output of `status`. Its warnings are the findings; `src/diagnosis/assess.ts` says how to add one. */
 export function statusScreen(cluster: Assessment, options: ScreenOptions) {
+  const { seen, data, causes } = cluster;
   return {
-    data: { health: cluster.health, ...cluster.data },
+    data: { health: cluster.health, ...withDetails(data, seen) },
     warnings: cluster.findings.map(({ code, what, nodes = [] }) => ({ code, message: `${what}.`, nodes })),
-    names: cluster.data.nodes.map(({ id }) => `node/${id}`),
+    names: data.nodes.map(({ id }) => `node/${id}`),
     text: async () => {
-      const table = await (cluster.view.etcd ? quotaTable : nodeTable)(cluster.data, options);
-      return [header(cluster, options), table, warningsText(cluster.causes, options)].filter(Boolean).join('\n\n');
+      const hasTrackers = seen.members.some(({ figures }) => figures?.progress !== undefined);
+      const table = await (hasTrackers ? trackerTable : memberTable)(cluster, options);
+      const below = [warningsText(causes, options), notCheckedLine(seen.notChecked, options.width)];
+      return [header(cluster, options), table, ...below].filter(Boolean).join('\n\n');
     },
   };
 }
 
-function header({ view, data, health }: Assessment, { style, width, wide }: ScreenOptions): string {
-  const { leader, change } = data;
+function header(cluster: Assessment, { style, width, wide }: ScreenOptions): string {
+  const { seen, data, health } = cluster;
+  const { change, log, stateMachine } = data;
   const wrap = (line: string) => fitParts(escapeControl(line).split('   '), width, '   ', indent);
   const color = { healthy: String, degraded: style.yellow, unavailable: style.red }[health];
-  const name = escapeControl(`${view.name}  ${view.clusterId}`.trim());
-  const top = fitParts([`CLUSTER  ${name}`, `HEALTH  ${color(health)}`], width, '   ', '');
-  const since = !view.leader
-    ? ', does not answer here'
-    : typeof leader?.forMs === 'number'
-      ? `, for ${formatDuration(leader.forMs)}`
-      : '';
-  const leads = leader ? `${escapeControl(nameOf(leader.id, view))}, term ${leader.term}${since}` : style.red('none');
+  const name = escapeControl(`${seen.cluster.name}  ${seen.cluster.id}`.trim());
+  const top = fitParts(
+    [`CLUSTER  ${name}`, `HEALTH  ${color(isUncertain(seen) ? 'unknown' : health)}`],
+    width,
+    '   ',
+    '',
+  );
+  const leads = leaderText(cluster) ?? style.red(isUncertain(seen) ? 'unknown' : 'none');
   const oneLine = fitParts([top, `LEADER  ${leads}`], width, '   ', '');
   const timing = `election ${data.electionTimeoutMs ?? 0}ms   heartbeat ${data.heartbeatIntervalMs ?? 0}ms`;
+  const machine = `MACHINE  ${orUnknown(stateMachine)}   incarnation ${seen.cluster.incarnation}   ${timing}`;
   return [
     oneLine.includes('\n') ? `${top}\nLEADER   ${leads}` : oneLine,
     data.preferredZone !== null && wrap(`ZONE     ${data.preferredZone} is preferred for the leader`),
-    !view.etcd && wrap(`CONFIG   ${configText(data.config)}${change === null ? '' : `   change ${change} is running`}`),
-    fitSentence(`QUORUM   ${quorumText(data.quorum)}`, width, indent),
-    !view.etcd && wrap(`LOG      ${logText(data.log)}`),
-    ...(wide && !view.etcd
-      ? [wrap(`MACHINE  ${orUnknown(data.stateMachine)}   incarnation ${view.incarnation}   ${timing}`)]
-      : []),
+    seen.figures?.config &&
+      wrap(`CONFIG   ${configText(data.config)}${change === null ? '' : `   change ${change} is running`}`),
+    fitSentence(`QUORUM   ${escapeControl(quorumText(cluster))}`, width, indent),
+    log && wrap(`LOG      ${logText(log)}`),
+    wide && seen.figures?.stateMachine !== undefined && wrap(machine),
   ]
     .filter(Boolean)
     .join('\n');
 }
 
-/** `needs 2 of 3, live 2 -> tolerates 0 more failures (1 when all are up)`. */
-function quorumText({ sets, available, tolerates, toleratesNominal, minimalCuts }: ClusterStatusData['quorum']) {
-  const isJoint = sets.length > 1;
-  const needs = sets
-    .map(({ name, size, needed, live }) => `${isJoint ? `${name} ` : ''}needs ${needed} of ${size}, live ${live}`)
-    .join(' and ');
-  if (!available) return `${needs} -> no majority: writes have stopped`;
-  const condition = sets.every(({ live, size }) => live === size) ? 'at best' : 'when all are up';
-  const nominal = tolerates === toleratesNominal ? '' : ` (${toleratesNominal} ${condition})`;
-  const cuts = isJoint ? `   stops if lost: ${describeCuts(minimalCuts)}` : '';
-  return `${needs} -> tolerates ${counted(tolerates, 'more failure')}${nominal}${cuts}`;
+/** `n1, term 7, for 30s` */
+function leaderText({ seen }: Assessment): string | undefined {
+  if (seen.leader === undefined) return undefined;
+  const { id, term, forMs } = seen.leader;
+  const member = leaderOf(seen);
+  const isSilent = member === undefined || !(answers(member) || cannotBeAsked(member));
+  const since = isSilent ? ', does not answer here' : forMs === undefined ? '' : `, for ${formatDuration(forMs)}`;
+  return `${escapeControl(memberName(id, seen.members))}${termText(term)}${since}`;
 }
 
-function nodeTable({ nodes, config, log, preferredZone }: ClusterStatusData, options: ScreenOptions): Promise<string> {
-  const leads = ({ reachable, role }: NodeData) => reachable && role === 'leader';
+/** `needs 2 of 3, live 2 -> tolerates 0 more failures (1 when all are up)`. */
+function quorumText({ seen, data: { quorum } }: Assessment): string {
+  const { sets, available, tolerates, toleratesNominal, minimalCuts, unknown } = quorum;
+  const isJoint = sets.length > 1;
+  const counts = sets
+    .map(({ name, size, needed, live }) => `${isJoint ? `${name} ` : ''}needs ${needed} of ${size}, live ${live}`)
+    .join(' and ');
+  const needs = unknown.length === 0 ? counts : `${counts}, unknown ${unknown.length}`;
+  if (isUncertain(seen) || (!available && seen.quorum === 'unknown')) return `${needs} -> ${cannotTellText}`;
+  if (!available) return `${needs} -> no majority: writes have stopped`;
+  const condition = sets.every(({ live, size }) => live === size) ? 'at best' : 'when all are up';
+  const nominal = tolerates === toleratesNominal || unknown.length > 0 ? '' : ` (${toleratesNominal} ${condition})`;
+  const cuts = minimalCuts.map((cut) => cut.map((id) => memberWord(id, seen.members)));
+  return `${needs} -> ${toleranceText(quorum, 'more failure')}${nominal}${isJoint ? `   stops if lost: ${describeCuts(cuts)}` : ''}`;
+}
+
+/** The table for a cluster whose leader shows its progress trackers. */
+function trackerTable({ data: { nodes, config, log, preferredZone } }: Assessment, options: ScreenOptions) {
+  const leads = ({ reachable, role }: MemberRow) => reachable && role === 'leader';
   // Only the leader tracks replication. Without it, the table shows how far each node has come.
   const isTracked = nodes.some(leads);
-  const columns: Columns<NodeData> = {
+  const columns: Columns<MemberRow> = {
     ID: ({ id }) => id,
     NAME: ({ name }) => name,
     ROLE: ({ role }) => role,
@@ -86,7 +108,7 @@ function nodeTable({ nodes, config, log, preferredZone }: ClusterStatusData, opt
     ...(isTracked && { STATE: ({ progress }) => progress?.state ?? '-' }),
     ADDRESS: ({ address }) => address,
     ...(isTracked && {
-      MATCH: (node) => (leads(node) ? log.last : node.progress?.match),
+      MATCH: (node) => (leads(node) ? log?.last : node.progress?.match),
       LAG: (node) => (leads(node) ? 0 : node.progress?.lag),
       'LAST-SEEN': (node) => (leads(node) ? '-' : orUnknown(node.lastSeenMs, formatDuration)),
       RTT: (node) => (leads(node) || !node.reachable ? '-' : orUnknown(node.rttMs, formatDuration)),
@@ -108,27 +130,40 @@ function nodeTable({ nodes, config, log, preferredZone }: ClusterStatusData, opt
   return renderColumns(columns, nodes, options, ['STATE', 'MATCH', 'LAST-SEEN', 'RTT', 'COMMIT', 'DB', 'VERSION']);
 }
 
-/** The table for a cluster that reports quotas, but not the leader's trackers. */
-function quotaTable({ nodes, log }: ClusterStatusData, options: ScreenOptions): Promise<string> {
-  const size = (bytes: number | null | undefined) => orUnknown(bytes, formatBytes).replace(/(?:\.0)? (.).*/, '$1');
-  const columns: Columns<NodeData> = {
-    ID: ({ id }) => id,
-    NAME: ({ name, role }) => (role === 'not started' ? '-' : name),
+/** The table for any other cluster. It has the columns of which some member has a value. */
+function memberTable({ seen, data: { nodes } }: Assessment, options: ScreenOptions): Promise<string> {
+  const size = (bytes: number | null | undefined) =>
+    typeof bytes === 'number' ? formatBytes(bytes).replace(/(?:\.0)? (.).*/, '$1') : null;
+  const time = (ms: number | null) => (ms ? formatDuration(ms) : null);
+  const columns: Columns<MemberRow> = {
+    ...identityColumns(seen.members, options.wide),
     ROLE: ({ role, set }) => (role === 'follower' || role === 'unknown' ? set : role),
+    ...(nodes.some(({ reachable }) => !reachable) && { STATUS: livenessText }),
     INDEX: ({ applied }) => applied,
-    LAG: ({ applied }) => orUnknown(applied, (index) => String(Math.max(0, log.commit - index))),
+    ...(nodes.some(({ applied, role, lag }) => applied !== null || (role !== 'leader' && lag !== null)) && {
+      LAG: ({ lag }) => lag,
+    }),
     DB: ({ dbBytes }) => size(dbBytes),
     'IN-USE': ({ dbInUseBytes }) => size(dbInUseBytes),
     QUOTA: ({ quotaBytes }) => size(quotaBytes),
+    ZONE: ({ zone }) => zone,
     VERSION: ({ version }) => version,
     ADDRESS: ({ address }) => address || '-',
     ...(options.wide && {
       TERM: ({ term }) => term,
-      FSYNC: ({ fsyncP99Ms }) => orUnknown(fsyncP99Ms, formatDuration),
-      UPTIME: ({ uptimeMs }) => orUnknown(uptimeMs || null, formatDuration),
+      FSYNC: ({ fsyncP99Ms }) => time(fsyncP99Ms),
+      UPTIME: ({ uptimeMs }) => time(uptimeMs),
     }),
   };
-  return renderColumns(columns, nodes, options, ['INDEX', 'IN-USE', 'VERSION', 'ADDRESS']);
+  const filled = Object.entries(columns).filter(([, cellOf]) => nodes.some((node) => (cellOf(node) ?? null) !== null));
+  return renderColumns(Object.fromEntries(filled), nodes, options, [
+    'INDEX',
+    'IN-USE',
+    'QUOTA',
+    'ZONE',
+    'VERSION',
+    'ADDRESS',
+  ]);
 }
 
 function warningsText(findings: readonly Finding[], { style, width, hints }: ScreenOptions): string {

@@ -1,16 +1,16 @@
 import { type Command, Flags } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
-import { withShownIds } from '../../base/wide-ids.js';
-import type { ClusterView } from '../../client/index.js';
+import type { Advice, Observation } from '../../clusters/observation.js';
 import { assess, outageOf } from '../../diagnosis/assess.js';
 import { ClusterCommand } from '../command/cluster-command.js';
-import { documentText, identityOf, sourceOf, toEnvelope, type Warning } from '../command/documents.js';
+import { documentText, originOf, toEnvelope, type Warning } from '../command/documents.js';
 import { durationFlag } from '../command/flags.js';
 import { pause } from '../load/index.js';
 import { LineWriter } from '../terminal/interrupted.js';
 import { escapeControl } from '../terminal/style.js';
 import { usualWidth } from '../terminal/table.js';
 import { requireLines } from './events.js';
+import { observations } from './observations.js';
 import { statusScreen } from './screen.js';
 
 /** The flags of a `WatchCommand`. */
@@ -23,7 +23,7 @@ export const watchFlags = {
   }),
 };
 
-type Render = (view: ClusterView) => {
+type Render<Seen> = (seen: Seen) => {
   data: object;
   warnings?: readonly Warning[];
   /** Default: the reason why no leader answers. */
@@ -47,35 +47,48 @@ export abstract class WatchCommand<C extends typeof Command> extends ClusterComm
     });
   }
 
-  /** Prints a screen or an NDJSON document for each new view, until stdout is closed. */
-  protected async watch(render: Render): Promise<undefined> {
+  /** Prints a screen or an NDJSON document for each new observation, until stdout is closed. */
+  protected async watch<Seen extends Observation>(
+    follow: (signal: AbortSignal) => AsyncIterable<Seen | RaftctlError>,
+    render: Render<Seen>,
+  ): Promise<undefined> {
     requireLines(this.format, 'the updates of --watch');
     const lines = new LineWriter();
-    for await (const view of this.views(lines.gone)) {
-      await lines.write(await (this.format === 'ndjson' ? this.#document(view, render) : this.#screen(view, render)));
+    for await (const seen of follow(lines.gone)) {
+      await lines.write(await (this.format === 'ndjson' ? this.#document(seen, render) : this.#screen(seen, render)));
       await pause(Number(this.values['interval']), lines.gone);
     }
   }
 
+  /** `status --watch`. */
+  protected async watchStatus(): Promise<undefined> {
+    requireLines(this.format, 'the updates of --watch');
+    const cluster = await this.open();
+    return this.watch(
+      (signal) => observations(cluster, signal),
+      (seen) => this.renderStatus(seen, cluster.advice),
+    );
+  }
+
   /** Renders the output of `status`. Piped text is wrapped too, because it ends up in a pager or a mail. */
-  protected readonly renderStatus = (view: ClusterView) => {
+  protected renderStatus(seen: Observation, advice: Advice) {
     const { style, wide, tableOptions } = this;
     const width = wide ? undefined : (tableOptions.width ?? usualWidth);
     const hints = process.stdout.isTTY === true && !this.quiet;
-    const cluster = assess(view);
+    const cluster = assess(seen, advice);
     return { ...statusScreen(cluster, { ...tableOptions, width, style, wide, hints }), error: outageOf(cluster) };
-  };
-
-  async #screen(view: ClusterView | RaftctlError, render: Render): Promise<string> {
-    const text = view instanceof RaftctlError ? `error: ${escapeControl(view.message)}` : await render(view).text();
-    return withShownIds(process.stdout.isTTY ? `${clearScreen}${text}` : `${text}\n`);
   }
 
-  async #document(view: ClusterView | RaftctlError, render: Render): Promise<string> {
+  async #screen<Seen>(seen: Seen | RaftctlError, render: Render<Seen>): Promise<string> {
+    const text = seen instanceof RaftctlError ? `error: ${escapeControl(seen.message)}` : await render(seen).text();
+    return process.stdout.isTTY ? `${clearScreen}${text}` : `${text}\n`;
+  }
+
+  async #document<Seen extends Observation>(seen: Seen | RaftctlError, render: Render<Seen>): Promise<string> {
     const outcome =
-      view instanceof RaftctlError
-        ? { data: null, error: view }
-        : { error: view.absence, ...render(view), source: sourceOf(view), cluster: identityOf(view) };
+      seen instanceof RaftctlError
+        ? { data: null, error: seen }
+        : { error: seen.absence, ...render(seen), ...originOf(seen) };
     const envelope = toEnvelope({ kind: this.kind, warnings: [], ...outcome }, new Date());
     return (await documentText(envelope, 'ndjson')).trimEnd();
   }

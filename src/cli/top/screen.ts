@@ -1,13 +1,15 @@
-import { withNames } from '../../base/node-names.js';
+import { type MemberId, memberName, memberWord } from '../../base/member-id.js';
 import { formatShare, orUnknown } from '../../base/units.js';
-import { shownId, withShownIds } from '../../base/wide-ids.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
+import { serviceText } from '../../clusters/raftctl/diagnosis/cluster-data.js';
 import type { Assessment } from '../../diagnosis/assess.js';
-import { type NodeData, nameOf, serviceText } from '../../diagnosis/cluster-data.js';
-import { configText, phaseText } from '../../diagnosis/configuration.js';
+import { isUncertain } from '../../diagnosis/cluster-rules.js';
+import { termText } from '../../diagnosis/members.js';
+import { configText, type MemberRow, phaseText } from '../../diagnosis/status-data.js';
 import { toWhatIfData, verdictText } from '../../diagnosis/what-if.js';
 import { describeCuts } from '../../planning/members/words.js';
 import { eventLine } from '../status/events.js';
+import { identityColumns } from '../status/member-columns.js';
 import { loadText, logText } from '../status/nodes.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { type Columns, fitParts, fitSentence } from '../terminal/table.js';
@@ -28,8 +30,16 @@ const panelLinesMax = 8;
 const leftAligned = ['NAME', 'ROLE', 'STATE', '', 'FLAGS'];
 /** Columns are dropped in this order until the table fits. */
 const dropOrder = ['DB', 'INFL', 'CPU', 'APPLY', 'RTT', 'MATCH', 'FSYNC'];
-
-const unknownToEtcd = ['STATE', 'INFL', 'RTT', 'APPLY', 'CPU'];
+/** The columns that appear only if the kind has this figure. */
+const figureOfColumn = {
+  STATE: 'progress',
+  INFL: 'progress',
+  RTT: 'rttMs',
+  FSYNC: 'fsyncP99Ms',
+  APPLY: 'applyP99Ms',
+  DB: 'dbBytes',
+  CPU: 'cpuShare',
+} as const;
 
 /** Renders a frame that fills the terminal: header, nodes, events or a panel, and the keys. */
 export function topScreen(state: TopState, now: Date, terminal: Terminal): string[] {
@@ -49,7 +59,7 @@ export function topScreen(state: TopState, now: Date, terminal: Terminal): strin
   );
   const lines: Line[] = [...header, ...table, ...gap, ...lower, [footer, 'dim']];
   return lines.slice(0, height).map(([text, color]) => {
-    const visible = escapeControl(withShownIds(withNames(text, cluster?.view.nodes ?? []))).slice(0, width);
+    const visible = escapeControl(text).slice(0, width);
     return color ? style[color](visible) : visible;
   });
 }
@@ -59,27 +69,30 @@ function* headerLines(state: TopState, now: Date, width: number): Iterable<Line>
   const clock = state.paused ? 'PAUSED' : now.toTimeString().slice(0, 8);
   if (problem !== undefined) return yield [`! ${problem.message}   ${clock}`, 'red'];
   if (cluster === undefined) return yield [`looking for the cluster   ${clock}`, 'bold'];
-  const { view, health, causes } = cluster;
+  const { seen, health, causes } = cluster;
   const { leader, config, quorum, nodes, change, changeState } = cluster.data;
-  const name = `${view.name} ${view.clusterId.slice(0, 8)}`.trim();
+  const name = `${seen.cluster.name} ${seen.cluster.id.slice(0, 8)}`.trim();
   const leads =
     leader &&
-    `term ${leader.term}  leader ${nameOf(leader.id, view)}${leader.forMs === null ? '' : ` ${formatDuration(leader.forMs)}`}`;
+    `${termText(leader.term, '')}  leader ${memberName(leader.id, seen.members)} ${leader.forMs === null ? '' : formatDuration(leader.forMs)}`.trim();
   const color = ({ healthy: 'bold', degraded: 'yellow', unavailable: 'red' } as const)[health];
-  yield [`${name}  ${health}  ${leads ?? 'no leader'}  ${phaseText(config)}  ${clock}`, color];
+  yield [
+    `${name}  ${isUncertain(seen) ? 'unknown' : health}  ${leads ?? 'no leader'}  ${phaseText(config)}  ${clock}`,
+    color,
+  ];
 
   const elections = events.filter(({ type, ts }) => type === 'leader' && ts && now.getTime() - Date.parse(ts) < dayMs);
   const snapshots = nodes.filter(({ progress }) => progress?.state === 'snapshot');
   const figures = [
-    `${quorumText(quorum.sets)}  margin ${quorum.available ? quorum.tolerates : 'none'}`,
+    `${quorumText(quorum.sets)}  margin ${marginText(quorum)}`,
     `warnings ${causes.length}`,
     `${orUnknown(commitRate(state), (rate) => rate.toFixed(rate < 10 ? 1 : 0))} entries/s`,
-    ...(view.etcd ? [] : [`elections/24h ${elections.length}`]),
+    ...(state.lacksEvents ? [] : [`elections/24h ${elections.length}`]),
     ...(snapshots.length > 0 ? [`snapshots ${snapshots.length}`] : []),
   ];
   // Figures that do not fit are left out whole.
   yield [fitParts(figures, width, '  ', '').split('\n')[0] ?? ''];
-  if (state.showConfig) yield [configText(config)];
+  if (state.showConfig) yield [configText(config, (id) => memberWord(id, seen.members))];
   if (change) yield [`! change ${change} ${changeState?.phase ?? 'runs'}: ${changeState?.text ?? ''}`, 'yellow'];
 }
 
@@ -93,6 +106,11 @@ function footerText({ paused, sort, filter }: TopState, width: number): string {
 function warningLines({ cluster }: TopState, width: number): Line[] {
   const lines = cluster?.causes.flatMap(({ what }) => fitSentence(`! ${escapeControl(what)}`, width, '  ').split('\n'));
   return lines?.map((text) => [text, 'yellow']) ?? [];
+}
+
+function marginText({ available, tolerates, state, unknown }: Assessment['data']['quorum']): string {
+  if (!available) return state === 'lost' ? 'none' : '?';
+  return unknown.length > 0 ? `>=${tolerates}` : String(tolerates);
 }
 
 function quorumText(sets: readonly { size: number; needed: number; live: number }[]): string {
@@ -109,7 +127,9 @@ function tableLines(state: TopState, { unicode, width }: Terminal): Line[] {
     columns.set(head, padded);
   }
   const row = (at: number) => [...columns.values()].map((cells) => cells[at]).join('  ');
-  if (state.cluster?.view.etcd) for (const head of unknownToEtcd) columns.delete(head);
+  for (const [head, figure] of Object.entries(figureOfColumn)) {
+    if (state.cluster?.seen.members.every(({ figures }) => figures?.[figure] === undefined)) columns.delete(head);
+  }
   for (const head of dropOrder) if (row(0).length >= width) columns.delete(head);
   const rows = nodes.map((node, at): Line => {
     const text = `${node === selectedNode(state) ? '>' : ' '}${row(at + 1)}`.trimEnd();
@@ -118,21 +138,23 @@ function tableLines(state: TopState, { unicode, width }: Terminal): Line[] {
   return [[` ${row(0)}`.trimEnd(), 'dim'], ...rows];
 }
 
-function columnsOf(state: TopState, unicode: boolean): Columns<NodeData> {
+function columnsOf(state: TopState, unicode: boolean): Columns<MemberRow> {
   const formatted = (value: number | null, format: (value: number) => string) => (value === null ? '-' : format(value));
   return {
-    ID: ({ id }) => shownId(id),
-    NAME: ({ name, role }) => (role === 'not started' ? '-' : name),
+    ...identityColumns(state.cluster?.seen.members ?? [], false),
     ROLE: ({ role }) => role,
     STATE: ({ progress }) => progress?.state,
-    LAG: ({ role, progress }) => {
-      if (progress === null) return role === 'leader' ? 0 : '-';
+    LAG: ({ lag, progress }) => {
+      if (progress === null) return lag;
       if (progress.state !== 'snapshot' || progress.snapshotBytesTotal === null) return orUnknown(progress.lag);
       return `${Math.floor(((progress.snapshotBytesSent ?? 0) * 100) / progress.snapshotBytesTotal)}%`;
     },
-    '': ({ id, progress }) =>
-      sparkline((progress?.recentActive && state.lags.get(id)) || [], unicode ? '▁▂▃▅▇' : '_.-=#'),
-    MATCH: ({ role, progress, log }) => (role === 'leader' ? log?.last : progress && orUnknown(progress.match)),
+    '': ({ id, progress, lag }) =>
+      sparkline(((progress?.recentActive ?? lag !== null) && state.lags.get(id)) || [], unicode ? '▁▂▃▅▇' : '_.-=#'),
+    MATCH: ({ role, progress, log, commit }) => {
+      if (progress !== null) return orUnknown(progress.match);
+      return log === null ? commit : role === 'leader' ? log.last : null;
+    },
     INFL: ({ progress }) => progress && `${progress.inflight}/${progress.inflightMax}`,
     RTT: ({ rttMs }) => formatted(rttMs, formatDuration),
     FSYNC: ({ fsyncP99Ms }) => formatted(fsyncP99Ms, formatDuration),
@@ -148,8 +170,8 @@ function sparkline(samples: readonly number[], bars: string): string {
   return samples.map((value) => bars[Math.ceil((value / highest) * (bars.length - 1))]).join('');
 }
 
-function eventLines({ events, cluster }: TopState, width: number): Line[] {
-  if (cluster?.view.etcd) return [['events  etcd keeps no history', 'dim']];
+function eventLines({ events, lacksEvents }: TopState, width: number): Line[] {
+  if (lacksEvents) return [['events  this cluster keeps no history', 'dim']];
   if (events.length === 0) return [['events  none yet', 'dim']];
   return events.toReversed().flatMap((event, at) => {
     const text = fitSentence(`${at === 0 ? 'events  ' : '        '}${eventLine(event)}`, width, ' '.repeat(10));
@@ -165,16 +187,17 @@ function panelLines(state: TopState, width: number): Line[] {
   return [...lines].map((text, at) => [text, at === 0 ? 'bold' : undefined]);
 }
 
-function* nodePanel(node: NodeData): Iterable<string> {
+function* nodePanel(node: MemberRow): Iterable<string> {
   const [uptime, lastSeen, rtt] = [node.uptimeMs, node.lastSeenMs, node.rttMs].map((ms) =>
     orUnknown(ms, formatDuration),
   );
   const [db, free] = [node.dbBytes, node.diskFreeBytes].map((bytes) => orUnknown(bytes, formatBytes));
   const [term, version] = [orUnknown(node.term), orUnknown(node.version)];
-  yield `node     ${shownId(node.id)}  ${node.name}  ${node.address}${node.zone === null ? '' : `  zone ${node.zone}`}`;
+  yield `node     ${node.id}  ${node.name}  ${node.address}${node.zone === null ? '' : `  zone ${node.zone}`}`;
   yield `role     ${node.role} (${node.set})   term ${term}   version ${version}   up ${uptime}   ${serviceText(node)}`.trimEnd();
-  if (node.quotaBytes !== undefined) {
-    yield `storage  ${db} of ${orUnknown(node.quotaBytes, formatBytes)}   in use ${orUnknown(node.dbInUseBytes, formatBytes)}`;
+  if (node.log === null && node.progress === null && node.lastSeenMs === null) {
+    if (node.quotaBytes !== undefined)
+      yield `storage  ${db} of ${orUnknown(node.quotaBytes, formatBytes)}   in use ${orUnknown(node.dbInUseBytes, formatBytes)}`;
     return yield node.error
       ? `error    ${node.error.message}`
       : `log      commit ${orUnknown(node.commit)}   applied ${orUnknown(node.applied)}`;
@@ -191,13 +214,15 @@ function* nodePanel(node: NodeData): Iterable<string> {
   if (node.error !== null) yield `error    ${node.error.message}`;
 }
 
-function* whatIfPanel({ id, name, reachable }: NodeData, { view }: Assessment): Iterable<string> {
-  const data = toWhatIfData(view, { down: [id] });
+function* whatIfPanel({ id, name, reachable }: MemberRow, { seen }: Assessment): Iterable<string> {
+  const words = (ids: readonly MemberId[]) => ids.map((one) => memberWord(one, seen.members));
+  const data = toWhatIfData(seen, { down: [id] });
   yield `what if ${name} ${reachable ? 'were down' : 'stays down'}: ${verdictText(data)}`;
   for (const { sets, writes, election, keepsLeader, mayWin, tolerates, minimalCuts } of data.phases) {
-    const leader = keepsLeader ? 'the leader stays' : election ? `${mayWin} may be elected` : 'no node can lead';
+    const leader = keepsLeader ? 'the leader stays' : election ? `${words(mayWin)} may be elected` : 'no node can lead';
     yield `  now   ${quorumText(sets)}   writes ${writes ? 'yes' : 'NO'}   ${leader}`;
-    if (tolerates !== null) yield `        tolerates ${tolerates}   stops if lost: ${describeCuts(minimalCuts)}`;
+    if (tolerates !== null)
+      yield `        tolerates ${tolerates}   stops if lost: ${describeCuts(minimalCuts.map(words))}`;
   }
-  yield `the same as: raftctl what-if --down ${id}`;
+  yield `the same as: raftctl what-if --down ${words([id])}`;
 }

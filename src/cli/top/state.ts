@@ -1,7 +1,8 @@
 import { RaftctlError } from '../../base/errors.js';
-import type { ClusterView } from '../../client/index.js';
-import { type Assessment, assess } from '../../diagnosis/assess.js';
-import type { NodeData } from '../../diagnosis/cluster-data.js';
+import type { MemberId } from '../../clusters/observation.js';
+import type { Assessment } from '../../diagnosis/assess.js';
+import { commitOf } from '../../diagnosis/members.js';
+import type { MemberRow } from '../../diagnosis/status-data.js';
 import type { EventData } from '../status/events.js';
 
 const nextSort = { id: 'lag', lag: 'role', role: 'id' } as const;
@@ -18,13 +19,15 @@ export interface TopState {
   readonly problem?: RaftctlError | undefined;
   /** Oldest first, like the samples below. */
   readonly events: readonly EventData[];
-  readonly lags: ReadonlyMap<number, readonly number[]>;
+  readonly lags: ReadonlyMap<MemberId, readonly number[]>;
   readonly commits: readonly { readonly atMs: number; readonly commit: number }[];
   readonly sort: keyof typeof nextSort;
   readonly filter: keyof typeof nextFilter;
+  /** The cluster keeps no history. */
+  readonly lacksEvents?: boolean;
   readonly paused?: boolean;
   readonly showConfig?: boolean;
-  readonly selected?: number | undefined;
+  readonly selected?: MemberId | undefined;
   /** The panel that replaces the latest events. `events` takes the whole screen. */
   readonly panel?: 'node' | 'what-if' | 'events' | undefined;
 }
@@ -32,11 +35,11 @@ export interface TopState {
 /** The state before the first answer. */
 export const emptyState: TopState = { events: [], lags: new Map(), commits: [], sort: 'id', filter: 'all' };
 
-/** Takes a new view of the cluster, unless the screen is paused. */
-export function seeCluster(state: TopState, view: ClusterView | RaftctlError, now: Date): TopState {
+/** Takes a new assessment of the cluster, unless the screen is paused. */
+export function seeCluster(state: TopState, cluster: Assessment | RaftctlError): TopState {
   if (state.paused) return state;
-  if (view instanceof RaftctlError) return { ...state, cluster: undefined, problem: view };
-  return { ...state, cluster: assess(view, { now }), problem: undefined };
+  if (cluster instanceof RaftctlError) return { ...state, cluster: undefined, problem: cluster };
+  return { ...state, cluster, problem: undefined };
 }
 
 /** Takes a new event. */
@@ -47,12 +50,16 @@ export function seeEvent(state: TopState, event: EventData): TopState {
 /** Samples the lags and the commit index. Called once a second. */
 export function sample(state: TopState, nowMs: number): TopState {
   if (state.cluster === undefined || state.paused) return state;
-  const { nodes, log } = state.cluster.data;
-  const lags = nodes.map(({ id, progress }) => {
-    return [id, (state.lags.get(id) ?? []).concat(progress?.lag ?? []).slice(-lagSamplesMax)] as const;
+  const { data, seen } = state.cluster;
+  const lags = data.nodes.map(({ id, lag }) => {
+    return [
+      id,
+      (state.lags.get(id) ?? []).concat(id === seen.leader?.id ? [] : (lag ?? [])).slice(-lagSamplesMax),
+    ] as const;
   });
   const recent = state.commits.filter(({ atMs }) => atMs > nowMs - rateWindowMs);
-  return { ...state, lags: new Map(lags), commits: [...recent, { atMs: nowMs, commit: log.commit }] };
+  const commit = commitOf(seen);
+  return { ...state, lags: new Map(lags), commits: commit === undefined ? [] : [...recent, { atMs: nowMs, commit }] };
 }
 
 /** Handles a key. Returns undefined to quit. */
@@ -79,18 +86,18 @@ function moveSelection(state: TopState, rows: number): TopState {
 }
 
 /** The selected node, or the first one if the selected node is filtered out. */
-export function selectedNode(state: TopState): NodeData | undefined {
+export function selectedNode(state: TopState): MemberRow | undefined {
   const nodes = shownNodes(state);
   return nodes.find(({ id }) => id === state.selected) ?? nodes[0];
 }
 
 /** The nodes, filtered and sorted. */
-export function shownNodes(state: TopState): readonly NodeData[] {
+export function shownNodes(state: TopState): readonly MemberRow[] {
   const { cluster, sort, filter } = state;
   const nodes = (cluster?.data.nodes ?? []).filter((node) =>
     filter === 'voters' ? node.set.startsWith('voter') : filter === 'all' || flagsOf(node, state).length > 0,
   );
-  if (sort === 'lag') nodes.sort((a, b) => (b.progress?.lag ?? 0) - (a.progress?.lag ?? 0));
+  if (sort === 'lag') nodes.sort((a, b) => (b.lag ?? 0) - (a.lag ?? 0));
   if (sort === 'role') nodes.sort((a, b) => a.role.localeCompare(b.role));
   return nodes;
 }
@@ -99,6 +106,8 @@ const flagsByFinding: Readonly<Record<string, string>> = {
   'removed-node-running': 'REMOVED',
   'unreachable-node': 'DOWN',
   'unserved-here': 'NO-ANSWER',
+  'unknown-liveness': 'UNKNOWN',
+  'data-problem': 'BAD-DATA',
   'not-started': 'DOWN',
   alarm: 'ALARM',
   quota: 'QUOTA',
@@ -114,7 +123,7 @@ const flagsByFinding: Readonly<Record<string, string>> = {
 };
 
 /** The findings about a node, one word each. */
-export function flagsOf(node: NodeData, { cluster }: TopState): string[] {
+export function flagsOf(node: MemberRow, { cluster }: TopState): string[] {
   const findings = cluster?.findings.filter(({ nodes }) => nodes?.includes(node.id)) ?? [];
   return findings.flatMap(({ id }) => flagsByFinding[id] ?? []);
 }

@@ -1,14 +1,16 @@
 import { once } from 'node:events';
 import { RaftctlError } from '../../base/errors.js';
 import { toEvent } from '../../client/library/records.js';
-import type { Adapter } from '../../clusters/adapter.js';
+import type { Cluster } from '../../clusters/model.js';
+import { assess } from '../../diagnosis/assess.js';
 import { pause } from '../load/index.js';
 import { toEventData } from '../status/events.js';
+import { observations } from '../status/observations.js';
 import { INTERRUPTED_EXIT } from '../terminal/interrupted.js';
 import { isUtf8, type Style } from '../terminal/style.js';
 import { FullScreen } from './full-screen.js';
 import { topScreen } from './screen.js';
-import { emptyState, eventsMax, press, sample, seeCluster, seeEvent } from './state.js';
+import { emptyState, eventsMax, press, sample, seeCluster, seeEvent, type TopState } from './state.js';
 
 const frameMs = 250;
 const sampleMs = 1000;
@@ -16,10 +18,10 @@ const retryMs = 2000;
 /** In raw mode, Ctrl-C arrives as a key and not as a signal. */
 const ctrlC = '\u0003';
 
-/** Shows the cluster full screen until `q` or Ctrl-C. Streams deliver all data, so a frame costs no request. */
-export async function runTop(client: Adapter, watch: Adapter['watch'], style: Style): Promise<undefined> {
+/** Shows the cluster full screen until `q` or Ctrl-C. A frame costs no request. */
+export async function runTop(cluster: Cluster, style: Style): Promise<undefined> {
   const stop = new AbortController();
-  let state = emptyState;
+  let state: TopState = { ...emptyState, lacksEvents: cluster.events === undefined };
   let drawn = state;
   const draw = () => {
     drawn = state;
@@ -33,10 +35,12 @@ export async function runTop(client: Adapter, watch: Adapter['watch'], style: St
     draw();
   };
   const followCluster = async () => {
-    for await (const view of watch(stop.signal)) state = seeCluster(state, view, new Date());
+    for await (const seen of observations(cluster, stop.signal)) {
+      state = seeCluster(state, seen instanceof RaftctlError ? seen : assess(seen, cluster.advice));
+    }
   };
   const followEvents = async () => {
-    for await (const event of eventsOf(client, stop.signal)) state = seeEvent(state, toEventData(toEvent(event)));
+    for await (const event of eventsOf(cluster, stop.signal)) state = seeEvent(state, toEventData(toEvent(event)));
   };
 
   const screen = new FullScreen(process.stdout, process.stdin, onKey, draw);
@@ -57,14 +61,14 @@ export async function runTop(client: Adapter, watch: Adapter['watch'], style: St
 }
 
 /** Recent events, then new ones. While no node serves them, `top` continues without events. */
-async function* eventsOf(client: Adapter, signal: AbortSignal) {
-  if (!client.listEvents || !client.watchEvents) return;
+async function* eventsOf({ events }: Cluster, signal: AbortSignal) {
+  if (events === undefined) return;
   for (let since = 0; !signal.aborted; await pause(retryMs, signal)) {
     try {
-      const listed = await client.listEvents({ since, types: [], limit: eventsMax });
+      const listed = await events.list({ since, types: [], limit: eventsMax });
       since = Math.max(since, listed.newest ?? 0);
       yield* listed.events;
-      for await (const event of client.watchEvents({ since }, signal)) {
+      for await (const event of events.watch({ since }, signal)) {
         since = event.seq;
         yield event;
       }

@@ -81,7 +81,6 @@ function toMember(seen: SeenMember, look: Look, { leader, presence }: Judgement,
     details: {
       log: status ? logOf(status) : null,
       progress: leader?.status && seen !== leader ? progressOf(seen, own, leader.status.commit) : null,
-      ...(status && { drained: false, electionsPaused: false, cooldownMs: 0 }),
     },
   };
 }

@@ -3,9 +3,9 @@ import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { expect, test } from 'vitest';
 import { createClient } from '../../../src/client/library/index.js';
 import { RaftctlAdapter } from '../../../src/clusters/raftctl/adapter.js';
+import { assessNodes } from '../../../src/clusters/raftctl/diagnosis/advice.js';
 import { ForwardChannels } from '../../../src/daemon/relay/forward-channels.js';
 import { ForwardStream } from '../../../src/daemon/relay/forward-stream.js';
-import { assess } from '../../../src/diagnosis/assess.js';
 import { CommandKind } from '../../../src/gen/raftctl/v1/proposal.js';
 import type { NodeOptions } from '../../../src/library/node/index.js';
 import { afterThisTest } from '../../clean-up.js';
@@ -76,7 +76,7 @@ test('a founder that has lost its directory makes another cluster, which the old
   const wiped = await startJournal(nodeOptions({ bootstrap: true, listen: first.address }));
   await wiped.propose('new');
   expect(await second.query()).toMatchObject([{ text: 'old' }]);
-  const { findings } = assess(await wire.view());
+  const { findings } = assessNodes(await wire.view());
   expect(findings.find(({ id }) => id === 'other-cluster')?.next?.join()).toContain('raftctl member replace 1');
 });
 

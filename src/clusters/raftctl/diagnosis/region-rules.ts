@@ -1,13 +1,15 @@
-import { shellWord } from '../base/shell-word.js';
-import { formatDuration } from '../base/words.js';
-import type { ClusterView, NodeStatus } from '../client/index.js';
-import { isTooFar } from '../planning/members/placement/distances.js';
-import { roundTripLimits, tickAdvice } from '../planning/members/placement/election-timeout.js';
-import { forbidsTransfer } from '../planning/members/promotion.js';
+import { shellWord } from '../../../base/shell-word.js';
+import { formatDuration } from '../../../base/words.js';
+import type { ClusterView, NodeStatus } from '../../../client/index.js';
+import { toQuorumData } from '../../../diagnosis/quorum.js';
+import { isTooFar } from '../../../planning/members/placement/distances.js';
+import { roundTripLimits, tickAdvice } from '../../../planning/members/placement/election-timeout.js';
+import { forbidsTransfer } from '../../../planning/members/promotion.js';
+import type { Finding } from '../../observation.js';
 import { nameOf, statusesOf } from './cluster-data.js';
-import { situationOf, toQuorumData } from './configuration.js';
+import { situationOf, votingOf } from './configuration.js';
 import { restartProblem } from './credential-rules.js';
-import { type Facts, type Finding, type Rules, votes } from './finding.js';
+import { type Facts, type Rules, votes } from './facts.js';
 import { dialFailures, isReachedByAll, returnHint } from './network-rules.js';
 
 /** Findings about distance: election timeouts, and the zone of the leader. */
@@ -148,7 +150,7 @@ function timingFlags({ tickMs = 1, electionTimeoutMs }: NodeStatus): string {
 
 /** The start of the advice for a rolling restart, if now is the wrong time. A snapshot can fill a line for minutes. */
 function whenToRestart(view: ClusterView): string {
-  const { tolerates, toleratesNominal } = toQuorumData(view);
+  const { tolerates, toleratesNominal } = toQuorumData(votingOf(view));
   const sendsSnapshot = view.leader?.progress.some(({ snapshotBytesSent }) => snapshotBytesSent);
   return [
     sendsSnapshot ? 'if this lasts beyond the running snapshot, ' : '',

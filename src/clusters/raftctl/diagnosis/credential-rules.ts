@@ -1,11 +1,7 @@
-import { formatDuration } from '../base/words.js';
-import type { ClusterView, CredentialsSummary, NodeStatus, NodeView } from '../client/index.js';
-import { isCertificateExpired, mayDistrust } from '../client/routing/status-error.js';
+import type { ClusterView, CredentialsSummary, NodeStatus, NodeView } from '../../../client/index.js';
+import { isCertificateExpired, mayDistrust } from '../../../client/routing/status-error.js';
 import { membersIn, situationOf, usesTls } from './configuration.js';
-import type { Rules } from './finding.js';
-
-/** A certificate is reported this long before it expires. */
-export const certificateNoticeMs = 14 * 24 * 3_600_000;
+import type { Rules } from './facts.js';
 
 /** Findings about certificates, authorities and tokens. They are files on each node, and are not replicated. */
 export const credentialRules = {
@@ -15,29 +11,6 @@ export const credentialRules = {
       const what = `${name} cannot use its new certificate or tokens: ${credentialsProblem}`;
       const next = ['fix the files: the node reloads them automatically'];
       yield { id: 'credentials', code: 'W_CREDENTIALS', severity: 'warning', what, next, nodes: [id] };
-    }
-  },
-
-  /** Nodes and clients each check certificates by their own clock, so the later time counts. */
-  *expiringCertificate({ members, now, localNow }) {
-    const [nowMs, byClock] =
-      localNow > now ? [localNow.getTime(), ', by the clock of this machine'] : [now.getTime(), ''];
-    for (const { id, name, certificateEndsAt } of members) {
-      if (certificateEndsAt === null) continue;
-      const leftMs = Date.parse(certificateEndsAt) - nowMs;
-      if (leftMs > certificateNoticeMs) continue;
-      const time = formatDuration(Math.abs(leftMs));
-      yield {
-        id: 'certificate',
-        code: 'W_CERTIFICATE',
-        severity: leftMs > 0 ? 'warning' : 'acts-now',
-        what: `the certificate of ${name} ${leftMs > 0 ? `expires in ${time}` : `expired ${time} ago`}${byClock}`,
-        next: [
-          'replace the certificate files: the node reloads them automatically',
-          'if it is the authority that expires, replace that: see docs/security.md',
-        ],
-        nodes: [id],
-      };
     }
   },
 

@@ -1,24 +1,13 @@
-import { describeSkew, likeliestClocks, ZERO_CLOCK } from '../base/clock-skew.js';
-import type { ClusterView } from '../client/index.js';
-import { voterSets } from '../planning/members/tolerance.js';
+import { describeSkew, likeliestClocks, ZERO_CLOCK } from '../../../base/clock-skew.js';
+import type { ClusterView } from '../../../client/index.js';
+import { voterSets } from '../../../planning/members/tolerance.js';
 import { membersIn } from './configuration.js';
-
-/** One clock, compared with the reference clock. */
-export interface ClockData {
-  /** Null for the machine that runs the command. */
-  readonly node: number | null;
-  readonly name: string;
-  /** Negative if the clock is behind; null if it could not be read. */
-  readonly aheadMs: number | null;
-  /** The possible error from reading it over the network. Null if the node does not answer this client. */
-  readonly uncertainMs: number | null;
-}
 
 /**
  * Compares the clocks of the members and of this machine with the leader's, or without a leader with the median.
  * @param earlier another view. The faster of a node's two answers is the more exact one.
  */
-export function compareClocks(view: ClusterView, earlier = view): { reference: number | null; clocks: ClockData[] } {
+export function compareClocks(view: ClusterView, earlier = view) {
   const members = membersIn(view);
   const samples = [...view.nodes, ...earlier.nodes]
     .flatMap(({ id, rttMs = 0, clockAheadMs }) => (clockAheadMs === undefined ? [] : { id, rttMs, clockAheadMs }))

@@ -1,57 +1,21 @@
-import { hears, MISSED_PING_MS, SNAPSHOT_STILL_MS_MAX } from '../base/limits.js';
-import { startOrReconnect } from '../base/lost-quorum.js';
-import { shellWord } from '../base/shell-word.js';
-import { orUnknown } from '../base/units.js';
-import { counted, formatBytes, formatDuration } from '../base/words.js';
-import type { ClusterView, NodeStatus } from '../client/index.js';
-import { isCertificateExpired, mayDistrust } from '../client/routing/status-error.js';
-import { forbidsTransfer } from '../planning/members/promotion.js';
-import { type NodeData, nameOf, type ProgressData, statusesOf, toStatusData } from './cluster-data.js';
+import { hears, MISSED_PING_MS, SNAPSHOT_STILL_MS_MAX } from '../../../base/limits.js';
+import { startOrReconnect } from '../../../base/lost-quorum.js';
+import { shellWord } from '../../../base/shell-word.js';
+import { orUnknown } from '../../../base/units.js';
+import { counted, formatBytes, formatDuration } from '../../../base/words.js';
+import type { ClusterView, NodeStatus } from '../../../client/index.js';
+import { isCertificateExpired, mayDistrust } from '../../../client/routing/status-error.js';
+import { nodeLine } from '../../../diagnosis/status-data.js';
+import { forbidsTransfer } from '../../../planning/members/promotion.js';
+import type { ProgressData } from '../../figures.js';
+import type { Finding } from '../../observation.js';
+import { type NodeData, nameOf, statusesOf, toStatusData } from './cluster-data.js';
 import { usesTls } from './configuration.js';
-import { type Facts, type Finding, nodeLine, type Rules, replaceAdvice, votes } from './finding.js';
+import { type Facts, type Rules, votes } from './facts.js';
 import { flappingLinks, flapsText, isReachedByAll, linkProblem, returnHint } from './network-rules.js';
 
-/** The effects of a node that gets no entries. */
-const lagging = ['W_LAG', 'W_NEEDS_SNAPSHOT'] as const;
-
-/** Findings about single members: down, lagging, hung, drained. */
+/** Findings about single members: stalled, catching up, hung, drained. */
 export const nodeRules = {
-  *unreachable(facts) {
-    for (const node of facts.members) {
-      const { id, role, reachable, running, progress, lastSeenMs } = node;
-      if (reachable) continue;
-      const checks: Finding['checks'] = { members: 'warn', ...(role === 'leader' && { leader: 'warn' }) };
-      const finding = { code: 'W_UNREACHABLE', nodes: [id], checks, forMs: lastSeenMs } as const;
-      if (running && progress?.recentActive !== false) {
-        yield { ...finding, id: 'unserved-here', ...describeUnserved(node, facts) };
-      } else {
-        const text = describeCutOff(node, facts) ?? describeDown(node, facts);
-        yield { ...finding, id: 'unreachable-node', severity: 'acts-now', ...text, explains: lagging };
-      }
-    }
-  },
-
-  *silent({ view, members }) {
-    for (const node of members.filter(({ reachable, progress }) => reachable && progress?.recentActive === false)) {
-      yield {
-        id: 'silent-node',
-        code: 'W_SILENT',
-        severity: 'acts-now',
-        what: `${node.name} answers this client, but not the leader`,
-        evidence: [
-          nodeLine(node),
-          `last seen by the leader: ${orUnknown(node.lastSeenMs, formatDuration)}`,
-          ...linkProblems(node.id, view),
-        ],
-        next: ['raftctl check net', `raftctl node show ${node.id}`, ...betterLeaderHint(node.id, view)],
-        explains: ['W_LINK', ...lagging],
-        nodes: [node.id],
-        checks: { members: 'warn' },
-        forMs: node.lastSeenMs,
-      };
-    }
-  },
-
   *stalled({ view, members }) {
     for (const { id, name, progress, space } of members) {
       if (!progress?.stalledMs || !progress.recentActive || space === 'full') continue;
@@ -74,29 +38,10 @@ export const nodeRules = {
     }
   },
 
-  *replication({ members, data, maxLag, extra, now }) {
-    const earlier = extra?.earlier && toStatusData(extra.earlier, now);
-    for (const { id, name, reachable, progress } of members) {
-      if (progress === null) continue;
-      const problem = replicationProblem(progress, earlier?.nodes.find((node) => node.id === id)?.progress, maxLag);
-      if (problem === undefined) continue;
-      const { match, next, rate, paused } = progress;
-      // A node that is down falls behind as a consequence.
-      const isUp = reachable && progress.recentActive;
-      yield {
-        id: problem.id,
-        code: progress.needsSnapshot ? 'W_NEEDS_SNAPSHOT' : 'W_LAG',
-        severity: isUp ? problem.severity : 'note',
-        what: `${name} ${problem.what}`,
-        evidence: [
-          `match ${orUnknown(match)}, next ${next}, ${rate} entries/s${paused ? ', paused' : ''}`,
-          `the leader has entries ${data.log.first}..${data.log.last}`,
-        ],
-        next: isUp ? ['raftctl progress -o wide', `raftctl node show ${id}`] : [],
-        nodes: [id],
-        checks: { replication: 'warn' },
-        forMs: progress.caughtUpAgoMs,
-      };
+  *catchingUp(facts) {
+    for (const node of facts.members) {
+      const finding = describeReplication(node, facts);
+      if (finding !== undefined && finding.id !== 'lag') yield { ...finding, replaces: ['W_LAG'] };
     }
   },
 
@@ -161,19 +106,25 @@ export const nodeRules = {
   },
 } satisfies Rules;
 
-type Description = Pick<Finding, 'what' | 'evidence' | 'next'>;
+/** Adds the leader's trackers and the links to a general finding about one member. */
+export function refineMemberFinding(finding: Finding, facts: Facts): Finding | undefined {
+  const node = facts.members.find(({ id }) => id === finding.nodes?.[0]);
+  if (node === undefined) return finding;
+  if (finding.id === 'unserved-here') return { ...finding, ...describeUnserved(node, facts) };
+  if (finding.id === 'unreachable-node') return { ...finding, ...(describeCutOff(node, facts) ?? describeDown(node)) };
+  if (finding.id === 'lag') return describeReplication(node, facts);
+  if (finding.id !== 'silent-node') return finding;
+  // The other causes have findings of their own, such as lost entries.
+  return node.progress?.recentActive === false ? { ...finding, ...describeSilent(node, facts) } : undefined;
+}
 
 /** A member that takes part in the cluster, but does not answer this client. */
-function describeUnserved(node: NodeData, { view }: Facts): Description & Pick<Finding, 'severity'> {
-  const { id, name, role, progress, error } = node;
-  const problem =
-    error === null ? 'is at none of the addresses that were asked' : `does not serve this client${reasonOf(node)}`;
+function describeUnserved({ id, name, role, error }: NodeData, { view }: Facts): Partial<Finding> {
   const cause = view.nodes.find((other) => other.id === id)?.error;
   const hasExpired = isCertificateExpired(cause);
   return {
     // Other clients probably refuse the leader's certificate too, so none of them can write.
     severity: hasExpired || (role === 'leader' && error?.code === 'E_TLS') ? 'acts-now' : 'warning',
-    what: `${name} ${progress ? 'answers the leader' : 'runs'}, but ${problem}`,
     next: [
       cause?.hint ?? `raftctl node show ${id}`,
       ...(hasExpired ? [`until then, restart no node: a restarted node cannot connect to ${name}`] : []),
@@ -182,37 +133,62 @@ function describeUnserved(node: NodeData, { view }: Facts): Description & Pick<F
 }
 
 /** A member that only some followers hear. Undefined if none does, or if its certificate is the cause. */
-function describeCutOff(node: NodeData, { view }: Facts): Description | undefined {
+function describeCutOff(node: NodeData, { view }: Facts): Partial<Finding> | undefined {
   const { id, name, lastSeenMs, error } = node;
   const witnesses = statusesOf(view).filter((other) => other.id !== view.leader?.id && hears(other, id));
   // If the member has just stopped, some followers have not noticed it yet.
   const isRecent = (lastSeenMs ?? Infinity) < 2 * MISSED_PING_MS;
   if (view.leader === undefined || witnesses.length === 0 || isRecent || error?.code === 'E_TLS') return undefined;
   return {
-    what: `${name} runs, but answers neither the leader nor this client${reasonOf(node)}`,
+    what: `${name} runs, but answers neither the leader nor this client${error === null ? '' : ` (${error.message})`}`,
     evidence: [`it answers ${witnesses.map((other) => nameOf(other.id, view)).join(', ')}`],
     next: [`repair the network between ${nameOf(view.leader.id, view)} and ${name}`, ...betterLeaderHint(id, view)],
   };
 }
 
-/** A member that may have stopped. */
-function describeDown(node: NodeData, { view, data }: Facts): Description {
-  const { id, name, progress, lastSeenMs, error } = node;
-  // A shorter silence is only the time since the last heartbeat.
-  const duration =
-    lastSeenMs === null || lastSeenMs < (data.electionTimeoutMs ?? 0) ? '' : ` for ${formatDuration(lastSeenMs)}`;
-  const next = [reviveAdvice(id, view), `raftctl wait node=${id}:caught-up`];
-  if (data.quorum.available && error?.code !== 'E_TLS') next.push(`gone for good? ${replaceAdvice(id, data)}`);
-  const evidence = progress?.needsSnapshot ? ['it is behind the compacted log and will need a snapshot'] : [];
-  return { what: `${name} is unreachable${duration}${reasonOf(node)}`, evidence, next };
+function describeDown({ progress }: NodeData): Partial<Finding> {
+  return { evidence: progress?.needsSnapshot ? ['it is behind the compacted log and will need a snapshot'] : [] };
 }
 
-function reasonOf({ error }: NodeData): string {
-  return error === null ? '' : ` (${error.message})`;
+function describeSilent(node: NodeData, { view }: Facts): Partial<Finding> {
+  return {
+    what: `${node.name} answers this client, but not the leader`,
+    evidence: [
+      nodeLine(node),
+      `last seen by the leader: ${orUnknown(node.lastSeenMs, formatDuration)}`,
+      ...linkProblems(node.id, view),
+    ],
+    next: ['raftctl check net', `raftctl node show ${node.id}`, ...betterLeaderHint(node.id, view)],
+  };
+}
+
+/** How far a node is behind the leader, and why. Undefined if the leader has no tracker of it. */
+function describeReplication({ id, name, reachable, progress }: NodeData, facts: Facts): Finding | undefined {
+  if (progress === null) return undefined;
+  const { data, extra, now } = facts;
+  const earlier = extra?.earlier && toStatusData(extra.earlier, now).nodes.find((node) => node.id === id);
+  const problem = replicationProblem(progress, earlier?.progress);
+  const { match, next, rate, paused } = progress;
+  // A node that is down falls behind as a consequence.
+  const isUp = reachable && progress.recentActive;
+  return {
+    id: problem.id,
+    code: progress.needsSnapshot ? 'W_NEEDS_SNAPSHOT' : 'W_LAG',
+    severity: isUp ? problem.severity : 'note',
+    what: `${name} ${problem.what}`,
+    evidence: [
+      `match ${orUnknown(match)}, next ${next}, ${rate} entries/s${paused ? ', paused' : ''}`,
+      `the leader has entries ${data.log.first}..${data.log.last}`,
+    ],
+    next: isUp ? ['raftctl progress -o wide', `raftctl node show ${id}`] : [],
+    nodes: [id],
+    checks: { replication: 'warn' },
+    forMs: progress.caughtUpAgoMs,
+  };
 }
 
 /** The first advice for a member that neither this client nor the leader hears. */
-function reviveAdvice(id: number, view: ClusterView): string {
+export function reviveAdvice(id: number, view: ClusterView): string {
   const { name = '', address = '', error } = view.nodes.find((node) => node.id === id) ?? {};
   const compare = 'compare its certificate and CA file with those of the other nodes';
   if (isCertificateExpired(error)) return `${name} runs: renew its certificate, or check the clock of this machine`;
@@ -231,7 +207,7 @@ function betterLeaderHint(id: number, view: ClusterView): string[] {
   const running = view.nodes.filter(({ isRunning }) => isRunning);
   const hearsAll = (node: NodeStatus) =>
     running.every((peer) => peer.id === node.id || node.links.some((link) => link.id === peer.id && link.connected));
-  if (view.etcd || view.leader === undefined || linkProblem(view.leader, { id }) === undefined) return [];
+  if (view.leader === undefined || linkProblem(view.leader, { id }) === undefined) return [];
   if (forbidsTransfer(view.leader.change)) return [];
   const others = statusesOf(view).filter((node) => node.id !== view.ledBy?.id && votes(node.id, view));
   const willing = others.filter(({ drained, electionsPaused }) => !drained && !electionsPaused);
@@ -257,8 +233,7 @@ function* linkProblems(id: number, view: ClusterView): Iterable<string> {
 function replicationProblem(
   progress: ProgressData,
   earlier: ProgressData | null | undefined,
-  maxLag: number,
-): Pick<Finding, 'id' | 'severity' | 'what'> | undefined {
+): Pick<Finding, 'id' | 'severity' | 'what'> {
   const { state, lag, match, needsSnapshot, snapshotBytesSent, snapshotBytesTotal, snapshotStillMs } = progress;
   if (state === 'snapshot') {
     const sent = `${formatBytes(snapshotBytesSent ?? 0)} of ${formatBytes(snapshotBytesTotal ?? 0)}`;
@@ -279,8 +254,7 @@ function replicationProblem(
         : `has not caught up: it lags ${counted(lag, 'entry', 'entries')}`;
     return { id: 'far-behind', severity: 'warning', what };
   }
-  if (lag === null || lag <= maxLag) return undefined;
-  return typeof earlier?.lag === 'number' && lag >= earlier.lag
+  return typeof earlier?.lag === 'number' && (lag ?? 0) >= earlier.lag
     ? { id: 'lag', severity: 'warning', what: `lags ${lag} entries and is not catching up` }
     : { id: 'lag', severity: 'note', what: `lags ${lag} entries (${state})` };
 }

@@ -1,15 +1,23 @@
-import { isoTime } from '../base/units.js';
-import { nameIn } from '../base/words.js';
-import type { ChangeRecord, ClusterView, LogStatus, NodeStatus, NodeView, PeerProgress } from '../client/index.js';
-import { phaseNames, progressNames, roleName, spaceNames } from '../client/wire-names.js';
-import { isActive, type SetName, setOf, toConfigData, toQuorumData } from './configuration.js';
+import { isoTime } from '../../../base/units.js';
+import { nameIn } from '../../../base/words.js';
+import type {
+  ChangeRecord,
+  ClusterView,
+  LogStatus,
+  NodeStatus,
+  NodeView,
+  PeerProgress,
+} from '../../../client/index.js';
+import { phaseNames, progressNames, roleName, spaceNames } from '../../../client/wire-names.js';
+import { toQuorumData } from '../../../diagnosis/quorum.js';
+import { type SetName, setOf } from '../../../diagnosis/status-data.js';
+import type { ProgressData } from '../../figures.js';
+import { isActive, toConfigData, votingOf } from './configuration.js';
 
-/** The cluster as `status --json` prints it. Most other output is made from it. Unknown values are null. */
+/** The answers of raftctl's own nodes, combined. Their rules and their own commands read it. Unknown values are null. */
 export type ClusterStatusData = ReturnType<typeof toStatusData>;
 /** One node in `status` and `node list`. */
 export type NodeData = ReturnType<typeof toNodeData>;
-/** The leader's progress tracker of one node. */
-export type ProgressData = ReturnType<typeof toProgressData>;
 
 /** Combines the answers of all nodes. */
 export function toStatusData(view: ClusterView, now: Date) {
@@ -19,14 +27,14 @@ export function toStatusData(view: ClusterView, now: Date) {
   const config = toConfigData(configIndex, view.confState, change);
   const [furthestLog] = statuses.flatMap(({ log }) => log ?? []).sort((a, b) => b.commit - a.commit || b.last - a.last);
   const laterNodes = statuses.flatMap((status) => status.laterNodes);
-  const settings = view.etcd ? undefined : (leader ?? statuses[0]);
-  const forMs = view.etcd ? undefined : leader?.leaderForMs;
+  const settings = leader ?? statuses[0];
+  const forMs = leader?.leaderForMs;
   const since = isoTime(forMs === undefined ? undefined : now.getTime() - forMs);
   return {
     /** `since` and `forMs` are null if the leader does not tell them to this client. */
     leader: ledBy === undefined ? null : { ...ledBy, since, forMs: forMs ?? null },
     config,
-    quorum: toQuorumData(view),
+    quorum: toQuorumData(votingOf(view)),
     log: toLogData(leader?.log ?? furthestLog),
     /** Id of the running membership change. */
     change: (leader?.runningChange ?? change?.id) || null,
@@ -37,7 +45,6 @@ export function toStatusData(view: ClusterView, now: Date) {
     stateMachine: settings?.stateMachine || null,
     electionTimeoutMs: settings?.electionTimeoutMs ?? null,
     heartbeatIntervalMs: settings?.heartbeatIntervalMs ?? null,
-    ...(view.etcd && { alarms: view.etcd.alarms }),
     nodes: view.nodes.map((node) => toNodeData(node, view, setOf(node.id, config))),
     /** Nodes of a later incarnation that claimed to be members and were refused. */
     copies: [...new Map(laterNodes.map((node) => [`${node.id} ${node.address} ${node.incarnation}`, node])).values()],
@@ -64,7 +71,7 @@ function toNodeData(node: NodeView, { leader, ledBy }: ClusterView, set: SetName
   return {
     id,
     name: node.name,
-    role: isLeader ? 'leader' : !status && node.clientUrls?.length === 0 ? 'not started' : roleOf(status, set),
+    role: isLeader ? 'leader' : roleOf(status, set),
     set,
     address: node.address,
     /** The node answers this client. */
@@ -79,11 +86,7 @@ function toNodeData(node: NodeView, { leader, ledBy }: ClusterView, set: SetName
     /** Time since the leader last heard from it. */
     lastSeenMs: link?.lastSeenMs ?? null,
     rttMs: status === undefined || isLeader ? null : (link?.rttMs ?? null),
-    dbBytes: status?.storage?.dbBytes ?? node.database?.bytes ?? null,
-    ...(node.clientUrls && {
-      dbInUseBytes: node.database?.inUseBytes ?? null,
-      quotaBytes: node.database?.quotaBytes ?? null,
-    }),
+    dbBytes: status?.storage?.dbBytes ?? null,
     ...toLoadData(status),
     diskFreeBytes: status?.storage?.diskFreeBytes ?? null,
     /** With `low` it takes no writes as a leader. With `full` it acknowledges no entries either. */
@@ -124,13 +127,12 @@ function roleOf(status: NodeStatus | undefined, set: SetName): string {
 }
 
 /** Converts a tracker. `match` and `lag` are null until the leader has heard from the node. */
-export function toProgressData(peer: PeerProgress, leader: NodeStatus) {
+export function toProgressData(peer: PeerProgress, leader: NodeStatus): ProgressData {
   return {
     state: progressNames[peer.state],
     match: peer.match ?? null,
     next: peer.next,
     lag: peer.match === undefined ? null : Math.max(0, (leader.log?.last ?? 0) - peer.match),
-    /** Entries per second. */
     rate: Math.round(peer.rate * 10) / 10,
     inflight: peer.inflight,
     inflightMax: peer.inflightMax,
@@ -141,11 +143,8 @@ export function toProgressData(peer: PeerProgress, leader: NodeStatus) {
     caughtUpAgoMs: peer.caughtUpAgoMs ?? null,
     snapshotBytesSent: peer.snapshotBytesTotal === 0 ? null : peer.snapshotBytesSent,
     snapshotBytesTotal: peer.snapshotBytesTotal || null,
-    /** Time since the transfer last sent a chunk. */
     snapshotStillMs: peer.snapshotStillMs ?? null,
-    /** How long it has answered heartbeats but acknowledged no entry, if that is five election timeouts or more. */
     stalledMs: peer.stalledMs ?? null,
-    /** Whether it lacks an entry that is older than five election timeouts, or than the leader's term. */
     farBehind: peer.farBehind ?? false,
   };
 }
@@ -170,12 +169,6 @@ export function statusesOf({ nodes }: ClusterView): NodeStatus[] {
 /** The name of a node, or its default name. */
 export function nameOf(id: number, { nodes }: ClusterView): string {
   return nameIn(nodes, id);
-}
-
-/** Returns the view, for a command whose exit code is a verdict. @throws RaftctlError E_WRONG_CLUSTER */
-export function ofOneCluster(view: ClusterView): ClusterView {
-  if (view.twoClustersError !== undefined) throw view.twoClustersError;
-  return view;
 }
 
 /** The restrictions that an operator has put on a node, such as `drained, elections paused`. May be empty. */

@@ -1,10 +1,10 @@
-import { shellWord } from '../base/shell-word.js';
-import { formatTime, orUnknown } from '../base/units.js';
-import { formatBytes, formatDuration } from '../base/words.js';
-import type { ClusterView, NodeStatus } from '../client/index.js';
-import { spaceNames } from '../client/wire-names.js';
+import { shellWord } from '../../../base/shell-word.js';
+import { formatTime, orUnknown } from '../../../base/units.js';
+import { formatBytes, formatDuration } from '../../../base/words.js';
+import type { ClusterView, NodeStatus } from '../../../client/index.js';
+import { spaceNames } from '../../../client/wire-names.js';
 import { statusesOf } from './cluster-data.js';
-import type { Rules } from './finding.js';
+import type { Rules } from './facts.js';
 
 /** The free space that the disk of a node should have. */
 export const diskFreeBytesMin = 1024 ** 3;

@@ -1,5 +1,5 @@
-import { hears } from '../base/limits.js';
-import { laterIncarnationOf } from '../base/lost-quorum.js';
+import { hears } from '../../../base/limits.js';
+import { laterIncarnationOf } from '../../../base/lost-quorum.js';
 import {
   describeFormat,
   describeLoss,
@@ -9,12 +9,13 @@ import {
   repeatBootstrapHint,
   replaceCommand,
   sameReleaseHint,
-} from '../base/peer-facts.js';
-import type { ClusterView, Stranger } from '../client/index.js';
-import { isRivalIncarnation } from '../planning/recovery/later-incarnation.js';
+} from '../../../base/peer-facts.js';
+import type { ClusterView, Stranger } from '../../../client/index.js';
+import { isRivalIncarnation } from '../../../planning/recovery/later-incarnation.js';
+import type { Finding } from '../../observation.js';
 import { nameOf, statusesOf } from './cluster-data.js';
 import { membersIn } from './configuration.js';
-import { type Facts, type Finding, type Rules, replaceAdvice, shutOut } from './finding.js';
+import { type Facts, type Rules, replaceAdvice, shutOut } from './facts.js';
 import { updateHint } from './network-rules.js';
 
 /** Findings about nodes that are not what the cluster expects: fenced, copied, foreign, wiped or removed. */

@@ -1,0 +1,37 @@
+import { RaftctlError } from '../../base/errors.js';
+import type { Cluster, LookOptions } from '../../clusters/model.js';
+import type { Observation } from '../../clusters/observation.js';
+import { assess, outageOf } from '../../diagnosis/assess.js';
+import { leaderOf, ofOneCluster } from '../../diagnosis/members.js';
+import { pause } from '../load/index.js';
+
+const pollMs = 500;
+
+/** Yields an observation, or the reason why there is none, until the signal is aborted. The first one always comes. */
+export async function* observations(
+  cluster: Cluster,
+  signal: AbortSignal,
+  options: Pick<LookOptions, 'isFresh'> = {},
+): AsyncGenerator<Observation | RaftctlError> {
+  if (cluster.watch) return yield* cluster.watch(signal, options);
+  do {
+    yield await cluster.observe(options).catch((thrown: unknown) => {
+      if (thrown instanceof RaftctlError) return thrown;
+      throw thrown;
+    });
+    await pause(pollMs, signal);
+  } while (!signal.aborted);
+}
+
+/** Observes until a quorum confirms a leader. @throws RaftctlError at once for a lost quorum, else after the timeout */
+export async function awaitLeader(cluster: Cluster, timeoutMs: number) {
+  const deadline = AbortSignal.timeout(timeoutMs);
+  for (; ; await pause(pollMs, deadline)) {
+    const seen = ofOneCluster(await cluster.observe());
+    const leader = leaderOf(seen);
+    if (seen.quorum === 'proven' && leader !== undefined) return { seen, leader };
+    if (seen.quorum === 'lost' || deadline.aborted) {
+      throw outageOf(assess(seen, cluster.advice)) ?? new RaftctlError('E_NO_LEADER', 'the leader is not known');
+    }
+  }
+}

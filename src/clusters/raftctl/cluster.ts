@@ -1,0 +1,9 @@
+import { assert } from '../../base/assert.js';
+import type { Cluster, Target } from '../model.js';
+import { observing } from './observing.js';
+
+/** raftctl's own nodes. The owner of `target.nodes` closes that client. */
+export function openCluster({ nodes }: Target): Cluster {
+  assert(nodes !== undefined, 'the client of the nodes is missing');
+  return { ...observing(nodes), [Symbol.dispose]: () => {} };
+}

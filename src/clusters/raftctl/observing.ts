@@ -1,0 +1,93 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { optional } from '../../base/errors.js';
+import { MISSED_PING_MS } from '../../base/limits.js';
+import type { ClusterView, NodeStatus } from '../../client/index.js';
+import type { Cluster } from '../model.js';
+import type { Observation } from '../observation.js';
+import type { Records } from '../records.js';
+import type { RaftctlAdapter } from './adapter.js';
+import { nodesAdvice } from './diagnosis/advice.js';
+import { statusesOf, toStatusData } from './diagnosis/cluster-data.js';
+import { situationOf } from './diagnosis/configuration.js';
+import { votes } from './diagnosis/facts.js';
+import { type NodesObservation, observationsOf, toObservation } from './diagnosis/observation.js';
+
+const pollMs = 100;
+/** The time that a lagging node gets to show progress. */
+const progressMs = 1500;
+const eventsMax = 200;
+
+/** The abilities of raftctl's own nodes that only read. */
+export function observing(client: RaftctlAdapter): Pick<Cluster, 'observe' | 'watch' | 'advice'> & Records {
+  return {
+    advice: nodesAdvice,
+    async observe({ isThorough, isFresh } = {}) {
+      return isThorough ? examine(client) : toObservation(await (isFresh ? confirmedView(client) : client.view()));
+    },
+    watch: (signal, { isFresh = false } = {}) => observationsOf(client.watch(signal, { fresh: isFresh })),
+    findLeader: () => client.leader(),
+    listMembers: () => client.listMembers(),
+    getChange: (id) => client.changes.get(id),
+    events: {
+      list: (request) => client.listEvents(request),
+      watch: (options, signal) => client.watchEvents(options, signal),
+    },
+    diagnostics: {
+      statusOf: (id, { facts }: NodesObservation) => statusesOf(facts.view).find((status) => status.id === id),
+      get: (id) => client.diagnostics(Number(id)),
+    },
+  };
+}
+
+/**
+ * Observes the cluster with more facts than `status` has: a second view, the history, and the running change.
+ */
+async function examine(client: RaftctlAdapter): Promise<Observation> {
+  const first = await client.view();
+  const { nodes, change: changeId } = toStatusData(first, new Date());
+  const isCatchingUp = nodes.some(
+    ({ progress }) => progress?.recentActive && (progress.state !== 'replicate' || progress.lag !== 0),
+  );
+  if (isCatchingUp) await pause(progressMs);
+  // A second view reads the clocks more exactly, and tells one late answer from a node that has just begun to hang.
+  // A node that is known to be down is not worth another dial timeout.
+  const isSlow = nodes.some(({ running, error }) => !running && error?.code === 'E_CONN_TIMEOUT');
+  const second = isCatchingUp || !isSlow ? await client.view() : first;
+  const change = changeId === null ? undefined : await optional(client.changes.get(changeId));
+  const history = await optional(client.listEvents({ since: 0, types: [], limit: eventsMax }));
+  const suspects = client.context.settings.discover ? await findMisplaced(client, statusesOf(second)) : [];
+  // A suspect may have failed since the last view.
+  const view = suspects.length > 0 ? await client.view() : second;
+  const misplaced = statusesOf(view).filter(({ id }) => suspects.some((suspect) => suspect.id === id));
+  const earlier = isCatchingUp ? first : undefined;
+  return toObservation(view, new Date(), { earlier, change, events: history?.events, misplaced });
+}
+
+/** The nodes that answered at an endpoint, but do not answer at their address in the member list. */
+async function findMisplaced(client: RaftctlAdapter, nodes: readonly NodeStatus[]): Promise<NodeStatus[]> {
+  const answers = await Promise.all(nodes.map(({ address }) => optional(client.identify(address))));
+  const silent = nodes.filter(({ id }, at) => answers[at]?.id !== id);
+  // If no listed address answers, this client is outside the network of the cluster.
+  return silent.length < nodes.length ? silent : silent.filter(({ saysAddress }) => saysAddress !== undefined);
+}
+
+/** Takes views until each voter has been heard since the start, or has missed a ping. */
+async function confirmedView(client: RaftctlAdapter): Promise<ClusterView> {
+  const startMs = performance.now();
+  for (;;) {
+    const waitedMs = performance.now() - startMs;
+    const view = await client.view();
+    if (waitedMs >= MISSED_PING_MS || longestSilenceMs(view) <= waitedMs) return view;
+    await pause(pollMs);
+  }
+}
+
+/** The longest time since the last message between the leader and a live voter. */
+function longestSilenceMs(view: ClusterView): number {
+  const { live, leader } = situationOf(view);
+  const counts = (id: number) => live.has(id) && votes(id, view);
+  const links = statusesOf(view)
+    .filter(({ id }) => counts(id))
+    .flatMap((node) => node.links.filter(({ id }) => counts(id) && [id, node.id].includes(leader)));
+  return Math.max(0, ...links.map(({ lastSeenMs = 0 }) => lastSeenMs));
+}
