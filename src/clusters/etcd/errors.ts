@@ -8,9 +8,9 @@ import { probePort } from '../port-probe.js';
 /** Why etcd may accept connections and answer nothing. */
 export const silenceCause =
   'after a restart, etcd answers nothing until it has a quorum; a frozen process looks the same';
-/** Such a member sends no snapshot either. */
-export const silenceHint =
-  'start the other voters; to save the data of this one, stop it and copy its data directory: member/snap/db is a snapshot';
+/** How to get at the data of a member that sends no snapshot. */
+export const copyDataHint = 'stop it, and copy its data directory: member/snap/db in it is a snapshot';
+export const silenceHint = `start the other voters; to save the data of this one, ${copyDataHint}`;
 
 /** Go's words for the errors of a disk. etcd passes them on unchanged. */
 const diskFault = /no space left|quota exceeded|input\/output error|read-only file system|file too large|\/db[\w.]*: /;
