@@ -24,7 +24,8 @@ const pure = `${deterministic} Promise`;
 const protobuf = '@bufbuild/protobuf';
 const grpc = `@grpc/grpc-js ${protobuf} node:*`;
 const ofMachines = { types: 'node', packages: `${protobuf} node:buffer node:zlib`, forbids: pure };
-const ofCommands = 'base cli client clusters clusters/snapshot-formats.ts diagnosis input planning/recovery';
+const ofCommands =
+  'base cli client clusters clusters/raftctl/diagnosis clusters/snapshot-formats.ts diagnosis input planning/recovery';
 
 /** From the bottom up: no area imports one that stands after it, except for types. */
 export const areas: readonly Area[] = [
@@ -88,7 +89,12 @@ export const areas: readonly Area[] = [
     forbids: outside,
   },
   { path: 'src/client', imports: 'base credentials gen', packages: grpc },
-  { path: 'src/clusters/raftctl', imports: 'base client gen', types: 'clusters' },
+  {
+    path: 'src/clusters/raftctl',
+    imports: 'base client clusters/raftctl/diagnosis gen',
+    types: 'clusters',
+    packages: 'node:timers/promises',
+  },
   {
     path: 'src/clusters',
     imports: 'base base/poll.ts client gen input planning/members',
@@ -124,7 +130,7 @@ export const areas: readonly Area[] = [
   {
     path: 'src/cli',
     imports:
-      'base client clusters clusters/kinds.ts clusters/snapshot-formats.ts credentials diagnosis input planning/members planning/recovery',
+      'base client clusters clusters/kinds.ts clusters/raftctl/diagnosis clusters/snapshot-formats.ts credentials diagnosis input planning/members planning/recovery',
     types: 'clusters/raftctl daemon offline',
     onDemand: 'clusters/raftctl',
     packages: '@oclif/core chalk cli-table3 modern-tar yaml node:*',
