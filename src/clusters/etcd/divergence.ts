@@ -18,7 +18,7 @@ type Sample = Pick<Status, 'revision' | 'commit' | 'applied'>;
 
 /** The result of comparing the revisions. */
 export interface Divergence {
-  /** The members that differ from the others, with a status that shows it. */
+  /** The members that differ from the others. `isAhead`: it has more revisions than a majority of the voters. */
   readonly odd: readonly { readonly id: string; readonly isAhead: boolean }[];
   /** The last usable status of each member. */
   readonly samples: ReadonlyMap<string, Sample>;
@@ -65,7 +65,7 @@ export async function compareRevisions(
   return {
     odd: [...new Set(isOutvoted ? ahead : behind)].map((id) => ({ id, isAhead: isOutvoted })),
     samples: new Map([...samples].map(([id, all]) => [id, all.at(-1)!])),
-    undecided: answering.flatMap(({ id }) => (answering.length > 1 && !isCompared(id) ? id : [])),
+    undecided: answering.flatMap(({ id }) => (members.length > 1 && !isCompared(id) ? id : [])),
   };
 }
 

@@ -5,7 +5,7 @@ import type { Certificate, Member, NotChecked, Observation } from '../observatio
 import { certificatesIn } from '../port-probe.js';
 import type { EtcdOptions } from './channel.js';
 import { dataProblemsIn } from './divergence.js';
-import { findingsOf } from './findings.js';
+import { findingsOf, listensElsewhere } from './findings.js';
 import { type Judgement, judge, type Presence, reaches } from './liveness.js';
 import type { Look, SeenMember } from './look.js';
 import { alarmsOf } from './survey.js';
@@ -35,7 +35,7 @@ export function toObservation(look: Look, options: Pick<EtcdOptions, 'endpoints'
     members,
     certificates: certificatesIn(tls?.cert, 'client'),
     findings: findingsOf({ look, members, leader, quorum, endpoints }),
-    notChecked: [...unchecked(look)],
+    notChecked: [...unchecked(look, judgement)],
     twoClustersError: look.twoClustersError,
     measurements: [{ id: 'storage', ok: 'there is no alarm', value: null }],
     details: {
@@ -131,34 +131,30 @@ function progressOf({ status }: SeenMember, { liveness, replicates, isStalled }:
   };
 }
 
-/** Members that lack a check for one reason share a line. */
-function* unchecked({ members, divergence }: Look): Iterable<NotChecked> {
+/** Members that lack a check for one reason share a line. A member that is down has a finding instead. */
+function* unchecked({ members, divergence }: Look, { presence }: Judgement): Iterable<NotChecked> {
+  const candidates = members.filter(({ id }) => presence.get(id)?.liveness !== 'down');
   const about = (check: string, reason: string, test: (member: SeenMember) => unknown) => {
-    const names = members.filter(test).map(({ id }) => memberName(id, members));
+    const names = candidates.filter(test).map(({ id }) => memberName(id, members));
     return names.length === 0 ? [] : [{ check: `${check} of ${names.join(', ')}`, reason }];
   };
-  yield* about('data, disk and version', 'no answer to this client', (one) => !one.status && one.clientUrls.length > 0);
+  yield* about('data, disk and version', 'no answer to this client', ({ status }) => !status);
   yield* about('reads', 'a load balancer chooses the member for each call', ({ status, url }) => status && !url);
-  yield* about('revision', 'no other member was seen at a comparable index', ({ id }) =>
-    divergence.undecided.includes(id),
-  );
-  const noMetrics = 'the client URL serves no /metrics';
+  const isUndecided = ({ id }: SeenMember) => divergence.undecided.includes(id);
+  yield* about('revision', 'no other member was seen at a comparable index', isUndecided);
+  const noMetrics = 'no /metrics could be read at the client URL';
   yield* about('links and disk speed', noMetrics, ({ status, metrics }) => status && !metrics);
   yield* about('quota', noMetrics, ({ status, metrics }) => status && !metrics && status.quotaBytes === undefined);
-  yield* about(
-    'server certificate',
-    'it was not verified',
-    ({ url, chain }) => url && isSecureUrl(url) && chain.length === 0,
-  );
-  const ports = members.flatMap((member) => (member.clientUrls.length > 0 ? member.peerPorts : []));
-  const subject = ({ url }: { url: string }) => (isSecureUrl(url) ? 'peer URL and certificate' : 'peer URL');
-  const failed = ports.filter(
-    (port) => port.state !== 'open' || (isSecureUrl(port.url) && port.certificates.length === 0),
-  );
-  for (const group of Map.groupBy(failed, (port) => `${subject(port)} ${port.problem}`).values()) {
-    const [first] = group as [(typeof group)[number]];
-    const reason = `${group.length === 1 ? first.url : 'each URL'} ${first.problem ?? 'was not asked for a certificate'}`;
-    yield* about(subject(first), reason, ({ peerPorts }) => peerPorts.some((port) => group.includes(port)));
+  const lacksChain = ({ url, chain }: SeenMember) => url && isSecureUrl(url) && chain.length === 0;
+  yield* about('server certificate', 'it was not verified', lacksChain);
+
+  const failed = candidates
+    .flatMap((member) => (listensElsewhere(member, members) ? [] : member.peerPorts))
+    .filter(({ url, state, certificates }) => state !== 'open' || (isSecureUrl(url) && certificates.length === 0));
+  for (const [problem, ports] of Map.groupBy(failed, (port) => port.problem ?? 'was not asked for a certificate')) {
+    const check = ports.some(({ url }) => isSecureUrl(url)) ? 'peer URL and certificate' : 'peer URL';
+    const reason = `${ports.length === 1 ? ports[0]?.url : 'each URL'} ${problem}`;
+    yield* about(check, reason, ({ peerPorts }) => peerPorts.some((port) => ports.includes(port)));
   }
   yield* about('peer authority', 'it is neither presented nor in the CA file of this client', ({ peerPorts }) =>
     peerPorts.some(({ certificates }) => certificates.length === 1),

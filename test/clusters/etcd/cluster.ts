@@ -24,6 +24,8 @@ interface EtcdOptions {
   readonly quotaBytes?: number;
   /** Clients need TLS and a certificate. */
   readonly tls?: boolean;
+  /** With `tls`: peers use it too, with the files peer.crt and peer.key. */
+  readonly peerTls?: boolean;
   /** Enables authentication, with this password for the user root. */
   readonly password?: string;
   /** More flags for each etcd. */
@@ -56,11 +58,13 @@ export class EtcdCluster {
   /** The ETCDCTL_* variables of all commands. The endpoints are those of the first members. */
   readonly env: Record<string, string> = {};
 
+  readonly #authority = CertificateAuthority.create({ name: 'etcd', ...validity(-1, 365) });
+
   constructor(private readonly options: EtcdOptions) {}
 
   async bootstrap(): Promise<void> {
     const { members: count = 3, tls, password } = this.options;
-    if (tls) Object.assign(this.env, writeCertificates(this.home));
+    if (tls) this.#writeCertificates();
     for (let at = 1; at <= count; at++) await this.reserve(`infra${at}`);
     const members = [...this.#members.values()];
     this.env['ETCDCTL_ENDPOINTS'] = members.map(({ clientUrl }) => clientUrl).join(',');
@@ -76,7 +80,8 @@ export class EtcdCluster {
   async reserve(name: string): Promise<EtcdMember> {
     const [client, peer] = await freePorts(2);
     const clientUrl = `${this.options.tls ? 'https' : 'http'}://127.0.0.1:${client}`;
-    this.#members.set(name, { name, clientUrl, peerUrl: `http://127.0.0.1:${peer}`, dataDir: join(this.home, name) });
+    const peerUrl = `${this.options.peerTls ? 'https' : 'http'}://127.0.0.1:${peer}`;
+    this.#members.set(name, { name, clientUrl, peerUrl, dataDir: join(this.home, name) });
     return this.member(name);
   }
 
@@ -102,6 +107,32 @@ export class EtcdCluster {
   async restart(name: string, flags: readonly string[] = []): Promise<void> {
     await this.kill(name);
     await this.#start(name, flags);
+  }
+
+  /** Starts a member on its old data, and does not wait until it serves. */
+  launch(name: string): void {
+    this.#launch(name, []);
+  }
+
+  /** Starts another program of etcd, such as `grpc-proxy start`. */
+  startTool(args: readonly string[]): void {
+    this.#spawn('etcd', args).stderr?.resume();
+  }
+
+  /** Writes NAME.crt and NAME.key, valid between these days from now. etcd reads them at each handshake. */
+  issue(name: string, fromDay = -1, toDay = 365): void {
+    const hosts = name === 'client' ? [] : ['127.0.0.1'];
+    const { cert, key } = this.#authority.issue({ name, hosts, ...validity(fromDay, toDay) });
+    writeFileSync(join(this.home, `${name}.crt`), cert);
+    writeFileSync(join(this.home, `${name}.key`), key, { mode: 0o600 });
+  }
+
+  #writeCertificates(): void {
+    writeFileSync(join(this.home, 'ca.crt'), this.#authority.cert);
+    for (const name of ['server', 'client', 'peer']) this.issue(name);
+    this.env['ETCDCTL_CACERT'] = join(this.home, 'ca.crt');
+    this.env['ETCDCTL_CERT'] = join(this.home, 'client.crt');
+    this.env['ETCDCTL_KEY'] = join(this.home, 'client.key');
   }
 
   /** Replaces the cluster with one whose members start from these snapshot files, one for each member. */
@@ -207,22 +238,28 @@ export class EtcdCluster {
     this.#folder.remove();
   }
 
-  async #start(name: string, flags: readonly string[]): Promise<void> {
+  #launch(name: string, flags: readonly string[]): ChildProcess {
     const { clientUrl, peerUrl, dataDir } = this.member(name);
-    const { quotaBytes = 0, tls, flags: shared = [] } = this.options;
+    const { quotaBytes = 0, tls, peerTls, flags: shared = [] } = this.options;
     const args = [
       ...['--name', name, '--data-dir', dataDir, `--quota-backend-bytes=${quotaBytes}`, '--bcrypt-cost=4'],
       ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
       ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
       ...(tls ? tlsFlags : []),
+      ...(peerTls ? tlsFlags.map((flag) => flag.replace('--', '--peer-').replace('server', 'peer')) : []),
     ];
     const log = openSync(`${dataDir}.log`, 'w');
     const child = this.#spawn('etcd', [...args, ...shared, ...flags], {}, log);
     closeSync(log);
     this.#running.set(name, child);
     void this.#children.get(child)?.then(() => this.#running.delete(name));
+    return child;
+  }
+
+  async #start(name: string, flags: readonly string[]): Promise<void> {
+    const child = this.#launch(name, flags);
     await poll(() => {
-      const output = readFileSync(`${dataDir}.log`, 'utf8');
+      const output = readFileSync(`${this.member(name).dataDir}.log`, 'utf8');
       if (child.pid === undefined) throw new Error('etcd is not on the path');
       if (!this.#running.has(name)) throw new Error(`etcd ${name} exited:\n${output.slice(-2000)}`);
       return output.includes('ready to serve client requests');
@@ -257,20 +294,7 @@ async function finish(child: ChildProcess, input = ''): Promise<CommandRun> {
 
 const tlsFlags = ['--cert-file=server.crt', '--key-file=server.key', '--trusted-ca-file=ca.crt', '--client-cert-auth'];
 
-/** Returns the variables that a client needs. */
-function writeCertificates(home: string): Record<string, string> {
-  const dayMs = 86_400_000;
-  const period = { notBefore: new Date(Date.now() - dayMs), notAfter: new Date(Date.now() + 365 * dayMs) };
-  const authority = CertificateAuthority.create({ name: 'etcd', ...period });
-  writeFileSync(join(home, 'ca.crt'), authority.cert);
-  for (const name of ['server', 'client']) {
-    const { cert, key } = authority.issue({ name, hosts: name === 'server' ? ['127.0.0.1'] : [], ...period });
-    writeFileSync(join(home, `${name}.crt`), cert);
-    writeFileSync(join(home, `${name}.key`), key, { mode: 0o600 });
-  }
-  return {
-    ETCDCTL_CACERT: join(home, 'ca.crt'),
-    ETCDCTL_CERT: join(home, 'client.crt'),
-    ETCDCTL_KEY: join(home, 'client.key'),
-  };
+function validity(fromDay: number, toDay: number) {
+  const day = (count: number) => new Date(Date.now() + count * 86_400_000);
+  return { notBefore: day(fromDay), notAfter: day(toDay) };
 }
