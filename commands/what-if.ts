@@ -1,9 +1,8 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { inputFlag, memberGroupsFlag, memberSetFlag, numberFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
-import { resolveMembers } from '../src/cli/command/node-names.js';
 import { readPlanDocument, toSavedPlan } from '../src/cli/health/saved-plan.js';
-import { whatIfText } from '../src/cli/health/what-if.js';
+import { resolveFailures, whatIfText } from '../src/cli/health/what-if.js';
 import { ofOneCluster } from '../src/diagnosis/members.js';
 import { toWhatIfData, whatIfError } from '../src/diagnosis/what-if.js';
 
@@ -36,14 +35,7 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
     const plan = file === undefined ? undefined : await readPlanDocument(file);
     const seen = ofOneCluster(await this.observe());
     const during = file === undefined ? undefined : toSavedPlan(file, plan, seen);
-    // A member that the plan adds has only a name so far.
-    const planned = during?.phases.flatMap(({ sets }) => sets.flat()) ?? [];
-    const unknown = [...new Set(planned)].filter((id) => seen.members.every((member) => member.id !== id));
-    const named = [...seen.members, ...unknown.map((id) => ({ id, name: '' }))];
-    // No member may be on two sides.
-    resolveMembers(groups.flat(), named);
-    const partition = groups.map((group) => resolveMembers(group, named));
-    const assumption = { down: resolveMembers(down, named), zones, leaderLost, addDead, partition, during };
+    const assumption = { ...resolveFailures(down, groups, seen, during), zones, leaderLost, addDead, during };
     const data = toWhatIfData(seen, assumption, { matrix, requireTolerance });
     const error = whatIfError(data, requireTolerance);
     this.answer(error);

@@ -8,9 +8,7 @@
 import { RaftctlError } from '../base/errors.js';
 import { MAX_LAG_DEFAULT } from '../base/limits.js';
 import { memberName } from '../base/member-id.js';
-import type { ClusterView } from '../client/index.js';
 import type { Advice, Finding, Observation } from '../clusters/observation.js';
-import { assessNodes } from '../clusters/raftctl/diagnosis/advice.js';
 import { certificateRules } from './certificate-rules.js';
 import { clusterRules } from './cluster-rules.js';
 import { type Facts, type Rules, runRules } from './facts.js';
@@ -34,11 +32,7 @@ export interface Assessment extends Facts {
 export type AssessOptions = Partial<Pick<Facts, 'now' | 'maxLag' | 'requireTolerance'>>;
 
 /** Runs the general rules on an observation, and ranks their findings together with those of the kind. */
-export function assess(view: ClusterView): Assessment;
-export function assess(seen: Observation, advice: Advice, options?: AssessOptions): Assessment;
-export function assess(given: Observation | ClusterView, advice?: Advice, options: AssessOptions = {}): Assessment {
-  if (advice === undefined) return assessNodes(given as ClusterView);
-  const seen = given as Observation;
+export function assess(seen: Observation, advice: Advice, options: AssessOptions = {}): Assessment {
   const { now: localNow = new Date(), maxLag = MAX_LAG_DEFAULT, requireTolerance } = options;
   const now = new Date(localNow.getTime() + (seen.clockAheadMs ?? 0));
   const data = toStatusData(seen, now);

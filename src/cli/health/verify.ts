@@ -4,7 +4,7 @@ import { formatBytes } from '../../base/words.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
 import { hashPhaseNames } from '../../client/wire-names.js';
 import type { Adapter, StateHash } from '../../clusters/adapter.js';
-import { assess } from '../../diagnosis/assess.js';
+import { assessNodes } from '../../clusters/raftctl/diagnosis/advice.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 
 /** `data` of `cluster verify`. `ok` and `hash` are null for a node that was not compared. */
@@ -23,7 +23,7 @@ export async function collectHashes(
   waitMs: number,
 ) {
   const deadlineMs = performance.now() + waitMs;
-  const halted = assess(view).findings.filter(({ code }) => haltedCodes.includes(code));
+  const halted = assessNodes(view).findings.filter(({ code }) => haltedCodes.includes(code));
   const ask = async ({ id, isRunning, error }: NodeView) => {
     if (!isRunning && error) return error;
     const finding = halted.find(({ nodes }) => nodes?.includes(id));

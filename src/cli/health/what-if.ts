@@ -1,9 +1,42 @@
+import { RaftctlError, usageError } from '../../base/errors.js';
 import { compareIds, type MemberId, memberWord } from '../../base/member-id.js';
-import type { Member } from '../../clusters/observation.js';
+import type { Member, Observation } from '../../clusters/observation.js';
+import type { SavedPlan } from '../../diagnosis/assumption.js';
 import { uncertainElectionText, verdictText, type WhatIfData } from '../../diagnosis/what-if.js';
 import { describeCuts } from '../../planning/members/words.js';
+import { findDuplicate } from '../command/flag-values.js';
+import { resolveMembers } from '../command/node-names.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
+
+/**
+ * The ids for the words of `--down` and `--partition`. A member that a plan adds can be named too.
+ * @throws RaftctlError E_NOT_FOUND, E_USAGE, with the flag in the message
+ */
+export function resolveFailures(
+  down: readonly string[],
+  groups: readonly (readonly string[])[],
+  { members }: Observation,
+  during: SavedPlan | undefined,
+) {
+  const planned = new Set(during?.phases.flatMap(({ sets }) => sets.flat()));
+  const added = [...planned].filter((id) => members.every((member) => member.id !== id));
+  const resolve = (flag: string, words: readonly string[]) => {
+    try {
+      return resolveMembers(words, [...members, ...added.map((id) => ({ id, name: '' }))]);
+    } catch (thrown) {
+      throw thrown instanceof RaftctlError
+        ? new RaftctlError(thrown.code, `${flag}: ${thrown.message}`, thrown)
+        : thrown;
+    }
+  };
+  const partition = groups.map((group) => resolve('--partition', group));
+  const twice = findDuplicate(partition.flat());
+  if (twice !== undefined) {
+    throw usageError(`--partition: "${groups.join('/')}" has ${twice} on two sides`, 'give each node once');
+  }
+  return { down: resolve('--down', down), partition };
+}
 
 /** The assumption, a row for each phase, the matrix, and the verdict. */
 export async function whatIfText(

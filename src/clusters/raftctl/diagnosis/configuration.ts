@@ -84,7 +84,7 @@ export function votingOf(view: ClusterView): Voting<number> {
       tracker?.match === undefined ? undefined : { term: leader?.log?.lastTerm ?? 0, index: tracker.match };
     return {
       id,
-      liveness: counts || node.isRunning ? 'live' : 'down',
+      liveness: node.isRunning ? 'live' : 'down',
       replicates: counts && (ledBy === undefined || (!leader && !status) ? undefined : true),
       isStalled: Boolean(
         space === 'full' ||
