@@ -1,6 +1,6 @@
 import { formatDuration } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { durationFlag, idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { durationFlag, memberArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
 
 export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
   static override summary = 'take a node out of service';
@@ -15,12 +15,12 @@ export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
   static override flags = {
     timeout: durationFlag({ description: 'timeout for running reads and writes', default: 60_000 }),
   };
-  static override args = { id: idArg({ description: 'id or name of the node', required: true }) };
+  static override args = { id: memberArg({ description: 'id or name of the node', required: true }) };
   static override kind = 'Drain';
   static override mutating = true;
 
   async execute() {
-    const { id } = this.args;
+    const id = await this.nodeId(this.args.id);
     const client = await this.connect({
       onRetry: ({ changed }) => {
         if (changed === 'unknown') this.progress(`no answer from node ${id}; trying again until --timeout`);

@@ -1,7 +1,7 @@
 import { RaftctlError, usageError } from '../../src/base/errors.js';
 import { whyNotReady } from '../../src/base/readiness.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { memberArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
 
 export default class NodeReady extends ClusterCommand<typeof NodeReady> {
   static override summary = 'check whether a node is ready to serve';
@@ -13,11 +13,12 @@ export default class NodeReady extends ClusterCommand<typeof NodeReady> {
     "raftctl node ready 3 --json | jq '.data.reasons'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = { id: idArg({ description: 'id or name of the node' }) };
+  static override args = { id: memberArg({ description: 'id or name of the node' }) };
   static override kind = 'Ready';
 
   async execute() {
-    const node = this.args.id ?? onlyEndpoint((await this.chosenCluster()).endpoints);
+    const word = this.args.id;
+    const node = word === undefined ? onlyEndpoint((await this.chosenCluster()).endpoints) : await this.nodeId(word);
     const status = await this.ownView(node);
     const { id } = status;
     const reasons = whyNotReady(status);

@@ -2,7 +2,8 @@ import { Flags } from '@oclif/core';
 import { optional, usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { isClusterNamed } from '../../src/cli/command/connection.js';
-import { backupDirFlag, confirmFlag, dataDirFlag, idFlag, riskFlag } from '../../src/cli/command/flags.js';
+import { ofFlag } from '../../src/cli/command/errors.js';
+import { backupDirFlag, confirmFlag, dataDirFlag, memberFlag, riskFlag } from '../../src/cli/command/flags.js';
 import { checkMeant, checkRemoved, resetText } from '../../src/cli/recovery/reset.js';
 import { confirmName } from '../../src/cli/terminal/confirm.js';
 import type { ClusterView } from '../../src/client/index.js';
@@ -18,7 +19,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   ];
   static override flags = {
     'data-dir': dataDirFlag,
-    id: idFlag({ description: 'the node to reset; needed with --accept-risk if the directory was reset before' }),
+    id: memberFlag({ description: 'the node to reset; needed with --accept-risk if the directory was reset before' }),
     backup: Flags.boolean({ description: 'back up the directory first', default: true, allowNo: true }),
     'backup-dir': backupDirFlag,
     'accept-risk': riskFlag({ description: 'accept this risk: still-member' }),
@@ -28,7 +29,9 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   static override mutating = true;
 
   async execute() {
-    const { 'data-dir': dataDir, 'backup-dir': folder, 'accept-risk': accepted = [], id, backup, confirm } = this.flags;
+    const { 'data-dir': dataDir, 'backup-dir': folder, 'accept-risk': accepted = [], backup, confirm } = this.flags;
+    const word = this.flags.id;
+    const id = word === undefined ? undefined : await ofFlag('--id', () => this.nodeId(word));
     if (!backup && folder !== undefined) throw usageError('--backup-dir cannot be used with --no-backup');
     const { finishedReset, resetNode } = await import('../../src/offline/index.js');
     const nodeId = await finishedReset(dataDir, id);

@@ -1,5 +1,5 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { memberArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { nodeOutput } from '../../src/cli/status/nodes.js';
 
 export default class NodeShow extends ClusterCommand<typeof NodeShow> {
@@ -11,12 +11,13 @@ export default class NodeShow extends ClusterCommand<typeof NodeShow> {
     "raftctl node show 3 --json | jq '.data.hardState'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = { id: idArg({ description: 'id or name of the node' }) };
+  static override args = { id: memberArg({ description: 'id or name of the node' }) };
   static override kind = 'Node';
 
   async execute() {
+    const named = this.args.id === undefined ? undefined : await this.nodeId(this.args.id);
     const client = await this.ownCluster();
-    const id = this.args.id ?? (await client.logInfo()).nodeId;
+    const id = named ?? (await client.logInfo()).nodeId;
     return nodeOutput(await this.ownView(id), client, this.tableOptions);
   }
 }

@@ -1,6 +1,6 @@
 import { rethrowAfterChanges } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { memberArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
 
 export default class NodeUndrain extends ClusterCommand<typeof NodeUndrain> {
   static override summary = 'let a drained node lead again';
@@ -11,12 +11,12 @@ export default class NodeUndrain extends ClusterCommand<typeof NodeUndrain> {
     "raftctl node undrain 2 --json | jq '.data.unchanged'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = { id: idArg({ description: 'id or name of the node', required: true }) };
+  static override args = { id: memberArg({ description: 'id or name of the node', required: true }) };
   static override kind = 'Drain';
   static override mutating = true;
 
   async execute() {
-    const { id } = this.args;
+    const id = await this.nodeId(this.args.id);
     const client = await this.connect();
     const { unchanged } = await client.undrain(id);
     const { leader, electionsPaused, cooldownMs } = await client.nodeStatus(id).catch(rethrowAfterChanges);

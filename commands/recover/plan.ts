@@ -1,7 +1,9 @@
 import { Args, Flags } from '@oclif/core';
 import { shellWord } from '../../src/base/shell-word.js';
 import { localUser } from '../../src/cli/command/connection.js';
-import { idFlag, idSetFlag, riskFlag } from '../../src/cli/command/flags.js';
+import { ofFlag } from '../../src/cli/command/errors.js';
+import { memberFlag, memberSetFlag, riskFlag } from '../../src/cli/command/flags.js';
+import { eachOnce, resolveNode } from '../../src/cli/command/node-names.js';
 import {
   checkQuorumLost,
   probeAddresses,
@@ -9,7 +11,7 @@ import {
   RUNNING_NODE,
   UNIDENTIFIED_NODE,
 } from '../../src/cli/recovery/old-members.js';
-import { once, PlanCommand, planFileFlags, readSealed } from '../../src/cli/recovery/plan-command.js';
+import { PlanCommand, planFileFlags, readSealed } from '../../src/cli/recovery/plan-command.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
 import { planRecovery, sealDocument } from '../../src/planning/recovery/index.js';
 
@@ -27,10 +29,10 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   };
   static override baseFlags = probeFlags;
   static override flags = {
-    lost: idSetFlag({ description: 'permanently lost nodes; they must never start again', required: true }),
+    lost: memberSetFlag({ description: 'permanently lost nodes; they must never start again', required: true }),
     ...planFileFlags,
-    base: idFlag({ description: 'node whose log is kept [default: the newest log with all known commits]' }),
-    voters: idSetFlag({ description: 'new voters; other nodes become learners [default: the surviving voters]' }),
+    base: memberFlag({ description: 'node whose log is kept [default: the newest log with all known commits]' }),
+    voters: memberSetFlag({ description: 'new voters; other nodes become learners [default: the surviving voters]' }),
     'from-joint': Flags.option({ options: ['incoming', 'outgoing', 'survivors'] as const })({
       description: 'which voters of a joint configuration to keep (unsafe)',
     }),
@@ -40,20 +42,19 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   };
   static override kind = 'RecoveryPlan';
 
-  readonly #survivors = once(() => Promise.all(this.args.files.map((file) => readSealed('RecoveryFacts', file))));
-
-  protected override async knownNodes() {
-    return { members: (await this.#survivors()).flatMap(({ members }) => members) };
-  }
-
   async execute() {
     const out = this.outFile(this.flags);
-    const { lost, base, voters, reason, 'from-joint': fromJoint, 'accept-risk': risks = [] } = this.flags;
+    const { reason, 'from-joint': fromJoint, 'accept-risk': risks = [] } = this.flags;
     const acceptedRisks = risks.filter((risk) => risk !== UNIDENTIFIED_NODE && risk !== RUNNING_NODE);
-    const nodes = await this.#survivors();
+    const nodes = await Promise.all(this.args.files.map((file) => readSealed('RecoveryFacts', file)));
+    const members = nodes.flatMap((node) => node.members);
+    const idsOf = (flag: string, words: readonly string[]) =>
+      ofFlag(flag, () => eachOnce(words, (word) => resolveNode(word, { members })).sort((a, b) => a - b));
+    const lost = await idsOf('--lost', this.flags.lost);
+    const [base] = await idsOf('--base', this.flags.base === undefined ? [] : [this.flags.base]);
+    const voters = this.flags.voters && (await idsOf('--voters', this.flags.voters));
     const origin = { reason, by: localUser(), createdAt: new Date().toISOString() };
     const draft = planRecovery(nodes, { lost, base, voters, fromJoint, acceptedRisks, ...origin });
-    const { members } = await this.knownNodes();
     const { found } = await probeAddresses(members, this.flags);
     const warnings = checkQuorumLost(draft, found, risks);
     for (const warning of warnings) this.caution(warning);

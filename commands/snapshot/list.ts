@@ -1,4 +1,4 @@
-import { idArg } from '../../src/cli/command/flags.js';
+import { memberArg } from '../../src/cli/command/flags.js';
 import { SnapshotsCommand } from '../../src/cli/snapshot/snapshots.js';
 
 export default class SnapshotList extends SnapshotsCommand<typeof SnapshotList> {
@@ -10,10 +10,13 @@ export default class SnapshotList extends SnapshotsCommand<typeof SnapshotList> 
     'raftctl snapshot list 2',
     "raftctl snapshot list --json | jq '.data.snapshots[].index'",
   ];
-  static override args = { ids: idArg({ description: 'ids or names of the nodes [default: all]', multiple: true }) };
+  static override args = {
+    ids: memberArg({ description: 'ids or names of the nodes [default: all]', multiple: true }),
+  };
 
   async execute() {
+    const ids = await Promise.all((this.args.ids ?? []).map((word) => this.nodeId(word)));
     const client = await this.ownCluster();
-    return this.onEachNode(this.args.ids ?? [], async (id) => (await client.listSnapshots(id)).snapshots);
+    return this.onEachNode(ids, async (id) => (await client.listSnapshots(id)).snapshots);
   }
 }

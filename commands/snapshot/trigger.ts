@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
-import { idArg, numberFlag } from '../../src/cli/command/flags.js';
+import { memberArg, numberFlag } from '../../src/cli/command/flags.js';
 import { SnapshotsCommand } from '../../src/cli/snapshot/snapshots.js';
 
 export default class SnapshotTrigger extends SnapshotsCommand<typeof SnapshotTrigger> {
@@ -12,7 +12,7 @@ export default class SnapshotTrigger extends SnapshotsCommand<typeof SnapshotTri
     'raftctl snapshot trigger 2 3',
     'raftctl snapshot trigger --all --keep-entries 1000',
   ];
-  static override args = { ids: idArg({ description: 'ids or names of the nodes', multiple: true }) };
+  static override args = { ids: memberArg({ description: 'ids or names of the nodes', multiple: true }) };
   static override flags = {
     all: Flags.boolean({ description: 'on every member' }),
     'keep-entries': numberFlag({ description: 'entries to keep for members that are down', default: 0 }),
@@ -20,7 +20,7 @@ export default class SnapshotTrigger extends SnapshotsCommand<typeof SnapshotTri
   static override mutating = true;
 
   async execute() {
-    const named = this.args.ids ?? [];
+    const named = await Promise.all((this.args.ids ?? []).map((word) => this.nodeId(word)));
     if (named.length > 0 && this.flags.all) throw usageError('give either nodes or --all');
     const client = await this.ownCluster();
     const ids = named.length > 0 || this.flags.all ? named : [(await client.leader()).leader.id];

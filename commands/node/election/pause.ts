@@ -1,5 +1,5 @@
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
-import { idArg, wholeClusterFlags } from '../../../src/cli/command/flags.js';
+import { memberArg, wholeClusterFlags } from '../../../src/cli/command/flags.js';
 import { setElections } from '../../../src/cli/node/leading.js';
 
 export default class NodeElectionPause extends ClusterCommand<typeof NodeElectionPause> {
@@ -12,11 +12,12 @@ export default class NodeElectionPause extends ClusterCommand<typeof NodeElectio
     "raftctl node election pause 3 --json | jq '.data.leader'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = { id: idArg({ description: 'id or name of the node', required: true }) };
+  static override args = { id: memberArg({ description: 'id or name of the node', required: true }) };
   static override kind = 'Elections';
   static override mutating = true;
 
   async execute() {
-    return setElections(await this.connect(), this.args.id, true);
+    const id = await this.nodeId(this.args.id);
+    return setElections(await this.connect(), id, true);
   }
 }

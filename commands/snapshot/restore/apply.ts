@@ -1,7 +1,9 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../../src/cli/command/base-command.js';
-import { backupDirFlag, confirmFlag, dataDirFlag, fileFlag, idFlag } from '../../../src/cli/command/flags.js';
-import { once, readSealed } from '../../../src/cli/recovery/plan-command.js';
+import { ofFlag } from '../../../src/cli/command/errors.js';
+import { backupDirFlag, confirmFlag, dataDirFlag, fileFlag, memberFlag } from '../../../src/cli/command/flags.js';
+import { resolveNode } from '../../../src/cli/command/node-names.js';
+import { readSealed } from '../../../src/cli/recovery/plan-command.js';
 import { restoreConfirmedBy, restoredText, restoreStepText } from '../../../src/cli/recovery/restore.js';
 import { confirmName } from '../../../src/cli/terminal/confirm.js';
 
@@ -17,23 +19,18 @@ export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRes
   static override flags = {
     'data-dir': dataDirFlag,
     snapshot: fileFlag({ description: 'the snapshot file of the plan', required: true }),
-    id: idFlag({ description: 'id of this node; required if the directory is empty' }),
+    id: memberFlag({ description: 'id of this node; required if the directory is empty' }),
     'backup-dir': backupDirFlag,
     confirm: confirmFlag,
   };
   static override kind = 'RestoreApply';
   static override mutating = true;
 
-  readonly #plan = once(() => readSealed('RestorePlan', this.args.plan));
-
-  protected override knownNodes() {
-    return this.#plan();
-  }
-
   async execute() {
-    const { 'data-dir': dataDir, 'backup-dir': backupDir, snapshot: file, id: nodeId, confirm } = this.flags;
+    const { 'data-dir': dataDir, 'backup-dir': backupDir, snapshot: file, id, confirm } = this.flags;
     const { plan: planFile } = this.args;
-    const plan = await this.#plan();
+    const plan = await readSealed('RestorePlan', planFile);
+    const nodeId = id === undefined ? undefined : await ofFlag('--id', () => resolveNode(id, plan));
     await confirmName(restoreConfirmedBy(plan), `apply ${planFile} to ${dataDir}`, confirm);
     const { applyRestore } = await import('../../../src/offline/index.js');
     const node = await applyRestore(plan, {

@@ -181,3 +181,13 @@ export async function writeRefusal(error: RaftctlError, argv: readonly string[])
   const style = await loadStyle(wantsColor(colorChoiceOf(flags), process.stderr.isTTY === true, process.env));
   process.stderr.write(`${errorText(error, style, false)}\n`);
 }
+
+/** Resolves the value of a flag after parsing. An error about the value names the flag, as the parser's errors do. */
+export async function ofFlag<Value>(flag: string, resolve: () => Value | Promise<Value>): Promise<Value> {
+  try {
+    return await resolve();
+  } catch (thrown) {
+    if (!(thrown instanceof RaftctlError && ['E_USAGE', 'E_NOT_FOUND'].includes(thrown.code))) throw thrown;
+    throw new RaftctlError(thrown.code, `${flag}: ${thrown.message}`, thrown);
+  }
+}
