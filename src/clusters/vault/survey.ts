@@ -1,6 +1,6 @@
 /**
- * Surveys the servers of Vault. Only the active server tells the Raft configuration, and no server tells its own id
- * unless it is configured to. A standby goes on naming an active server that has died, so its word makes no leader.
+ * Surveys the servers of Vault. Only the active server tells the Raft configuration. A standby goes on naming an
+ * active server that has died, so its word makes no leader.
  */
 import { withoutScheme } from '../../base/address.js';
 import { orError, RaftctlError } from '../../base/errors.js';
@@ -8,9 +8,7 @@ import { type Api, type Contact, originOf } from '../hashicorp/api.js';
 import { countAt, durationMsAt, fieldAt, flagAt, listAt, serversMax, textAt } from '../hashicorp/fields.js';
 import {
   heardAgain,
-  type OwnWord,
   type Peer,
-  peerAt,
   prevented,
   probePeers,
   type Server,
@@ -18,6 +16,7 @@ import {
   uninitialized,
 } from '../hashicorp/survey.js';
 import type { LookOptions } from '../model.js';
+import { isActive, ownWordOf, place, sealOf, standIn, standIns, stateOf } from './contacts.js';
 import { outageOf, stateFindings } from './findings.js';
 
 /** A standby calls the active server every 5 s. */
@@ -31,14 +30,8 @@ export interface Memory {
 
 export async function surveyVault(api: Api, memory: Memory, { signal }: LookOptions): Promise<Survey> {
   const first = await api.contacts(signal);
-  const known = [
-    ...first,
-    ...(await api.meet(
-      first.flatMap(({ isOwn, identity }) => (isOwn && identity?.urls) || []),
-      first,
-      signal,
-    )),
-  ];
+  const named = first.flatMap(({ isOwn, identity }) => (isOwn && identity?.urls) || []);
+  const known = [...first, ...(await api.meet(named, first, signal))];
   const read = async (url: string, path: string) => {
     const needs = `path "sys/${path}" { capabilities = ["read"] }`;
     return fieldAt((await api.ask(url, { path: `/v1/sys/${path}`, needs, signal })).json, 'data');
@@ -51,41 +44,11 @@ export async function surveyVault(api: Api, memory: Memory, { signal }: LookOpti
   const listed = listAt(configuration, 'config', 'servers').slice(0, serversMax);
   if (listed.length > 0) memory.peers = listed.map(peerOf);
   else refuseWithoutRaft(known);
-  const nodesOf = (json: unknown) =>
-    new Map(
-      listAt(json, 'nodes')
-        .slice(0, serversMax)
-        .flatMap((node) => {
-          const peer = memory.peers?.find(
-            ({ address }) => address === withoutScheme(textAt(node, 'cluster_address') ?? ''),
-          );
-          return peer ? [[peer.id, node] as const] : [];
-        }),
-    );
-  const nodes = nodesOf(status);
-  const urls = nodes
-    .entries()
-    .flatMap(([id, node]) => {
-      const url = originOf(textAt(node, 'api_address') ?? '');
-      return url === undefined ? [] : [{ id, url }];
-    })
-    .toArray();
-  // A URL that several servers advertise is a load balancer's.
-  for (const { id, url } of urls) {
-    if (urls.filter((other) => other.url === url).length === 1) memory.idsByUrl.set(url, id);
-    else memory.idsByUrl.delete(url);
-  }
-  const contacts = [
-    ...known,
-    ...(await api.meet(
-      urls.map(({ url }) => url),
-      known,
-      signal,
-    )),
-  ];
+  const advertised = learnUrls(nodesOf(status, memory), memory);
+  const contacts = [...known, ...(await api.meet(advertised, known, signal))];
 
   const peers = memory.peers ?? standIns(contacts, api.endpoints);
-  const placed = place(contacts, peers, memory);
+  const placed = place(contacts, peers, memory.idsByUrl);
   const active = listed.find((server) => flagAt(server, 'leader'));
   const leader = peers.find(({ id }) => (active ? id === textAt(active, 'node_id') : isActive(placed.get(id))));
   const silent = peers.filter(({ id }) => !placed.get(id)?.identity);
@@ -100,7 +63,7 @@ export async function surveyVault(api: Api, memory: Memory, { signal }: LookOpti
   );
   const echoesOf = (json: unknown) =>
     new Map(
-      nodesOf(json)
+      nodesOf(json, memory)
         .entries()
         .map(([id, node]) => [id, textAt(node, 'last_echo')]),
     );
@@ -161,20 +124,6 @@ export async function surveyVault(api: Api, memory: Memory, { signal }: LookOpti
   };
 }
 
-/** The three answers of `identify`. */
-const sealOf = (contact: Contact | undefined) => contact?.identity?.answers[0]?.json;
-const leaderOf = (contact: Contact | undefined) => contact?.identity?.answers[1]?.json;
-const healthOf = (contact: Contact | undefined) => contact?.identity?.answers[2]?.json;
-
-const isActive = (contact: Contact | undefined) => flagAt(leaderOf(contact), 'is_self') === true;
-
-function stateOf(contact: Contact): string | undefined {
-  const seal = sealOf(contact);
-  if (flagAt(seal, 'removed_from_cluster')) return 'removed';
-  if (flagAt(seal, 'initialized') === false) return uninitialized;
-  return flagAt(seal, 'sealed') ? 'sealed' : undefined;
-}
-
 /** Asks the active server, or else the standbys, which forward the call. @throws RaftctlError E_PERMISSION */
 async function readConfiguration(contacts: readonly Contact[], read: (url: string, path: string) => Promise<unknown>) {
   const own = contacts.filter(({ isOwn }) => isOwn);
@@ -204,59 +153,20 @@ function peerOf(server: unknown): Peer {
   return { id, name: id, address: textAt(server, 'address'), role: flagAt(server, 'voter') ? 'voter' : 'learner' };
 }
 
-/** The id in a header that `enable_response_header_raft_node_id` turns on. */
-const toldIdOf = ({ identity }: Contact) => textAt(identity?.answers[0]?.headers, 'x-vault-raft-node-id');
-
-function standIn(contact: Contact): Peer {
-  const id = toldIdOf(contact) ?? withoutScheme(contact.url);
-  return { id, name: id, role: 'voter' };
+/** The entries of `sys/ha-status`, by the id of their peer. */
+function nodesOf(status: unknown, { peers = [] }: Memory): Map<string, unknown> {
+  const nodes = listAt(status, 'nodes');
+  const nodeAt = (address = '') =>
+    nodes.find((node) => withoutScheme(textAt(node, 'cluster_address') ?? '') === address);
+  return new Map(peers.map(({ id, address }) => [id, nodeAt(address)]));
 }
 
-/** Without a configuration, each endpoint stands for a voter. A lone one is joined by the server that it names. */
-function standIns(contacts: readonly Contact[], endpoints: readonly string[]): Peer[] {
-  const shown = contacts.filter(({ url }) => endpoints.length === 1 || endpoints.includes(url));
-  const peers = shown.filter((contact) => stateOf(contact) !== 'removed').map(standIn);
-  return peers.filter(({ id }, at) => peers.findIndex((other) => other.id === id) === at);
-}
-
-/** Which contact is which peer. An address that answers counts before one that does not. */
-function place(contacts: readonly Contact[], peers: readonly Peer[], { idsByUrl }: Memory): Map<string, Contact> {
-  const placed = new Map<string, Contact>();
-  const candidates = contacts.filter((contact) => stateOf(contact) !== 'removed');
-  const free = () => candidates.filter((contact) => !placed.values().some((other) => other === contact));
-  const ownAddressOf = (contact: Contact) =>
-    isActive(contact) && withoutScheme(textAt(leaderOf(contact), 'leader_cluster_address') ?? '');
-  const rules: ((contact: Contact) => string | undefined)[] = [
-    (contact) => standIn(contact).id,
-    ({ url }) => idsByUrl.get(url),
-    (contact) => peers.find(({ address }) => address === ownAddressOf(contact))?.id,
-    ({ url }) => peerAt(url, peers)?.id,
-  ];
-  for (const answers of [true, false]) {
-    for (const rule of rules) {
-      for (const contact of free().filter(({ identity }) => (identity !== undefined) === answers)) {
-        const id = rule(contact) ?? '';
-        if (peers.some((peer) => peer.id === id) && !placed.has(id)) placed.set(id, contact);
-      }
-    }
+/** Notes which server has which URL, and returns the URLs. One that several servers advertise is a load balancer's. */
+function learnUrls(nodes: ReadonlyMap<string, unknown>, { idsByUrl }: Memory): string[] {
+  const byUrl = Map.groupBy(nodes.keys(), (id) => originOf(textAt(nodes.get(id), 'api_address') ?? ''));
+  for (const [url = '', [id = '', ...others]] of byUrl) {
+    if (others.length === 0) idsByUrl.set(url, id);
+    else idsByUrl.delete(url);
   }
-  // The active server forgets the address of a sealed one, whose host may have another name in the configuration.
-  const sealed = free().filter((contact) => stateOf(contact) === 'sealed');
-  const missing = peers.filter(({ id }) => !placed.has(id));
-  if (sealed[0] && missing[0] && sealed.length === 1 && missing.length === 1) placed.set(missing[0].id, sealed[0]);
-  return placed;
-}
-
-function ownWordOf(contact: Contact, leader: Peer | undefined, isMissed: boolean): OwnWord {
-  const said = leaderOf(contact);
-  const namesLeader = withoutScheme(textAt(said, 'leader_cluster_address') ?? '') === leader?.address;
-  return {
-    url: contact.url,
-    certificates: contact.certificates,
-    state: stateOf(contact),
-    // Older versions do not tell whether they reach the active server.
-    follows: namesLeader && (flagAt(healthOf(contact), 'ha_connection_healthy') ?? !isMissed),
-    commit: countAt(said, 'raft_committed_index'),
-    applied: countAt(said, 'raft_applied_index'),
-  };
+  return [...byUrl.keys()].filter((url) => url !== undefined);
 }

@@ -9,6 +9,8 @@ export function startConsul(options: ServerOptions = {}, cleanUp = afterThisTest
 }
 
 export class ConsulServers extends Servers {
+  readonly #clients = new Set<string>();
+
   constructor(options: ServerOptions) {
     super('consul', { address: 'CONSUL_HTTP_ADDR', token: 'CONSUL_HTTP_TOKEN', ca: 'CONSUL_CACERT' }, options);
     if (options.acl) this.token = crypto.randomUUID();
@@ -22,8 +24,7 @@ export class ConsulServers extends Servers {
     const config = {
       node_name: name,
       data_dir: dataDir,
-      server: true,
-      bootstrap_expect: members,
+      ...(!this.#clients.has(name) && { server: true, bootstrap_expect: members }),
       disable_update_check: true,
       bind_addr: host,
       client_addr: host,
@@ -37,6 +38,14 @@ export class ConsulServers extends Servers {
       ...(acl && { primary_datacenter: 'dc1', acl: { enabled: true, default_policy: 'deny', tokens } }),
     };
     return { args: ['agent', '-config-file'], config };
+  }
+
+  /** Starts an agent that is not a server. */
+  async startClient(name: string): Promise<Server> {
+    this.#clients.add(name);
+    const client = await this.reserve(name);
+    await this.start(name);
+    return client;
   }
 
   protected async initialize(): Promise<void> {

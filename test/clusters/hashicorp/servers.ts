@@ -169,6 +169,12 @@ export abstract class Servers {
     if (child !== undefined) await this.#children.get(child);
   }
 
+  /** Kills a server, and drops it from `members` and `endpoints`. */
+  async forget(name: string): Promise<void> {
+    await this.kill(name);
+    this.#members.delete(name);
+  }
+
   /** Stops a server without closing its connections. */
   freeze(name: string): void {
     this.#frozen.add(name);
