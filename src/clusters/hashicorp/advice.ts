@@ -11,7 +11,10 @@ export const agentAdvice: Advice = {
   start: ({ name, address, peerAddresses, error }) => [
     startOrReconnect({ name, address: address ?? peerAddresses[0] ?? '', error }),
   ],
-  replace: ({ id }, { members }) => [`raftctl member replace ${memberWord(id, members)}`],
+  replace({ id }, { members }) {
+    const word = memberWord(id, members);
+    return [`gone for good? raftctl member remove ${word}`, `or: raftctl member replace ${word} --with NAME=HOST:PORT`];
+  },
   grow: () => ['start one more server whose retry_join names the others: autopilot makes it a voter'],
   renew: ({ use }, owner) => [
     use === 'authority' || owner === undefined
