@@ -37,7 +37,7 @@ export interface MemberFigures {
   readonly snapshotIndex: number | null;
   /** An operator has taken it out of service, and may be about to stop it. */
   readonly drained: boolean | null;
-  /** It leads only to hand over. */
+  /** The member leads only to hand over. */
   readonly electionsPaused: boolean | null;
 }
 

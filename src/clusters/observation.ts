@@ -102,9 +102,9 @@ export interface Member<Id extends MemberId = MemberId> {
    * off. Without a leader, it is absent for a member that could vote.
    */
   readonly replicates?: boolean | undefined;
-  /** It follows the leader and could vote, but writes cannot count on it. A finding of the kind must say why. */
+  /** The member follows the leader and could vote, but writes cannot count on it. A finding of the kind must say why. */
   readonly isStalled?: boolean | undefined;
-  /** It acknowledges writes, but would accept none as a leader. */
+  /** The member acknowledges writes, but would accept none as a leader. */
   readonly isLowOnSpace?: boolean | undefined;
   /** Why it would not serve a client now, although it replicates. */
   readonly notReady?: string | undefined;

@@ -1,4 +1,4 @@
-/** What a cluster tells besides an observation. Only raftctl's own nodes have these abilities. */
+/** The records of a cluster, which no observation has. Only raftctl's own nodes have these abilities. */
 import type { RaftctlError } from '../base/errors.js';
 import type { WatchOptions } from '../client/events.js';
 import type { GetChangeResponse, HistoryEvent, LeaderSight, ListMembersResponse } from '../client/index.js';

@@ -113,7 +113,7 @@ export function isUncertain(seen: Observation): boolean {
   return seen.leader !== undefined || tolerance(seen.voterSets, answering) === STOPPED;
 }
 
-/** What the liveness of the members shows of an outage. Only a lost quorum leads to a recovery. */
+/** The cause of an outage, as far as the liveness of the members shows it. Only a lost quorum leads to a recovery. */
 function causeOfOutage({ seen, advice }: Facts): Outage {
   const { sets, live } = situationOf(seen);
   const voters = votersOf(seen);

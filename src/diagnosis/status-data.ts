@@ -67,9 +67,9 @@ function toMemberRow(member: Member, { leader }: Observation, set: SetName) {
     role: id === leader?.id ? 'leader' : (member.state ?? roleOf(member)),
     set,
     address: member.address ?? '',
-    /** It answers this client. */
+    /** The member answers this client. */
     reachable: answers(member),
-    /** It is known to run. */
+    /** The member is known to run. */
     running: member.liveness === 'live',
     term: member.term ?? null,
     commit: member.commit ?? null,

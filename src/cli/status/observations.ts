@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { untilAborted } from '../../base/until-aborted.js';
 import type { Cluster, LookOptions } from '../../clusters/model.js';
 import type { Observation } from '../../clusters/observation.js';
 import { assess, outageOf } from '../../diagnosis/assess.js';
@@ -7,20 +8,28 @@ import { pause } from '../load/index.js';
 
 const pollMs = 500;
 
-/** Yields an observation, or the reason why there is none, until the signal is aborted. The first one always comes. */
+/** Yields an observation, or the error that prevented it, until the signal is aborted. The first one always comes. */
 export async function* observations(
   cluster: Cluster,
   signal: AbortSignal,
   options: Pick<LookOptions, 'isFresh'> = {},
 ): AsyncGenerator<Observation | RaftctlError> {
   if (cluster.watch) return yield* cluster.watch(signal, options);
-  do {
-    yield await cluster.observe(options).catch((thrown: unknown) => {
+  const observe = () =>
+    cluster.observe(options).catch((thrown: unknown) => {
       if (thrown instanceof RaftctlError) return thrown;
       throw thrown;
     });
+  yield await observe();
+  for (;;) {
     await pause(pollMs, signal);
-  } while (!signal.aborted);
+    // A silent member must not keep a wait beyond its timeout.
+    const seen = await untilAborted(signal, observe).catch((thrown: unknown) => {
+      if (!signal.aborted) throw thrown;
+    });
+    if (seen === undefined) return;
+    yield seen;
+  }
 }
 
 /** Observes until a quorum confirms a leader. @throws RaftctlError at once for a lost quorum, else after the timeout */
