@@ -18,7 +18,9 @@ export interface SnapshotRequest {
   readonly reason: string;
 }
 
-/** A snapshot on its way. It has no time limit. */
+export const STALE_HINT = 'without a quorum, add --stale; recent writes may be missing';
+
+/** A snapshot on its way. */
 export interface Download {
   readonly chunks: AsyncIterable<Uint8Array>;
   /** Closes the connection, whether or not the chunks were read. */

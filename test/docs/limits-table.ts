@@ -6,6 +6,9 @@ import * as yaml from '../../src/cli/files/yaml-file.js';
 import { payloadBytesMax } from '../../src/cli/kv/payload.js';
 import { bytesMax as txnBytesMax } from '../../src/cli/kv/txn-input.js';
 import { bytesMax as recoveryBytesMax } from '../../src/cli/recovery/plan-command.js';
+import { RECORD_BYTES_MAX } from '../../src/clusters/etcd/snapshot/bolt.js';
+import { COUNTED_KEYS_MAX } from '../../src/clusters/etcd/snapshot/key-set.js';
+import { DOWNLOAD_PAUSE_MS } from '../../src/clusters/hashicorp/api.js';
 import { CREDENTIAL_BYTES_MAX } from '../../src/input/read-input.js';
 import { TOTAL_OPS_MAX } from '../../src/kv/machine/requests.js';
 import { COPIED_BYTES_MAX } from '../../src/kv/store.js';
@@ -88,6 +91,8 @@ const topics: Record<string, Record<string, string>> = {
     'the text of a transaction': size(txnBytesMax),
     'a value, a line of a batch': `${size(payloadBytesMax)}; the limit of a write applies too`,
     'a file with certificates, a key or tokens': size(CREDENTIAL_BYTES_MAX),
+    'a snapshot of etcd': `records of ${size(RECORD_BYTES_MAX)}; up to ${count(COUNTED_KEYS_MAX)} keys are counted`,
+    'a pause while Vault, Nomad or Consul sends a snapshot': `${time(DOWNLOAD_PAUSE_MS)}, or a longer \`--timeout\``,
     'a timeout': `${TIMEOUT_MS_MAX / 86_400_000} days`,
   },
 };

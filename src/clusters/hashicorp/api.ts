@@ -46,6 +46,8 @@ export interface Call extends Omit<Request, 'headers'> {
 }
 
 const redirectsMax = 3;
+/** A download may pause this long, because a server writes its whole snapshot before it sends the first byte. */
+export const DOWNLOAD_PAUSE_MS = 10 * 60_000;
 
 export class Api {
   /** The marks of the cluster. The first servers that answer set them. */
@@ -115,9 +117,10 @@ export class Api {
     return this.#onAny(call, (url, timed) => this.ask(url, timed));
   }
 
-  /** Like `call`, for a body of any size. The timeout applies to each pause. @param url asks only this server */
+  /** Like `call`, for a body of any size. @param url asks only this server */
   download(call: Call, url?: string): Promise<Download> {
-    return this.#onAny(call, (own, timed) => this.#open(url ?? own, timed, true));
+    const pauseMs = Math.max(DOWNLOAD_PAUSE_MS, this.target.timeoutMs);
+    return this.#onAny(call, (own, timed) => this.#open(url ?? own, { ...timed, timeoutMs: pauseMs }, true));
   }
 
   get #login(): Record<string, string> | undefined {

@@ -177,10 +177,11 @@ function description(contents: Contents, file: FileFacts): SnapshotDescription {
   };
 }
 
-function notChecked({ unknown }: Contents, { hasHash }: FileFacts): NotChecked[] {
+function notChecked({ unknown, keys }: Contents, { hasHash }: FileFacts): NotChecked[] {
   return [
     ...(hasHash ? [] : [{ check: 'the SHA-256', reason: 'there is none; restore with --skip-hash-check' }]),
     ...(unknown === 0 ? [] : [{ check: counted(unknown, 'record'), reason: 'their type is not known' }]),
+    ...(keys.size === undefined ? [{ check: 'the number of keys', reason: 'there are too many to count' }] : []),
     { check: 'the bytes of keys and values', reason: 'etcd stores no checksums for them' },
   ];
 }

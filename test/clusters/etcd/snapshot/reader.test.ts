@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { KeySet } from '../../../../src/clusters/etcd/snapshot/key-set.js';
+import { decodeChange } from '../../../../src/clusters/etcd/snapshot/records.js';
 import { verifySnapshot } from '../../../../src/clusters/snapshot-formats.js';
 import { openSnapshot } from '../../../../src/input/snapshot-input.js';
 import { temporaryFolder } from '../../../end-to-end/binary.js';
@@ -115,6 +116,11 @@ test("another program's database is named, and not called damaged", async () => 
     code: 'E_USAGE',
     message: expect.stringMatching("not etcd's"),
   });
+});
+
+test('a revision without a key, as a restore with a bump leaves it, is sound', () => {
+  const record = { key: Buffer.from('000000003b9aca095f0000000000000000', 'hex'), value: Buffer.alloc(0) };
+  expect(decodeChange(record)).toEqual({ type: 'bump', revision: 1_000_000_009n });
 });
 
 describe('a stored free list', () => {

@@ -1,0 +1,64 @@
+/** Downloads the archive of Vault, Nomad or Consul. */
+import { orError, RaftctlError, usageError } from '../../base/errors.js';
+import { memberWord } from '../../base/member-id.js';
+import type { Member, MemberId, Observation } from '../observation.js';
+import { type Download, type Snapshots, STALE_HINT } from '../snapshots.js';
+import type { Api, Call } from './api.js';
+
+/** @param url the server to ask; by default any, which passes the call on */
+export async function downloadArchive(api: Api, call: Pick<Call, 'path' | 'needs'>, url?: string): Promise<Download> {
+  const cancelled = new AbortController();
+  const { body, headers } = await api.download({ ...call, signal: cancelled.signal }, url);
+  // Only Nomad announces a hash.
+  const digest = /^sha-256=(\S+)$/.exec(String(headers['digest']))?.[1];
+  return {
+    chunks: body,
+    cancel: () => cancelled.abort(),
+    sha256: digest && Buffer.from(digest, 'base64').toString('hex'),
+    damageHint: `run the command again, and read the log of the ${api.product.name} server`,
+  };
+}
+
+/**
+ * The backups of Nomad and Consul. The leader takes a consistent one, and any server a stale one. Only `--stale` looks
+ * at the cluster first, so a token for backups needs no other right.
+ */
+export function agentSnapshots(
+  api: Api,
+  observe: () => Promise<Observation>,
+  call: Pick<Call, 'path' | 'needs'>,
+): Snapshots {
+  return {
+    async download({ from, stale }) {
+      if (!stale && from !== undefined) {
+        const message = `in ${api.product.name}, only the leader takes a snapshot with all writes`;
+        throw usageError(message, 'leave out --from, or add --stale');
+      }
+      if (!stale) return downloadArchive(api, call).catch(suggestStale);
+      const seen = await orError(observe());
+      if (seen instanceof RaftctlError && (from !== undefined || seen.code !== 'E_PERMISSION')) throw seen;
+      const source = seen instanceof RaftctlError ? undefined : staleSource(seen, from);
+      const download = await downloadArchive(api, { ...call, path: `${call.path}?stale` }, source?.address);
+      return { ...download, source: source?.name };
+    },
+  };
+}
+
+function suggestStale(thrown: unknown): never {
+  if (!(thrown instanceof RaftctlError && thrown.code === 'E_NO_LEADER')) throw thrown;
+  throw thrown.with({ hint: STALE_HINT });
+}
+
+/** The named server, or else the one that has applied most, of those that answer this client. */
+function staleSource({ members }: Observation, from: MemberId | undefined): Member | undefined {
+  const answering = members.filter(({ address, seenBy }) => address !== undefined && seenBy === 'itself');
+  if (from === undefined) {
+    const known = answering.filter(({ role, applied }) => role !== 'none' && applied !== undefined);
+    return known.toSorted((a, b) => b.applied! - a.applied!)[0];
+  }
+  const source = answering.find(({ id }) => id === from);
+  if (source !== undefined) return source;
+  throw new RaftctlError('E_CONN_REFUSED', `${memberWord(from, members)} does not answer this client`, {
+    hint: 'if it runs, add its HTTP address with -e',
+  });
+}

@@ -1,0 +1,22 @@
+import type { Snapshots } from '../snapshots.js';
+import type { RaftctlAdapter } from './adapter.js';
+
+/** A node sends the size of its snapshot first, and then the bytes. */
+export function ownSnapshots(nodes: RaftctlAdapter): Snapshots {
+  return {
+    async download({ from, stale, reason }) {
+      const messages = await nodes.saveSnapshot(stale, reason, from === undefined ? undefined : Number(from));
+      const first = await messages.next();
+      const part = first.done ? undefined : first.value.part;
+      async function* chunks() {
+        for await (const message of messages) if (message.part?.$case === 'chunk') yield message.part.value;
+      }
+      return {
+        chunks: chunks(),
+        cancel: () => void messages.return(undefined),
+        bytes: part?.$case === 'snapshot' ? part.value.bytes : 0,
+        damageHint: 'try another node with --from, and check the disk of this one with raftctl offline fsck',
+      };
+    },
+  };
+}
