@@ -50,7 +50,7 @@ export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer
     const hint = 'name the new leader, and leave out --request-id: that is safe to repeat';
     if (this.args.id !== undefined) throw usageError('--request-id is for a transfer that names no voter', hint);
     const cluster = await this.adapter(sessionOf('transfer', requestId));
-    if (cluster.singleSteps) throw usageError('this cluster does not support --request-id', hint);
+    if (cluster.confirmsChanges) throw usageError('this cluster does not support --request-id', hint);
     const client = await this.ownCluster();
     const response = await client.transferLeader(undefined, this.flags['max-lag'], true);
     if (response.unchanged) this.caution(alreadyMoved);

@@ -1,10 +1,9 @@
 import { Flags } from '@oclif/core';
-import { joinerArg } from '../../src/cli/command/flags.js';
-import { ChangeCommand } from '../../src/cli/member/change-command.js';
-import { joinerFlags, promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
-import { addition } from '../../src/cli/member/target.js';
+import { changeCommandFlags, promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
+import { MemberCommand } from '../../src/cli/member/member-command.js';
+import { described, joinerArg, joinerFlags } from '../../src/cli/member/request-flags.js';
 
-export default class MemberAdd extends ChangeCommand<typeof MemberAdd> {
+export default class MemberAdd extends MemberCommand<typeof MemberAdd> {
   static override summary = 'add a node to the cluster';
   static override description =
     'A voter joins as a learner, and is promoted when it has caught up. If it makes no progress for --stall, it stays a learner. With --keep-spare it catches up and stays a learner, so raftctl member promote is instant. With --promote-when voter-down, the failed voter stays a member; to remove it too, use raftctl member replace. Without --id, the node is asked for its id. If it is not running yet, it gets an unused id.';
@@ -24,12 +23,12 @@ export default class MemberAdd extends ChangeCommand<typeof MemberAdd> {
     ...promotionFlags,
     ...spareFlag,
   };
+  static override baseFlags = changeCommandFlags;
+  static override kind = 'Change';
+  static override mutating = true;
 
   async execute() {
-    const steps = await this.singleSteps();
-    if (steps !== undefined) return this.changeInSteps(steps, 'add');
-    const { voter, 'keep-spare': isSpare } = this.flags;
-    const joiner = await this.joiner(this.args.address, this.flags);
-    return this.changeFrom((members) => addition(members, joiner, voter && !isSpare));
+    const role = (['voter', 'learner'] as const).find((flag) => this.flags[flag]);
+    return this.change({ verb: 'add', joiner: described(this.args.address, this.flags), role });
   }
 }

@@ -1,9 +1,8 @@
-import { ChangeCommand } from '../../src/cli/member/change-command.js';
-import { promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
-import { withOwnNames } from '../../src/cli/member/joiner.js';
-import { setFlags, targetOf } from '../../src/cli/member/target.js';
+import { changeCommandFlags, promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
+import { MemberCommand } from '../../src/cli/member/member-command.js';
+import { setFlags, setsRequest } from '../../src/cli/member/request-flags.js';
 
-export default class MemberChange extends ChangeCommand<typeof MemberChange> {
+export default class MemberChange extends MemberCommand<typeof MemberChange> {
   static override summary = 'set the voters and learners';
   static override description =
     '--voters and --learners are complete lists: members that you leave out are removed. If you give only one list, the other stays the same, except for nodes that move. If a change with the same target is running, the command follows it. If another change is running, it exits with 10. On etcd, give names, and --peer NAME=PEER_URL for each new member.';
@@ -13,11 +12,11 @@ export default class MemberChange extends ChangeCommand<typeof MemberChange> {
     'raftctl member change --learners none',
   ];
   static override flags = { ...setFlags, ...promotionFlags, ...spareFlag };
+  static override baseFlags = changeCommandFlags;
+  static override kind = 'Change';
+  static override mutating = true;
 
   async execute() {
-    const target = targetOf(this.flags);
-    const steps = await this.singleSteps();
-    if (steps !== undefined) return this.changeInSteps(steps, 'change');
-    return this.change(await withOwnNames(await this.ownCluster(), target));
+    return this.change(setsRequest(this.flags));
   }
 }

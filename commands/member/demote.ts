@@ -1,8 +1,8 @@
-import { idArg } from '../../src/cli/command/flags.js';
-import { ChangeCommand } from '../../src/cli/member/change-command.js';
-import { demotion } from '../../src/cli/member/target.js';
+import { memberArg } from '../../src/cli/command/flags.js';
+import { changeCommandFlags } from '../../src/cli/member/change-flags.js';
+import { MemberCommand } from '../../src/cli/member/member-command.js';
 
-export default class MemberDemote extends ChangeCommand<typeof MemberDemote> {
+export default class MemberDemote extends MemberCommand<typeof MemberDemote> {
   static override summary = 'turn voters into learners';
   static override description =
     'The nodes keep their data, and still receive entries. A leader transfers its role first.';
@@ -11,9 +11,14 @@ export default class MemberDemote extends ChangeCommand<typeof MemberDemote> {
     'raftctl member demote 3 4 --dry-run',
     'raftctl member demote 1 --leader-after 2',
   ];
-  static override args = { ids: idArg({ description: 'ids or names of the voters', required: true, multiple: true }) };
+  static override args = {
+    ids: memberArg({ description: 'ids or names of the voters', required: true, multiple: true }),
+  };
+  static override baseFlags = changeCommandFlags;
+  static override kind = 'Change';
+  static override mutating = true;
 
   async execute() {
-    return this.changeFrom((members) => demotion(members, this.args.ids));
+    return this.change({ verb: 'demote', members: this.args.ids });
   }
 }

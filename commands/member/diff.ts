@@ -5,6 +5,7 @@ import { typedConnection } from '../../src/cli/command/hints.js';
 import { differenceError, diffMembers, type MemberDiffData, memberDiffText } from '../../src/cli/member/member-diff.js';
 import { readSpec } from '../../src/cli/member/member-file.js';
 import { readMembers } from '../../src/cli/status/member-list.js';
+import { clusterIdOf } from '../../src/clusters/membership.js';
 import { assess, outageOf } from '../../src/diagnosis/assess.js';
 import { ofOneCluster } from '../../src/diagnosis/members.js';
 
@@ -29,7 +30,7 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
     const { seen, list, warning } = await readMembers(cluster);
     if (warning) this.caution(warning);
     if (this.flags['detailed-exitcode'] && seen.leader === undefined) throw outageOf(assess(seen, cluster.advice));
-    const diff = diffMembers(list, spec, ofOneCluster(seen).cluster.id);
+    const diff = diffMembers(list, spec, clusterIdOf(ofOneCluster(seen)), await this.ability('membership'));
     if (list.phase === 'joint') {
       const message = 'the configuration is joint: the file is compared with its target. Finish that change first';
       this.caution({ code: 'W_JOINT', message });

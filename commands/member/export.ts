@@ -5,6 +5,7 @@ import { overwriteFlag } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, standardOutput, writeWholeFile } from '../../src/cli/files/write-file.js';
 import { specOf, specText } from '../../src/cli/member/member-file.js';
 import { readMembers } from '../../src/cli/status/member-list.js';
+import { clusterIdOf } from '../../src/clusters/membership.js';
 import { ofOneCluster } from '../../src/diagnosis/members.js';
 
 export default class MemberExport extends ClusterCommand<typeof MemberExport> {
@@ -25,7 +26,7 @@ export default class MemberExport extends ClusterCommand<typeof MemberExport> {
     if (file !== undefined) await refuseToOverwrite(file, this.flags.overwrite);
     const { seen, list, warning } = await readMembers(await this.open());
     if (warning) this.caution(warning);
-    const data = specOf(list, ofOneCluster(seen).cluster.id);
+    const data = specOf(list, clusterIdOf(ofOneCluster(seen)));
     const { voters, learners } = data;
     const names = [...voters, ...learners].map(({ id }) => `member/${id}`);
     const yaml = await specText(data);

@@ -8,7 +8,6 @@ import type {
   SaveSnapshotResponse,
   TransferLeaderResponse,
 } from '../client/index.js';
-import type { Roster, RosterMember } from '../planning/members/single-steps/goal.js';
 import type { RaftctlAdapter } from './raftctl/adapter.js';
 
 /**
@@ -25,8 +24,6 @@ export interface Adapter
   leader(): Promise<LeaderSight>;
   /** The members. Needs no leader and no quorum. */
   listMembers(): Promise<ListMembersResponse>;
-  /** Present if the cluster changes one member at a time, and the command must run the steps. */
-  readonly singleSteps?: SingleSteps;
   /** Moves the leadership, by default to the most up-to-date voter. @param maxLag in entries */
   transferLeader(target?: number, maxLag?: number): Promise<TransferLeaderResponse>;
   /** Streams a snapshot: first its size, then its bytes. @param stale skip the quorum check */
@@ -61,19 +58,4 @@ export interface Databases {
   /** Waits until a voter serves linearizable reads. Fails at once if it is down. */
   awaitServing(id: number, timeoutMs: number): Promise<void>;
   clearSpaceAlarms(): Promise<void>;
-}
-
-/** The steps of a membership change. After an error that is `retryable` or of unknown outcome, read the roster again. */
-export interface SingleSteps {
-  /** @throws RaftctlError E_NO_LEADER */
-  roster(): Promise<Roster>;
-  addLearner(peerUrl: string): Promise<void>;
-  promote(id: string): Promise<void>;
-  remove(id: string): Promise<void>;
-  setPeerUrl(id: string, peerUrl: string): Promise<void>;
-  /** Whether this client can open a connection to a peer URL. */
-  listensAt(peerUrl: string): Promise<boolean>;
-  moveLeader(id: string): Promise<void>;
-  /** The flags that an added member must be started with, without their dashes. */
-  startFlags(roster: Roster, joiner: RosterMember, name: string): Record<string, string>;
 }

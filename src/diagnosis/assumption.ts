@@ -51,8 +51,8 @@ export function applyAssumption(seen: Observation, assumption: Assumption): (Sit
 
   // A learner counts as it is now if its log is known, and otherwise as caught up.
   const known = seen.members.some(({ lastEntry }) => lastEntry) ? ids : now.sets.flat();
-  return [...phases, ...phasesOfAdding(dead, now.sets)].map(({ name, sets }) => {
-    const whole = without(withNewVoters({ ...now, sets }, [...known, ...dead]), lost);
+  return [...phases, ...phasesOfAdding(dead, now.sets)].map(({ name, sets, stopped }: Phase) => {
+    const whole = without(withNewVoters({ ...now, sets }, [...known, ...dead]), lost.concat(stopped ?? []));
     if (partition.length === 0) return [{ ...whole, name }];
     const rest = [...new Set([...sets.flat(), ...whole.live])].filter((id) => !partition.flat().includes(id));
     return (rest.length === 0 ? partition : [...partition, rest.sort(compareIds)]).map((group) => {
@@ -135,4 +135,6 @@ export interface SavedPlan {
 export interface Phase {
   readonly name: string;
   readonly sets: VoterSets<MemberId>;
+  /** A voter that the operator has stopped, and that is not removed yet. */
+  readonly stopped?: MemberId;
 }

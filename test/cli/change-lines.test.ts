@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { ChangeProgress, changeBlock, heartbeatLine, phaseLine } from '../../src/cli/member/change-progress.js';
-import { reportFor } from '../../src/cli/member/follow.js';
+import { ChangeProgress, changeBlock, heartbeatLine, phaseLine } from '../../src/cli/member/joint/change-progress.js';
+import { reportFor } from '../../src/cli/member/joint/follow.js';
 import type { ChangeMembersResponse } from '../../src/client/index.js';
 import { ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import { catchingUp, changeId, event, storyOf } from './change-fixture.js';

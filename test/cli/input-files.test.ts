@@ -128,7 +128,7 @@ describe('-', () => {
 });
 
 describe('a member file', () => {
-  const wantedIn = async (text: string) => [...matchMembers([], await readSpec(fileWith(text))).wanted];
+  const wantedIn = async (text: string) => [...matchMembers([], await readSpec(fileWith(text)), 'joint').wanted];
 
   test.each([
     ['quoted numbers', members.replace(/ (\d)$/gm, ' "$1"')],

@@ -8,7 +8,8 @@ import MemberRemove from '../../commands/member/remove.js';
 import MemberReplace from '../../commands/member/replace.js';
 import MemberShow from '../../commands/member/show.js';
 import MemberUpdate from '../../commands/member/update.js';
-import { toChangeData } from '../../src/cli/member/change-data.js';
+import { toChangeData } from '../../src/cli/member/joint/change-data.js';
+import { toPlan } from '../../src/cli/member/joint/plan.js';
 import { planText } from '../../src/cli/member/plan-text.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import { toConfigData } from '../../src/clusters/raftctl/diagnosis/configuration.js';
@@ -375,7 +376,7 @@ test('a plan fits a terminal of 80 columns', async () => {
   const message = 'failure tolerance drops 1 -> 0: with voters 1,3 the loss of 1 alone, 3 alone stops writes';
   const checks = [...plan.checks, { id: 'tolerance-loss', status: CheckStatus.WARN, message }];
   const data = toChangeData({ ...plan, checks }, event(ChangePhase.PLANNED, 'planned'), { dryRun: true });
-  const text = await planText(data, { headers: true, width: 80, style: plainStyle });
+  const text = await planText(toPlan(data), { headers: true, width: 80, style: plainStyle });
   expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
   expect(text).toMatchSnapshot();
 });

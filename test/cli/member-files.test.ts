@@ -8,7 +8,7 @@ import MemberExport from '../../commands/member/export.js';
 import MemberPlan from '../../commands/member/plan.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { readSpec } from '../../src/cli/member/member-file.js';
-import { parsePlanFile } from '../../src/cli/member/plan.js';
+import { parsePlanFile } from '../../src/cli/member/plan-file.js';
 import { type ChangeMembersRequest, ChangePhase, GetChangeResponse } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { bareEnvironment } from './bare-environment.js';
@@ -257,7 +257,7 @@ describe('the members in a file', () => {
       12,
       'there is no field "zoen"',
     ],
-    ['no id', (whole: string) => whole.replace('id: 2', 'id: two'), 9, 'a member needs an id'],
+    ['no id', (whole: string) => whole.replace('id: 2', 'id: two'), 9, 'needs an id'],
     ['the same node twice', (whole: string) => whole.replace('id: 4', 'id: 3'), 18, 'node 3 is a voter already'],
     ['an address that is none', (whole: string) => whole.replace('127.0.0.1:2', 'somewhere'), 11, 'somewhere'],
     ['broken YAML', (whole: string) => whole.replace('id: 2', 'id: [2'), 10, 'Flow sequence'],

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { resolveJoiner } from '../../src/cli/member/joiner.js';
+import { resolveJoiner } from '../../src/cli/member/joint/joiner.js';
 import * as library from '../../src/client/library/index.js';
 import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { reversal } from '../../src/cli/member/reversal.js';
+import { reversal } from '../../src/cli/member/joint/reversal.js';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { ChangePhase, PromoteWhen } from '../../src/gen/raftctl/v1/member.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';

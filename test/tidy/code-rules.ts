@@ -96,7 +96,7 @@ export function privateInterfaces(tree: SourceTree, allowed = privateInterfaceFi
 export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/cli/status/period.ts': 'events since a time of day',
   'commands/history.ts': 'how long the current leader has led',
-  'src/cli/member/change-status.ts': 'age of a recorded change',
+  'src/cli/member/joint/change-status.ts': 'age of a recorded change',
   'src/cli/command/credential-files.ts': 'validity of a certificate',
   'src/client/library/client.ts': 'validity of a certificate',
   'src/client/routing/connection.ts': 'gRPC takes deadlines by the wall clock',

@@ -1,7 +1,7 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { needlessYesFlag } from '../../../src/cli/member/change-flags.js';
-import { silentVoterWarnings } from '../../../src/cli/member/change-status.js';
+import { silentVoterWarnings } from '../../../src/cli/member/joint/change-status.js';
 import { configText, toConfigData } from '../../../src/diagnosis/configuration.js';
 
 export default class MemberChangeLeave extends ClusterCommand<typeof MemberChangeLeave> {

@@ -1,10 +1,10 @@
 import { Args } from '@oclif/core';
 import { RaftctlError } from '../../../src/base/errors.js';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
-import { stillRunning } from '../../../src/cli/member/change-data.js';
 import { waitFlags } from '../../../src/cli/member/change-flags.js';
-import { changeStatusOutput, fetchChange } from '../../../src/cli/member/change-status.js';
-import { followChange, reportFor } from '../../../src/cli/member/follow.js';
+import { stillRunning } from '../../../src/cli/member/joint/change-data.js';
+import { changeStatusOutput, fetchChange } from '../../../src/cli/member/joint/change-status.js';
+import { followChange, reportFor } from '../../../src/cli/member/joint/follow.js';
 import { phaseNames } from '../../../src/client/wire-names.js';
 
 export default class MemberChangeWatch extends ClusterCommand<typeof MemberChangeWatch> {

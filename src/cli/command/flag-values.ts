@@ -197,22 +197,18 @@ export function parseZone(text: string, noZoneHint = "for no zone, give --zone '
   throw usageError(`a zone ${problem}`, text === 'none' ? noZoneHint : undefined);
 }
 
-/** Parses `ID=HOST:PORT` or `ID=HOST:PORT@ZONE`. The URL of an etcd member has no zone. */
-export function parseZonedAddress(text: string, idOf?: IdOf): MemberAddress & { readonly zone?: string } {
+/** Splits the `@ZONE` off `ID=HOST:PORT@ZONE`. A URL has no zone. */
+export function splitZone(text: string): { readonly rest: string; readonly zone?: string } {
   const at = text.indexOf('@', text.indexOf('='));
-  if (at === -1 || text.slice(0, at).includes('://')) return parseMemberAddress(text, idOf);
+  if (at === -1 || text.slice(0, at).includes('://')) return { rest: text };
   if (at === text.length - 1) throw usageError(`"${text}" has no zone after the @`);
-  const zone = parseZone(text.slice(at + 1), 'for no zone, leave out @none');
-  return { ...parseMemberAddress(text.slice(0, at), idOf), zone };
+  return { rest: text.slice(0, at), zone: parseZone(text.slice(at + 1), 'for no zone, leave out @none') };
 }
 
-/** Parses `HOST:PORT` or `ID=HOST:PORT`. */
-export function parseJoinerAddress(
-  text: string,
-  idOf: IdOf = parseId,
-): { readonly id: number | undefined; readonly address: string } {
-  if (/^[^:/]+=/.test(text)) return parseMemberAddress(text, idOf);
-  return { id: undefined, address: normalizeAddress(text) };
+/** Parses `ID=HOST:PORT` or `ID=HOST:PORT@ZONE`. */
+export function parseZonedAddress(text: string, idOf?: IdOf): MemberAddress & { readonly zone?: string } {
+  const { rest, ...zone } = splitZone(text);
+  return { ...parseMemberAddress(rest, idOf), ...zone };
 }
 
 /** When a node that is ready to vote becomes a voter. */

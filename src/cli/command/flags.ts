@@ -14,7 +14,6 @@ import {
   parseEndpointList,
   parseId,
   parseIdSet,
-  parseJoinerAddress,
   parseMember,
   parseMemberGroups,
   parseMemberSet,
@@ -66,9 +65,6 @@ function nodeType<Value>(helpValue: string, parse: (text: string, idOf: IdOf) =>
 export const idArg = Args.custom<number, NodeOptions>({
   parse: async (text, _context, { idOf = parseId }) => idOf(text),
 });
-export const joinerArg = Args.custom<ReturnType<typeof parseJoinerAddress>, NodeOptions>({
-  parse: async (text, _context, { idOf }) => parseJoinerAddress(text, idOf),
-});
 export const idFlag = nodeType('ID', (text, idOf) => idOf(text));
 export const idSetFlag = nodeType('ID,…|none', parseIdSet);
 export const partitionFlag = nodeType('IDS/IDS', parsePartition);
@@ -79,7 +75,6 @@ export const memberSetFlag = flagType('ID,…|none', parseMemberSet);
 export const memberGroupsFlag = flagType('IDS/IDS', parseMemberGroups);
 export const addressFlag = flagType('HOST:PORT', normalizeAddress);
 export const addressListFlag = flagType('HOST:PORT,…', parseAddressList);
-export const joinerFlag = nodeType('[ID=]HOST:PORT', parseJoinerAddress);
 export const requestIdFlag = flagType('ID', parseRequestId);
 export const shareFlag = flagType('PERCENT', parseShare);
 /** A file that is written, or read several times. */

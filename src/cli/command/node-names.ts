@@ -1,8 +1,8 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { findMember, type MemberId } from '../../base/member-id.js';
 import { isNodeName, type NamedNode } from '../../base/node-names.js';
 import { shownId } from '../../base/wide-ids.js';
 import { nameOrDefault } from '../../base/words.js';
-import type { MemberId } from '../../clusters/observation.js';
 import { findDuplicate, parseId } from './flag-values.js';
 
 /** The nodes that a command knows. `others` have left, or are about to join. */
@@ -42,29 +42,7 @@ interface Named {
   readonly name: string;
 }
 
-/** A shorter start of a UUID is too likely a typing error. */
-const prefixCharsMin = 4;
-const uuidPattern = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
-
-/**
- * The member that a word means: by its id, else by its name, else by the start of its UUID. Undefined if there is none.
- * @throws RaftctlError E_USAGE if it means several
- */
-export function findMember<One extends Named>(word: string, members: readonly One[]): One | undefined {
-  const lower = word.toLowerCase();
-  const matchers: ((member: One) => boolean)[] = [
-    ({ id }) => String(id) === word,
-    ({ id, name }) => (typeof id === 'number' ? isNodeName(word) && nameOrDefault(id, name) === word : name === word),
-    // Other tools print a hexadecimal id with leading zeros.
-    ({ id }) => typeof id === 'string' && /^[0-9a-f]{10,16}$/.test(id) && id === lower.replace(/^0+/, ''),
-    ({ id }) => word.length >= prefixCharsMin && uuidPattern.test(String(id)) && String(id).startsWith(lower),
-  ];
-  const found = matchers.map((matches) => members.filter(matches)).find(({ length }) => length > 0) ?? [];
-  const ids = [...new Set(found.map(({ id }) => id))];
-  if (ids.length <= 1) return found[0];
-  const what = found.every(({ name }) => name === word) ? 'have the same name,' : 'all match';
-  throw usageError(`nodes ${ids.join(', ')} ${what} "${word}"`, 'give the id');
-}
+export { findMember };
 
 /**
  * The id that a word means, for any kind of cluster. The number of one of raftctl's own nodes need not be a member.

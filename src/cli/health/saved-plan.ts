@@ -1,5 +1,6 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { compareIds, type MemberId } from '../../base/member-id.js';
+import { clusterIdOf } from '../../clusters/membership.js';
 import type { Observation } from '../../clusters/observation.js';
 import type { Phase, SavedPlan } from '../../diagnosis/assumption.js';
 import { documents } from '../../input/formats.js';
@@ -34,7 +35,7 @@ export function toSavedPlan(path: string, document: unknown, seen: Observation):
     throw usageError(`${file} holds no plan of a membership change`, hint);
   }
   // Only plan files and the dry runs of single steps name their cluster.
-  if (clusterId !== undefined && clusterId !== seen.cluster.id) {
+  if (clusterId !== undefined && clusterId !== clusterIdOf(seen)) {
     throw new RaftctlError('E_WRONG_CLUSTER', `the plan in ${file} is for another cluster`, { hint });
   }
   const present = describeSets(seen.voterSets);
@@ -73,13 +74,14 @@ function phasesOfSteps({ members, steps }: Fields, seen: Observation): (Phase | 
       : (added.find(({ peerAddresses }) => peerAddresses.join() === peerUrl)?.id ??
         (typeof name === 'string' ? escapeControl(name) : '?'));
   const voters = new Set(listOf(members).flatMap((member) => (member['now'] === 'voter' ? idOf(member) : [])));
-  const phase = (name: string) => (voters.size === 0 ? undefined : { name, sets: [[...voters]] });
+  const phase = (name: string, stopped?: MemberId) =>
+    voters.size === 0 ? undefined : { name, sets: [[...voters]], ...(stopped !== undefined && { stopped }) };
   const phases = [phase('now')];
   for (const { action, member } of listOf(steps)) {
     if (!isMapping(member) || typeof action !== 'string' || typeof member['name'] !== 'string') return [];
     if (action === 'promote') voters.add(idOf(member));
     if (action === 'remove') voters.delete(idOf(member));
-    phases.push(phase(`${action} ${member['name']}`));
+    phases.push(phase(`${action} ${member['name']}`, action === 'stop' ? idOf(member) : undefined));
   }
   return phases;
 }

@@ -1,25 +1,23 @@
-import { randomBytes } from 'node:crypto';
 import { Flags, type Interfaces } from '@oclif/core';
-import type { ChangeMembersRequest } from '../../client/index.js';
-import { localUser } from '../command/connection.js';
+import { usageError } from '../../base/errors.js';
 import { parsePromotion } from '../command/flag-values.js';
 import {
+  connectionFlags,
   durationFlag,
   flagType,
-  idFlag,
   inGroup,
-  nameFlag,
+  memberFlag,
   numberFlag,
+  outputFlags,
   requestIdFlag,
   riskFlag,
-  zoneFlag,
 } from '../command/flags.js';
 
 /** How long a command waits for a change. */
 export const waitFlags = inGroup('CHANGE', {
   wait: Flags.boolean({ description: 'wait until the change ends', default: true, allowNo: true }),
   'wait-timeout': durationFlag({
-    description: 'stop waiting after this time; the change continues, except on etcd',
+    description: 'stop waiting after this time; a change that the cluster runs continues',
     default: 300_000,
   }),
 });
@@ -35,13 +33,12 @@ export const planFlags = inGroup('CHANGE', {
   stall: durationFlag({
     description: 'fail if a new voter makes no progress for this long [default: 30s, once it has answered]',
   }),
-  'leader-after': idFlag({ description: 'the voter that leads after the change' }),
+  'leader-after': memberFlag({ description: 'the voter that leads after the change' }),
   reason: Flags.string({ description: 'reason, for the audit log', helpValue: 'TEXT' }),
   'request-id': requestIdFlag({ description: 'idempotency key, 1 to 64 bytes: a retry with it is not applied twice' }),
 });
 
-/** Flags of every command that changes the members. */
-export const changeFlags = inGroup('CHANGE', {
+const changeFlags = inGroup('CHANGE', {
   'dry-run': Flags.boolean({ description: 'only plan and check; exit with 9 if refused' }),
   yes: Flags.boolean({ char: 'y', description: 'do not ask for confirmation' }),
   'require-tolerance': numberFlag({
@@ -51,6 +48,9 @@ export const changeFlags = inGroup('CHANGE', {
   ...planFlags,
   ...waitFlags,
 });
+
+/** The base flags of every command that changes the members. */
+export const changeCommandFlags = { ...outputFlags, ...connectionFlags, ...changeFlags };
 
 const promotionFlag = flagType("ready|manual|'voter-down>30s'", parsePromotion);
 
@@ -67,57 +67,19 @@ export const spareFlag = inGroup('CHANGE', {
   'keep-spare': Flags.boolean({ description: 'let it catch up, but keep it a learner', exclusive: ['promote-when'] }),
 });
 
-/** Describe the new node of `member add` and `member replace`. */
-export const joinerFlags = {
-  id: idFlag({ description: 'id of the new node' }),
-  name: nameFlag({ description: 'name of the new node' }),
-  zone: zoneFlag({ description: 'failure zone of the new node' }),
-};
-
-/** Values of the flags that become part of a plan. */
-export type PlanFlagValues = Partial<
-  Interfaces.InferredFlags<typeof planFlags & typeof promotionFlags & typeof spareFlag>
+/** How a change is made. A command has only some of these flags. */
+export type ChangeOptions = Partial<
+  Interfaces.InferredFlags<typeof changeFlags & typeof promotionFlags & typeof spareFlag> & {
+    readonly 'explicit-leave': boolean;
+    readonly 'keep-old-as-learner': boolean;
+    readonly timeout: number;
+  }
 >;
 
-/** Values of `changeFlags`. */
-export type ChangeFlagValues = Interfaces.InferredFlags<typeof changeFlags>;
-
-/** Values of the protocol's `PromoteWhen`. Importing the enum would load gRPC. */
-export const whenNumbers = { ready: 1, manual: 2, 'voter-down': 3 } as const;
-
-/** The wanted members: the part of a request that differs between commands. */
-export type ChangeTarget = Pick<ChangeMembersRequest, 'voters' | 'learners'> &
-  Partial<Pick<ChangeMembersRequest, 'peers' | 'explicitLeave' | 'ifConfigIndex'>>;
-
-/** Builds a request. Flags override the target. */
-export function toRequest(target: ChangeTarget, flags: PlanFlagValues, dryRun: boolean): ChangeMembersRequest {
-  const promotion = flags['promote-when'];
-  return {
-    voters: target.voters,
-    learners: target.learners,
-    peers: target.peers ?? [],
-    explicitLeave: target.explicitLeave ?? false,
-    ifConfigIndex: flags['if-config-index'] ?? target.ifConfigIndex ?? 0,
-    dryRun,
-    requestId: flags['request-id'] ?? newChangeId(),
-    reason: flags.reason ?? '',
-    maxLag: flags['max-lag'] ?? 0,
-    acceptRisks: flags['accept-risk'] ?? [],
-    leaderAfter: flags['leader-after'],
-    stallMs: flags.stall,
-    waitForStart: flags.stall === undefined,
-    promotion: promotion && { ...promotion, when: whenNumbers[promotion.when] },
-    maxRounds: flags['max-rounds'],
-    keepSpare: flags['keep-spare'] || undefined,
-    by: localUser(),
-  };
-}
-
-/** Crockford's base 32, which has no look-alike characters. */
-const digits = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
-const changeIdDigits = 12;
-
-/** 60 random bits: unique in practice, and short enough to type. */
-function newChangeId(): string {
-  return Array.from(randomBytes(changeIdDigits), (byte) => digits[byte % digits.length]).join('');
+/** @throws RaftctlError E_USAGE for a flag whose value is already part of a saved plan */
+export function refusePlanFlags(flags: Readonly<Record<string, unknown>>): void {
+  const given = Object.keys(planFlags).find((name) => name !== 'reason' && flags[name] !== undefined);
+  if (given === undefined) return;
+  const hint = 'give it when you make the plan: raftctl member plan --help';
+  throw usageError(`--${given}: the plan says that already`, hint);
 }

@@ -1,11 +1,12 @@
 import { RaftctlError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
 import { nodeList } from '../../base/words.js';
+import type { Membership, StepMembership } from '../../clusters/membership.js';
 import { isJoinerName } from '../../planning/members/single-steps/goal.js';
 import type { MemberListData } from '../status/member-list.js';
 import { escapeControl, type Style } from '../terminal/style.js';
-import { peerFlag } from './change-data.js';
-import { type DescribedMember, isEtcd, type MemberFile, matchMembers, type SpecId } from './member-file.js';
+import { peerFlag } from './joint/change-data.js';
+import { type DescribedMember, type MemberFile, matchMembers, type SpecId } from './member-file.js';
 
 /** `data` of `member diff`. */
 export interface MemberDiffData {
@@ -13,7 +14,7 @@ export interface MemberDiffData {
   readonly differences: readonly MemberDifference[];
   /** Commands that make the cluster match the file, in order. */
   readonly commands: readonly string[];
-  /** Work that no command does. Only etcd has any. */
+  /** Work that no command does. */
   readonly manualSteps: readonly string[];
 }
 
@@ -28,17 +29,23 @@ interface MemberDifference {
  * Compares the members with a file. A joint configuration counts as its target.
  * @throws RaftctlError E_WRONG_CLUSTER; E_USAGE as `matchMembers`
  */
-export function diffMembers(list: MemberListData, spec: MemberFile, clusterId: string): MemberDiffData {
+export function diffMembers(
+  list: MemberListData,
+  spec: MemberFile,
+  clusterId: string,
+  membership: Membership,
+): MemberDiffData {
   if (spec.clusterId !== undefined && spec.clusterId !== clusterId) {
     throw new RaftctlError('E_WRONG_CLUSTER', 'the file describes another cluster', {
       facts: [`described ${spec.clusterId}`, `this one  ${clusterId}`],
     });
   }
-  const { now, wanted, joiners } = matchMembers(list.members, spec);
+  const { now, wanted, joiners } = matchMembers(list.members, spec, membership.engine);
   const ids = [...new Set([...now.keys(), ...wanted.keys()])].sort(byId);
   const differences = ids.flatMap((id) => difference(id, now.get(id) ?? null, wanted.get(id) ?? null));
   const change = changeCommands(differences, wanted, joiners);
-  const steps = isEtcd(list.members) ? etcdSteps(differences, now, change) : ownSteps(differences, change);
+  const steps =
+    membership.engine === 'joint' ? jointSteps(differences, change) : singleSteps(differences, now, change, membership);
   return { same: differences.length === 0, differences, ...steps };
 }
 
@@ -90,7 +97,7 @@ function wordsOf(member: DescribedMember | null): string {
 }
 
 /** The updates of the members that stay, and then the `change` of the sets. */
-function ownSteps(differences: readonly MemberDifference[], change: readonly string[]) {
+function jointSteps(differences: readonly MemberDifference[], change: readonly string[]) {
   const commands = [
     ...differences.flatMap((holder) => freeName(holder, differences)),
     ...differences.flatMap(({ id, now, wanted }) => (now && wanted ? updateCommand(id, now, wanted) : [])),
@@ -99,34 +106,46 @@ function ownSteps(differences: readonly MemberDifference[], change: readonly str
   return { commands, manualSteps: [] };
 }
 
-/** etcd takes its name from a flag. `member update` gives a voter one peer URL, which no other member may have. */
-function etcdSteps(
+/** A member names itself. At most, `member update` gives a voter one peer URL, which no other member may have. */
+function singleSteps(
   differences: readonly MemberDifference[],
   members: ReadonlyMap<SpecId, DescribedMember>,
   change: readonly string[],
+  { learners, addresses, rename }: StepMembership,
 ) {
   const commands: string[] = [];
   const manualSteps: string[] = [];
   let canChange = true;
   for (const { id, now, wanted } of differences) {
-    if (now === null && wanted !== null && !canJoinEtcd(wanted)) {
+    if (now === null && wanted !== null && !canJoin(wanted)) {
       manualSteps.push(
-        `to add ${id}, give it one peer URL and a name of letters, digits, dots, hyphens or underscores`,
+        `to add ${id}, give it one peer ${addresses ? 'URL' : 'address'} and a name of letters, digits, dots, hyphens or underscores`,
       );
+      canChange = false;
+    }
+    if (now === null && wanted?.set === 'learner' && learners === undefined) {
+      manualSteps.push(`${id} would not stay a learner: this cluster promotes every new member`);
       canChange = false;
     }
     if (now === null || wanted === null) continue;
     if (now.set === 'voter' && wanted.set === 'learner') {
-      manualSteps.push(`etcd cannot demote ${now.name}: remove it, empty its data directory, and compare again`);
+      manualSteps.push(
+        `this cluster cannot demote ${now.name}: remove it, empty its data directory, and compare again`,
+      );
       canChange = false;
       continue;
     }
     const { name, address } = wanted;
-    if (name !== now.name) manualSteps.push(`restart ${now.name} with --name ${name}`);
-    if (address === null || address === now.address) continue;
+    const moves = address !== null && address !== now.address;
+    if ((name !== now.name && rename === undefined) || (moves && addresses === undefined)) {
+      manualSteps.push(`remove ${now.name}, and add it again as ${name} at ${address}, with an empty data directory`);
+      continue;
+    }
+    if (name !== now.name && rename) manualSteps.push(rename(String(now.name), String(name)));
+    if (!moves || addresses === undefined) continue;
     const holder = [...members.values()].find((other) => other.address === address);
     if (now.set === 'learner') manualSteps.push(`remove the learner ${now.name}, and add it again at ${address}`);
-    else if (address.includes(',')) manualSteps.push(`etcdctl member update ${id} --peer-urls ${shellWord(address)}`);
+    else if (address.includes(',')) manualSteps.push(addresses.commandForSeveral(String(id), address));
     else if (holder) manualSteps.push(`free ${address}, the peer URL of ${holder.name}, and compare again`);
     else {
       commands.push(...updateCommand(id, now, { ...now, address }));
@@ -136,7 +155,7 @@ function etcdSteps(
   return { commands: canChange ? [...commands, ...change] : commands, manualSteps };
 }
 
-function canJoinEtcd({ name, address }: DescribedMember): boolean {
+function canJoin({ name, address }: DescribedMember): boolean {
   return name !== null && isJoinerName(name) && address !== null && !address.includes(',');
 }
 

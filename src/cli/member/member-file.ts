@@ -1,6 +1,6 @@
-import { isDialable, normalizeAddress, splitAddresses } from '../../base/address.js';
+import { isDialable, normalizeAddress, splitAddresses, withoutScheme } from '../../base/address.js';
 import { nameProblem } from '../../base/limits.js';
-import { isWideId } from '../../base/wide-ids.js';
+import type { Membership } from '../../clusters/membership.js';
 import { documents } from '../../input/formats.js';
 import { priorityRange, zoneProblem } from '../command/flag-values.js';
 import { endpointAt, fieldsOf, needsQuotes, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
@@ -14,7 +14,7 @@ type MemberSpec = Omit<MemberFile, 'refuse'>;
 type RefuseField = (field: keyof SpecMember, why: string) => never;
 type SpecMember = ReturnType<typeof memberOf>;
 
-/** A number, or for etcd a hexadecimal id. etcd chooses the ids itself, so a new member goes by its name. */
+/** The id of a member. If the cluster chooses the ids, a new member goes by its name. */
 export type SpecId = number | string;
 
 /** Describes the current members. */
@@ -104,11 +104,9 @@ function memberOf(value: unknown, place: Place, refuse: Refuse) {
   };
 }
 
-/** A long run of digits stays text, because only the cluster can tell whether it is hexadecimal. */
-function idOf(text: string): SpecId | undefined {
-  if (isWideId(text)) return text;
-  const id = wholeNumberOf(text);
-  return id >= 1 ? id : undefined;
+/** Only the cluster can tell whether a text is an id, and whether a long run of digits is hexadecimal. */
+function idOf(text: string): SpecId {
+  return /^[1-9]\d{0,8}$/.test(text) ? Number(text) : text;
 }
 
 /** NaN unless the text is a safe integer in decimal. */
@@ -127,13 +125,13 @@ export interface DescribedMember {
 
 /**
  * The members of the cluster (`now`) and of the file (`wanted`), by id. A joint configuration counts as its target.
- * An etcd member has no name until it starts. `joiners` has the names that the file gives to such members.
+ * A member may have no name until it starts. `joiners` has the names that the file gives to such members.
  * @throws RaftctlError E_USAGE with file and line, for a duplicate member or an invalid new value
  */
-export function matchMembers(members: readonly MemberData[], file: MemberFile) {
+export function matchMembers(members: readonly MemberData[], file: MemberFile, engine: Membership['engine']) {
   const staying = members.filter(({ set }) => set !== 'voter(out)');
   const now = new Map(staying.map((member) => [member.id, describedNow(member)]));
-  const normalize = isEtcd(members) ? normalizeForEtcd : normalizeForRaftctl;
+  const normalize = engine === 'joint' ? withOwnId : withListedId;
   const entries = (['voter', 'learner'] as const).flatMap((set) =>
     file[`${set}s`].map((listed, place) => {
       const refuse: RefuseField = (field, why) => file.refuse([`${set}s`, place, field], why);
@@ -152,12 +150,8 @@ export function matchMembers(members: readonly MemberData[], file: MemberFile) {
   return { now, wanted, joiners };
 }
 
-/** Whether these are the members of an etcd cluster. */
-export function isEtcd(members: readonly MemberData[]): boolean {
-  return members.some(({ clientUrls }) => clientUrls);
-}
-
-function normalizeForRaftctl(member: SpecMember, refuse: RefuseField): SpecMember {
+/** The operator chooses the ids. */
+function withOwnId(member: SpecMember, refuse: RefuseField): SpecMember {
   const { name, address } = member;
   const id = typeof member.id === 'string' && member.id !== name ? wholeNumberOf(member.id) : member.id;
   if (typeof id === 'string' || !(id >= 1)) refuse('id', `member ${member.id} needs an id: a number from 1 to 2^53-1`);
@@ -165,12 +159,16 @@ function normalizeForRaftctl(member: SpecMember, refuse: RefuseField): SpecMembe
   return { ...member, id, address: address && normalizeAddress(address) };
 }
 
-function normalizeForEtcd(member: SpecMember, refuse: RefuseField, members: readonly MemberData[]): SpecMember {
-  const { id, name, address, zone, priority } = member;
+/** The cluster chooses the ids, and keeps only a name and peer addresses. */
+function withListedId(listed: SpecMember, refuse: RefuseField, members: readonly MemberData[]): SpecMember {
+  const { name, zone, priority } = listed;
   if (zone !== undefined || priority !== undefined)
-    refuse(zone === undefined ? 'priority' : 'zone', 'etcd has no zones or priorities');
-  if (address !== undefined && !address.includes('://'))
-    refuse('address', 'on etcd, an address is a peer URL that begins with http:// or https://');
+    refuse(zone === undefined ? 'priority' : 'zone', 'this cluster has no zones or priorities');
+  const hasUrls = members.some((other) => other.address.includes('://'));
+  if (hasUrls && listed.address?.includes('://') === false)
+    refuse('address', 'in this cluster, an address is a peer URL that begins with http:// or https://');
+  const [id, address] = [String(listed.id), hasUrls ? listed.address : listed.address && withoutScheme(listed.address)];
+  const member = { ...listed, address };
   // A member that was replaced has a new id. One that has not started has no name.
   const known =
     members.find((other) => other.id === id) ??

@@ -3,7 +3,7 @@ import type { Member } from '../../client/index.js';
 import { toEvent } from '../../client/library/records.js';
 import type { ReadableRecord } from '../../offline/snapshot-files.js';
 import { encodeBytes } from '../kv/payload.js';
-import { toRecordData } from '../member/change-data.js';
+import { toRecordData } from '../member/joint/change-data.js';
 import { toEventData } from '../status/events.js';
 
 /** One line of `snapshot decode`. */

@@ -7,6 +7,7 @@ import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
 import { observationOf } from '../hashicorp/observe.js';
 import type { Cluster, LookOptions, Target } from '../model.js';
 import type { Member } from '../observation.js';
+import { consulMembership } from './membership.js';
 import { consul } from './product.js';
 
 const dialect: Dialect = {
@@ -43,6 +44,7 @@ export function openCluster(target: Target): Cluster {
       transfer: (to, maxLag) => moveLeadership(handover, to, maxLag),
       stepDown: () => moveLeadership(handover),
     },
+    membership: consulMembership(api, handover),
     [Symbol.dispose]() {},
   };
 }

@@ -3,6 +3,7 @@ import { advice } from './advice.js';
 import type { EtcdOptions } from './channel.js';
 import { EtcdConnection } from './connection.js';
 import { look } from './look.js';
+import { etcdMembership } from './membership.js';
 import { toObservation } from './observe.js';
 import { PeerPorts } from './peer-ports.js';
 import { transferLeader } from './transfer.js';
@@ -17,6 +18,7 @@ export function openCluster(options: EtcdOptions): Cluster {
     observe,
     advice,
     leadership: { transfer: (to, maxLag) => transferLeader(connection, to?.toString(), maxLag) },
+    membership: etcdMembership(connection, observe),
     [Symbol.dispose]: () => connection.close(),
   };
 }

@@ -8,7 +8,6 @@ import { EtcdConnection } from './connection.js';
 import { orError } from './errors.js';
 import { EtcdDatabases } from './maintenance/databases.js';
 import { awaitStateHash, beginStateHash, snapshotParts, snapshotSource } from './maintenance/state.js';
-import { EtcdSteps } from './single-steps.js';
 import { transferLeader } from './transfer.js';
 import { viewCluster } from './view.js';
 
@@ -62,10 +61,6 @@ export class EtcdCluster {
   async listMembers(): Promise<ListMembersResponse> {
     const { clusterId, confState, nodes } = await this.#viewOfOneCluster();
     return ListMembersResponse.create({ clusterId, confState, members: nodes.flatMap(({ member }) => member ?? []) });
-  }
-
-  get singleSteps(): EtcdSteps {
-    return new EtcdSteps(this.#connection);
   }
 
   async transferLeader(target?: number, maxLag?: number) {

@@ -5,6 +5,7 @@ import { fieldAt, flagAt, textAt } from '../hashicorp/fields.js';
 import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
 import { observationOf } from '../hashicorp/observe.js';
 import type { Cluster, LookOptions, Target } from '../model.js';
+import { nomadMembership } from './membership.js';
 import { nomad } from './product.js';
 
 const management = 'a management token';
@@ -52,6 +53,7 @@ export function openCluster(target: Target): Cluster {
       transfer: (to, maxLag) => moveLeadership(handover, to, maxLag),
       stepDown: () => moveLeadership(handover),
     },
+    membership: nomadMembership(api, handover),
     [Symbol.dispose]() {},
   };
 }

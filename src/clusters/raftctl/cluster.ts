@@ -5,5 +5,5 @@ import { observing } from './observing.js';
 /** raftctl's own nodes. The owner of `target.nodes` closes that client. */
 export function openCluster({ nodes }: Target): Cluster {
   assert(nodes !== undefined, 'the client of the nodes is missing');
-  return { ...observing(nodes), [Symbol.dispose]: () => {} };
+  return { ...observing(nodes), membership: { engine: 'joint', nodes }, [Symbol.dispose]: () => {} };
 }

@@ -4,6 +4,7 @@ import { moveLeadership } from '../hashicorp/leadership.js';
 import { observationOf } from '../hashicorp/observe.js';
 import type { Cluster, LookOptions, Target } from '../model.js';
 import type { Advice } from '../observation.js';
+import { vaultMembership } from './membership.js';
 import { vault } from './product.js';
 import { type Memory, surveyVault } from './survey.js';
 
@@ -41,10 +42,12 @@ export function openCluster(target: Target): Cluster {
   const observe = async (options: LookOptions = {}) => observationOf(await surveyVault(api, memory, options), target);
   const needs = 'path "sys/step-down" { capabilities = ["update", "sudo"] }';
   const request = () => api.call({ method: 'PUT', path: '/v1/sys/step-down', needs });
+  const handover = { observe, request, timeoutMs: target.timeoutMs };
   return {
     observe,
     advice,
-    leadership: { stepDown: () => moveLeadership({ observe, request, timeoutMs: target.timeoutMs }) },
+    leadership: { stepDown: () => moveLeadership(handover) },
+    membership: vaultMembership(api, handover),
     [Symbol.dispose]() {},
   };
 }

@@ -137,8 +137,11 @@ describeWithEtcd('changes of the members of etcd', () => {
       const [old, others] = [await etcd.leader(), await etcd.followers()];
       const expectWrites = startWriter(etcd, others[0]!, test);
       const line = `replace ${old} --with new=${peerUrl} --yes`;
-      // Members that the command cannot reach are not taken for dead.
-      const { stdout } = await member(`${line} --dry-run --no-discover -e ${etcd.member(others[0]!).clientUrl}`);
+      // The leader vouches for the members that the command cannot reach. A follower cannot, so they do not count.
+      const through = (name: string) => `${line} --dry-run --no-discover -e ${etcd.member(name).clientUrl}`;
+      expect((await member(through(old))).stdout).toMatch(new RegExp(`now +\\S+ +${members} `));
+      const { stdout } = await member(through(others[0]!), members === 3 ? 0 : 9);
+      expect(stdout).toContain('not known to replicate');
       expect(stdout).toContain('1  move the leadership, then add new');
       const { child, ended, flags } = await untilWaiting(etcd, line);
       child.kill('SIGKILL');
@@ -252,8 +255,20 @@ describeWithEtcd('changes of the members of etcd', () => {
     await member(`update infra1 --address ${peerUrl} --yes`);
     const second = `update infra2 --address ${(await etcd.reserve('later')).peerUrl} --yes`;
     expect((await member(second, 9)).stderr).toContain('first restart infra1');
+    const { stdout } = await member('add other=127.0.0.1:2 --dry-run');
+    expect(stdout).toMatch(/may not reach infra1: it does not listen/);
     await etcd.restart('infra1', ['--listen-peer-urls', peerUrl]);
     await member(second);
+  });
+
+  it.concurrent('prints flags that start a member, though two others have the same name', async (test) => {
+    const { etcd, peerUrl } = await setUp(test);
+    await etcd.restart('infra3', ['--name', 'infra2']);
+    await waitUntil(async () => (await etcd.memberList()).every(({ name }) => name !== 'infra3'));
+    const { ended, flags } = await untilWaiting(etcd, `add new=${peerUrl} --voter --yes`);
+    await etcd.restart('new', flags);
+    expect(await ended).toEqual({ exitCode: 0, stderr: expect.stringContaining('names-unique') });
+    await expectMembers(etcd, ['infra1', 'infra2', 'infra2', 'new']);
   });
 
   it.concurrent('keeps the name from the file for a member that has not started', async (test) => {

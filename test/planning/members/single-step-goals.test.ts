@@ -1,59 +1,98 @@
 import { describe, expect, it } from 'vitest';
 import { RaftctlError } from '../../../src/base/errors.js';
 import { StepRun } from '../../../src/cli/member/single-steps/run.js';
-import { goalOf, progressOf, type Roster, type StepRequest } from '../../../src/planning/members/single-steps/goal.js';
-import { planSteps, stepRefusal, successorOf } from '../../../src/planning/members/single-steps/plan.js';
+import type { StepMembership } from '../../../src/clusters/membership.js';
+import type { Joiner, MemberRequest, ReplaceRequest } from '../../../src/planning/members/request.js';
+import { stepRefusal } from '../../../src/planning/members/single-steps/checks.js';
+import { goalOf, progressOf } from '../../../src/planning/members/single-steps/goal.js';
+import { planSteps, type StepPlan, successorOf } from '../../../src/planning/members/single-steps/plan.js';
+import type { Roster, RosterMember, StepRules } from '../../../src/planning/members/single-steps/roster.js';
 
-/** Members are letters. `!` is dead, `~` is a learner, `*` is corrupt, `-` is out of reach, and `?` has not started. */
-function rosterOf(text: string, leader = '1a'): Roster {
-  const members = text.split(' ').map((word) => ({
-    id: `1${word[0]}`,
-    name: word.includes('?') ? '' : word[0]!,
-    peerUrls: [`https://${word[0]}:2380`],
-    clientUrls: [`https://${word[0]}:2379`],
-    role: word.includes('~') ? ('learner' as const) : ('voter' as const),
-    isLive: !/[!?]/.test(word),
-    answers: !/[!?-]/.test(word),
-    lag: 0,
-    isCorrupt: word.includes('*'),
-  }));
-  return { clusterId: 'c1', leader, additionNeeds: 'all', hasDiverged: text.includes('*'), members };
+const byCommand: StepRules = {
+  ...{ joinsItself: false, rejoins: false, removesDead: false, successorBy: 'command' },
+  ...{ additionNeeds: 'all', learnersMax: 1, addressName: 'peer URL', usualPeerPort: 2380 },
+  risks: { 'learner-limit': 'it runs with a higher --max-learners' },
+};
+const byAutopilot: StepRules = {
+  ...{ joinsItself: true, rejoins: true, removesDead: true, successorBy: 'command' },
+  ...{ risks: {}, addressName: 'RPC address', usualPeerPort: 4647 },
+};
+
+/**
+ * Members are letters. `!` is dead, `~` is a learner, `*` is corrupt, `-` is out of reach, `?` has not started, and
+ * of `%` nothing is known.
+ */
+function rosterOf(text: string, leader = '1a', rules = byCommand): Roster {
+  const members = text.split(' ').map(
+    (word): RosterMember => ({
+      id: `1${word[0]}`,
+      name: word.includes('?') ? '' : word[0]!,
+      peerUrls: [`https://${word[0]}:2380`],
+      clientUrls: [`https://${word[0]}:2379`],
+      role: word.includes('~') ? 'learner' : 'voter',
+      liveness: word.includes('%') ? 'unknown' : /[!?]/.test(word) ? 'down' : 'live',
+      follows: !/[!?%]/.test(word),
+      isStalled: false,
+      answers: !/[!?%-]/.test(word),
+      lag: /[!?%-]/.test(word) ? undefined : 0,
+      dataProblem: word.includes('*') ? `the data of ${word[0]} is corrupt` : undefined,
+    }),
+  );
+  return { clusterId: 'c1', leader, hasDiverged: text.includes('*'), members, rules };
 }
 
-const planOf = (request: StepRequest, members: string) =>
+const planFor = (request: MemberRequest, roster: Roster) =>
   planSteps(
-    goalOf(request, rosterOf(members), () => {}),
-    rosterOf(members),
+    goalOf(request, roster, () => {}),
+    roster,
   );
-const replace = (old: string, joiner: string): StepRequest => ({ verb: 'replace', old, joiner });
-const add = (joiner: string): StepRequest => ({ verb: 'add', joiner, role: 'voter' });
-const change = (voters: string, ...joiners: string[]): StepRequest => ({
+const planOf = (request: MemberRequest, members: string, rules = byCommand) =>
+  planFor(request, rosterOf(members, '1a', rules));
+const refusalOf = ({ checks }: StepPlan, accepted: string[] = []) => stepRefusal(checks, accepted, byCommand);
+const joinerOf = (text: string): Joiner => ({ address: text.split('=').at(-1)!, word: text.split('=').at(-2) });
+const replace = (old: string, joiner: string): ReplaceRequest => ({ verb: 'replace', old, joiner: joinerOf(joiner) });
+const add = (joiner: string): MemberRequest => ({ verb: 'add', joiner: joinerOf(joiner), role: 'voter' });
+const remove = (...members: string[]): MemberRequest => ({ verb: 'remove', members, ignoreMissing: false });
+const change = (voters: string, ...joiners: string[]): MemberRequest => ({
   verb: 'change',
   voters: [...voters],
   learners: [],
-  joiners,
+  joiners: joiners.map(joinerOf),
 });
 
 /** Runs a change on a cluster that enters its next state with each call, and loses every answer. */
-async function callsOf(request: StepRequest, states: readonly Roster[]): Promise<string[]> {
+async function callsOf(request: MemberRequest, states: readonly Roster[]): Promise<string[]> {
   const calls: string[] = [];
   const call = (name: string) => async (argument: string) => {
     calls.push(`${name} ${argument}`);
     throw new RaftctlError('E_CONN_TIMEOUT', 'timed out', { changed: 'unknown' });
   };
-  const cluster = {
+  const cluster: StepMembership = {
+    engine: 'steps',
+    lacks: {},
     roster: async () => states[calls.length]!,
-    addLearner: call('add'),
-    promote: call('promote'),
-    remove: call('remove'),
-    setPeerUrl: call('update'),
-    moveLeader: call('transfer'),
-    listensAt: async () => true,
-    startFlags: () => ({}),
+    learners: { add: call('add'), promote: call('promote') },
+    remove: ({ id }) => call('remove')(id),
+    handOver: ({ id }) => call('transfer')(id),
+    start: () => ({}),
   };
-  const options = { acceptRisks: [], maxLag: 1, reason: '', wait: true, waitTimeoutMs: 60_000, log: () => {} };
-  await new StepRun(cluster, planOf(request, 'a b c'), options).finish();
+  await new StepRun(cluster, planOf(request, 'a b c'), runOptions).finish();
   return calls;
+}
+
+const runOptions = { acceptRisks: [], maxLag: 1, reason: '', wait: true, waitTimeoutMs: 60_000, log: () => {} };
+
+/** Runs a change until it would have to wait, on a cluster that stays as it is. */
+async function attempt(request: MemberRequest, roster: Roster, acceptRisks: string[] = []) {
+  const lines: string[] = [];
+  const call = (name: string) => () => Promise.reject(new RaftctlError('E_PENDING', `called ${name}`));
+  const cluster: StepMembership = {
+    ...{ engine: 'steps', lacks: {}, roster: async () => roster, start: () => ({ configuration: ['x = 1'] }) },
+    ...{ learners: { add: call('add'), promote: call('promote') }, remove: call('remove'), handOver: call('transfer') },
+  };
+  const options = { ...runOptions, acceptRisks, wait: false, log: (line: string) => lines.push(line) };
+  const { error } = await new StepRun(cluster, planFor(request, roster), options).finish();
+  return { end: error?.message, log: lines.join('\n') };
 }
 
 describe('a change in single steps', () => {
@@ -96,8 +135,8 @@ describe('a change in single steps', () => {
   });
 
   it('keeps the old voter while its successor is down, and never accepts a lost quorum', () => {
-    expect(stepRefusal(planOf(replace('c', 'd=d:2380'), 'a b c d!'), [])?.message).toContain('successor-live');
-    expect(stepRefusal(planOf(change('ac'), 'a b c!'), ['quorum-live'])?.message).toContain('quorum-live');
+    expect(refusalOf(planOf(replace('c', 'd=d:2380'), 'a b c d!'), [])?.message).toContain('successor-live');
+    expect(refusalOf(planOf(change('ac'), 'a b c!'), ['quorum-live'])?.message).toContain('quorum-live');
   });
 
   it.each(['a b c d~ e~', 'a c d~', 'a b c'])('notices the change of another operator: %s', (members) => {
@@ -110,7 +149,9 @@ describe('a change in single steps', () => {
   });
 
   it('says which setting of etcd a risk needs, and names only learners that exist', () => {
-    expect(stepRefusal(planOf({ verb: 'add', joiner: 'e=e:2380', role: 'learner' }, 'a b c d~'), [])).toMatchObject({
+    expect(
+      refusalOf(planOf({ verb: 'add', joiner: joinerOf('e=e:2380'), role: 'learner' }, 'a b c d~'), []),
+    ).toMatchObject({
       facts: [expect.stringMatching(/promote or remove d$/)],
       hint: expect.stringContaining('--max-learners'),
     });
@@ -148,8 +189,91 @@ describe('a change in single steps', () => {
   });
 });
 
+describe('what is not known, or not sound', () => {
+  it('does not count a voter that is not known to replicate', () => {
+    expect(refusalOf(planOf(remove('b'), 'a b c%'))?.facts).toEqual([expect.stringContaining('c may run')]);
+  });
+
+  it('does not promote a learner whose lag is not known, unless that is accepted', async () => {
+    const promote: MemberRequest = { verb: 'promote', members: ['d'] };
+    expect((await attempt(promote, rosterOf('a b c d~-'))).end).toContain('the lag of d is not known');
+    expect((await attempt(promote, rosterOf('a b c d~-'), ['lag-unknown'])).end).toBe('called promote');
+    expect((await attempt(promote, rosterOf('a b c d~*'))).end).toContain('is corrupt, so it is not promoted');
+  });
+
+  it('lets no wrong data fill a learner, or lead', () => {
+    expect(refusalOf(planOf(add('d=d:2380'), 'a* b* c*'))?.message).toContain('leader-data');
+    expect(refusalOf(planOf(remove('a'), 'a b* c*'))?.message).toContain('leader-data');
+    expect(successorOf([], rosterOf('a b* c*'))).toBeUndefined();
+    expect(refusalOf(planOf(remove('b'), 'a* b* c*'))).toBeUndefined();
+  });
+
+  it('names what keeps a new member from starting, and only if there is one', () => {
+    const whole = rosterOf('a b c', '1a', { ...byCommand, joinObstacles: [{ id: 'downgrade', message: 'no' }] });
+    const roster = { ...whole, members: whole.members.with(2, { ...whole.members[2]!, restartProblem: 'expired' }) };
+    const idsOf = (request: MemberRequest) =>
+      planFor(request, roster).checks.map(({ id, status }) => `${status} ${id}`);
+    expect(idsOf(add('d=d:2380'))).toEqual(['fail downgrade', 'warn peer-reachable', 'warn even-voters']);
+    expect(idsOf(remove('b'))).toEqual(['warn tolerance-loss', 'warn even-voters']);
+  });
+});
+
+describe('a cluster with autopilot', () => {
+  const stepsOf = (request: MemberRequest, members: string, rules = byAutopilot) =>
+    planOf(request, members, rules).steps.map(
+      ({ actor, action, movesLeader, tolerates }) => `${movesLeader ? 'move, ' : ''}${actor} ${action} ${tolerates}`,
+    );
+  const stateOf = (members: string) => rosterOf(members, '1a', byAutopilot);
+
+  it('names the actor of each step, and counts the time in which a stopped member still votes', () => {
+    const steps = ['operator add 1', 'cluster promote 1', 'operator stop 0', 'command remove 1'];
+    expect(stepsOf(replace('c', 'd=d:2380'), 'a b c')).toEqual(steps);
+    expect(stepsOf(replace('c', 'd=d:2380'), 'a b c!')).toEqual(['command remove 0', 'operator add 0', steps[1]]);
+    expect(stepsOf(remove('c'), 'a b c%')).toEqual(['operator stop 0', 'command remove 0']);
+    expect(stepsOf(remove('c'), 'a b c', { ...byAutopilot, rejoins: false })).toEqual(['command remove 0']);
+  });
+
+  it.each(['a b c!', 'a b', 'a b c d!'])('refuses the removal of b from %s', (members) => {
+    expect(refusalOf(planOf(remove('b'), members, byAutopilot))?.facts[0]).toContain('while b is stopped and still');
+  });
+
+  it('moves the leadership before it tells the operator to stop the leader', async () => {
+    expect(await attempt(remove('a'), stateOf('a b c'))).toEqual({
+      end: 'called transfer',
+      log: expect.not.stringContaining('stop a'),
+    });
+    const { checks, steps } = planOf(remove('a'), 'a b c', { ...byAutopilot, successorBy: 'nobody' });
+    expect(steps.some(({ movesLeader }) => movesLeader)).toBe(false);
+    expect(checks.map(({ id }) => id)).toContain('leader-election');
+  });
+
+  it.each([
+    [remove('c'), 'a b c', 'c still runs'],
+    [remove('c'), 'a b c%', 'c is not known to be down'],
+    [remove('c'), 'a b c!', 'called remove'],
+    [add('d=d:2380'), 'a b c', 'd has not joined'],
+    [add('d=d:2380'), 'a b c d~', 'the cluster has not promoted d'],
+  ])('takes only its own steps: %j on %s', async (request, members, end) => {
+    expect((await attempt(request, stateOf(members))).end).toContain(end);
+  });
+
+  it('plans again if autopilot removes or promotes another member, but not if the new one leaves', () => {
+    const goal = planOf(replace('c', 'd=d:2380'), 'a b c d~ e! f~', byAutopilot).members;
+    const roles = progressOf(goal, stateOf('a b c d f')).map(({ after }) => after);
+    expect(roles).toEqual(['voter', 'voter', null, 'voter', null, 'voter']);
+    expect(() => progressOf(goal, stateOf('a b c e! f~'))).toThrow('the members have changed');
+  });
+
+  it('refuses what it cannot finish', () => {
+    expect(refusalOf(planOf(remove('c'), 'a- b- c', byAutopilot))?.message).toContain('endpoint-stays');
+    const learner: MemberRequest = { verb: 'add', joiner: joinerOf('d=d:2380'), role: 'learner' };
+    expect(() => planOf(learner, 'a b c', byAutopilot)).toThrow('would not stay a learner');
+    expect(() => planOf(replace('1c', '1c=d:2380'), 'a b c!', byAutopilot)).toThrow('the id of the old one');
+  });
+});
+
 it('an unattended replacement in place needs the id of a dead voter, which may be the new one', () => {
-  const unattended = (old: string): StepRequest => ({ verb: 'replace', old, joiner: 'c=c:2380', isUnattended: true });
+  const unattended = (old: string): MemberRequest => ({ ...replace(old, 'c=c:2380'), isUnattended: true });
   const hint = 'if it is the old one: raftctl member replace 1c --with c=https://c:2380';
   expect(() => planOf(unattended('c'), 'a b c!')).toThrow(expect.objectContaining({ code: 'E_USAGE', hint }));
   expect(planOf(unattended('1c'), 'a b c!').steps).toHaveLength(3);

@@ -1,7 +1,8 @@
 import { RaftctlError } from '../../../base/errors.js';
-import { progressOf, type Roster } from '../../../planning/members/single-steps/goal.js';
+import { progressOf } from '../../../planning/members/single-steps/goal.js';
 import { weakestOf } from '../../../planning/members/single-steps/order.js';
 import { planSteps, type StepPlan } from '../../../planning/members/single-steps/plan.js';
+import type { Roster } from '../../../planning/members/single-steps/roster.js';
 import { isMapping } from '../../files/yaml-file.js';
 
 /** The flags that are saved with a plan. */

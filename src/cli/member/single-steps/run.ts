@@ -4,10 +4,12 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Changed, RaftctlError } from '../../../base/errors.js';
-import type { SingleSteps } from '../../../clusters/adapter.js';
-import { type Goal, progressOf, type Roster, type RosterMember } from '../../../planning/members/single-steps/goal.js';
+import type { StepMembership } from '../../../clusters/membership.js';
+import { stepRefusal } from '../../../planning/members/single-steps/checks.js';
+import { type Goal, type GoalMember, progressOf } from '../../../planning/members/single-steps/goal.js';
 import { weakestOf } from '../../../planning/members/single-steps/order.js';
-import { planSteps, type StepPlan, stepRefusal, successorOf } from '../../../planning/members/single-steps/plan.js';
+import { planSteps, type Step, type StepPlan, successorOf } from '../../../planning/members/single-steps/plan.js';
+import { counts, type Roster, type RosterMember } from '../../../planning/members/single-steps/roster.js';
 import { escapeControl } from '../../terminal/style.js';
 import { fitMessage } from '../../terminal/table.js';
 import type { StepSettings } from './plan-file.js';
@@ -16,16 +18,16 @@ import { startText, stepText } from './text.js';
 export const pollMs = 300;
 /** A member must be silent for this long before the change stops or takes another order. */
 const graceMs = 3000;
+/** A cluster that chooses the next leader may choose the same one again and again. */
+const handOversMax = 10;
 export const continueHint = 'to continue, run the same command again';
 
 interface RunOptions extends StepSettings {
-  /** Whether to wait for a new member to start and to catch up. */
+  /** Whether to wait for the operator, the cluster, and a new member that catches up. */
   readonly wait: boolean;
   readonly waitTimeoutMs: number;
   readonly log: (line: string) => void;
 }
-
-type Step = StepPlan['steps'][number];
 
 /** One run of a confirmed plan. */
 export class StepRun {
@@ -35,12 +37,15 @@ export class StepRun {
   /** The hint of the error that the last turn ended with. */
   #hint: string | undefined;
   #worseSinceMs: number | undefined;
+  #handOvers = 0;
+  /** The member that the operator has been told to stop. */
+  #toStop: string | undefined;
   readonly #logged = new Set<string>();
-  /** The flags that were shown last, by the id of the new member. */
+  /** How to start each new member, as last shown. */
   readonly #startTexts = new Map<string, string>();
 
   constructor(
-    private readonly cluster: SingleSteps,
+    private readonly cluster: StepMembership,
     private readonly confirmed: StepPlan,
     private readonly options: RunOptions,
   ) {
@@ -64,10 +69,19 @@ export class StepRun {
       }
     } catch (thrown) {
       if (!(thrown instanceof RaftctlError)) throw thrown;
-      const error = thrown.with({ changed: this.#changed });
+      const unsafe = thrown.code === 'E_REFUSED' && this.#toStop !== undefined;
+      const facts = [...thrown.facts, ...(unsafe ? [`do not stop ${this.#toStop} now`] : [])];
+      const error = thrown.with({ changed: this.#changed, facts });
       if (error.code !== 'E_PENDING' || this.#roster === undefined) throw error;
       return { roster: this.#roster, goal: this.#goal, error };
     }
+  }
+
+  /** The new members that the operator may start now. */
+  unstarted({ members }: Roster): GoalMember[] {
+    const isListed = ({ id }: GoalMember) => members.some((member) => member.id === id && member.name === '');
+    const isAwaited = ({ id, name }: GoalMember) => id === null && this.#startTexts.has(name);
+    return this.#goal.filter((member) => member.isNew && (isListed(member) || isAwaited(member)));
   }
 
   /** Returns the members if no step is left, a sentence if it must wait, and undefined after a step. */
@@ -81,23 +95,27 @@ export class StepRun {
     if (plan.steps.length < total) this.#changed = 'yes';
     const [step] = plan.steps;
     if (step === undefined) return roster;
-    if (!this.#isStillSafe(plan, step, roster)) return 'a voter has stopped answering';
-    this.#say(`step ${total - plan.steps.length + 1} of ${total}: ${stepText(step)}`);
-    // The step itself follows in the next turn, under the new leader.
+    if (step.action !== 'stop') this.#toStop = undefined;
+    if (!this.#isStillSafe(plan, step, roster)) {
+      return `a voter has stopped answering${this.#toStop === undefined ? '' : `, so do not stop ${this.#toStop} yet`}`;
+    }
+    const title = `step ${Math.max(1, total - plan.steps.length + 1)} of ${total}: ${stepText(step)}`;
+    // The step itself follows in the next turn, under the new leader. The operator must not be told to act before that.
     const successor = step.movesLeader ? successorOf(this.#goal, roster) : undefined;
-    if (successor !== undefined) return this.#moveLeader(successor);
-    const obstacle = step.action === 'promote' ? this.#learnerObstacle(step, roster) : undefined;
-    if (obstacle !== undefined && !this.options.wait) throw pending(obstacle);
+    if (successor === undefined || step.actor === 'command') this.#say(title);
+    if (successor !== undefined) return this.#handOver(successor, roster);
+    const obstacle = this.#obstacleTo(step, roster);
+    if (obstacle !== undefined && !this.options.wait) throw pending(obstacle, this.#hint);
     if (obstacle !== undefined) return obstacle;
-    await this.#take(step);
+    await this.#take(step, roster);
     this.#changed = 'yes';
     return undefined;
   }
 
-  /** False during the grace period. Only the removal of a live voter can weaken the cluster, so other steps go on. */
+  /** False during the grace period. Only the loss of a live voter can weaken the cluster, so other steps go on. */
   #isStillSafe(plan: StepPlan, { action, member, tolerates }: Step, roster: Roster): boolean {
     const promised = weakestOf(this.confirmed.steps);
-    const refusal = stepRefusal(plan, this.options.acceptRisks);
+    const refusal = stepRefusal(plan.checks, this.options.acceptRisks, roster.rules);
     if (refusal === undefined && weakestOf(plan.steps) >= promised) {
       this.#worseSinceMs = undefined;
       return true;
@@ -105,9 +123,10 @@ export class StepRun {
     this.#worseSinceMs ??= performance.now();
     if (performance.now() - this.#worseSinceMs < graceMs) return false;
     if (refusal !== undefined) throw refusal;
-    const dead = roster.members.filter(({ isLive }) => !isLive);
-    const removesLiveVoter = action === 'remove' && member.now === 'voter' && !dead.some(({ id }) => id === member.id);
-    if (!removesLiveVoter || tolerates >= promised) return true;
+    const dead = roster.members.filter((other) => !counts(other));
+    const leaves = action === 'remove' || action === 'stop';
+    if (!leaves || member.now !== 'voter' || dead.some(({ id }) => id === member.id) || tolerates >= promised)
+      return true;
     throw new RaftctlError('E_REFUSED', `the removal of ${member.name} is less safe than planned`, {
       facts: [
         `no answer from ${dead.map(({ id, name }) => name || id).join(', ')}`,
@@ -117,31 +136,55 @@ export class StepRun {
     });
   }
 
-  /** etcd compares only indexes, and would promote a learner that has caught up and then died. */
-  #learnerObstacle({ member }: Step, roster: Roster): string | undefined {
-    const learner = roster.members.find(({ id }) => id === member.id)!;
-    if (learner.name === '') {
-      const text = startText(member.name, this.cluster.startFlags(roster, learner, member.name));
-      const shown = this.#startTexts.get(learner.id);
-      if (shown !== undefined && shown !== text) this.#say('  the members have changed, and so have the flags');
-      this.#startTexts.set(learner.id, text);
-      this.#logOnce(text);
-      return `${member.name} has not started`;
+  /** What the command waits for before it can take a step, or until another actor has taken it. */
+  #obstacleTo({ action, actor, member }: Step, roster: Roster): string | undefined {
+    const listed = roster.members.find(({ id }) => id === member.id);
+    if (action === 'remove' || (action === 'add' && actor === 'command')) return undefined;
+    if (action === 'stop') {
+      this.#toStop = member.name;
+      return listed?.liveness === 'live' ? `${member.name} still runs` : `${member.name} is not known to be down`;
     }
-    if (!learner.isLive) return `${member.name} does not answer at ${learner.clientUrls.join(', ')}, or is cut off`;
-    if (learner.isCorrupt) return `${member.name} has the alarm CORRUPT`;
-    return learner.lag > this.options.maxLag ? `${member.name} is catching up` : undefined;
+    if (listed === undefined || listed.name === '') {
+      this.#showStart(member, roster);
+      return `${member.name} has not ${listed === undefined ? 'joined' : 'started'}`;
+    }
+    return actor === 'command' ? this.#learnerObstacle(listed) : `the cluster has not promoted ${member.name}`;
   }
 
-  #take({ action, member: { id, peerUrl } }: Step): Promise<void> {
-    if (id === null) return this.cluster.addLearner(peerUrl);
-    return action === 'promote' ? this.cluster.promote(id) : this.cluster.remove(id);
+  #showStart(joiner: GoalMember, roster: Roster): void {
+    const text = startText({ name: joiner.name, ...this.cluster.start(joiner, roster) });
+    const shown = this.#startTexts.get(joiner.name);
+    if (shown !== undefined && shown !== text) this.#say('  the members have changed, and so have its settings');
+    this.#startTexts.set(joiner.name, text);
+    this.#logOnce(text);
   }
 
-  async #moveLeader({ id, name }: RosterMember): Promise<undefined> {
-    this.#say(`  moving the leadership to ${name}`);
-    await this.cluster.moveLeader(id);
+  /** A cluster may compare only indexes, and promote a learner that has caught up and then died. */
+  #learnerObstacle({ name, clientUrls, follows, isStalled, lag, dataProblem }: RosterMember): string | undefined {
+    if (!follows) return `${name} does not answer at ${clientUrls.join(', ')}, or is cut off`;
+    if (dataProblem !== undefined) return `${dataProblem}, so it is not promoted`;
+    if (lag === undefined && !this.options.acceptRisks.includes('lag-unknown')) {
+      this.#hint = `add its client URL to the endpoints, or --accept-risk lag-unknown`;
+      return `the lag of ${name} is not known, because it does not answer this client`;
+    }
+    return isStalled || (lag !== undefined && lag > this.options.maxLag) ? `${name} is catching up` : undefined;
+  }
+
+  async #take({ action, member: { id, peerUrl } }: Step, roster: Roster): Promise<void> {
+    const { learners } = this.cluster;
+    if (id === null) return learners!.add(peerUrl);
+    if (action === 'promote') return learners!.promote(id);
+    const left = await this.cluster.remove(roster.members.find((member) => member.id === id)!, roster);
+    if (left !== undefined) this.#say(`  ${left}`);
+  }
+
+  async #handOver(successor: RosterMember, { rules }: Roster): Promise<undefined> {
+    if (this.#handOvers++ === handOversMax && rules.successorBy === 'cluster')
+      throw pending('the leader stays the same');
+    this.#say(`  moving the leadership${rules.successorBy === 'command' ? ` to ${successor.name}` : ''}`);
+    await this.cluster.handOver(successor);
     this.#changed = 'yes';
+    return undefined;
   }
 
   #obstacleOf(thrown: unknown): string {
@@ -163,7 +206,7 @@ export class StepRun {
 
 function pending(obstacle: string, remedy?: string): RaftctlError {
   return new RaftctlError('E_PENDING', `the change is not finished: ${obstacle}`, {
-    facts: ['the cluster does not continue it by itself'],
+    facts: ['the cluster does not finish it by itself'],
     hint: remedy === undefined ? continueHint : `${remedy}; ${continueHint}`,
   });
 }

@@ -1,54 +1,61 @@
 import { shellWord } from '../../../base/shell-word.js';
-import type { StepPlan } from '../../../planning/members/single-steps/plan.js';
-import { escapeControl, type Style } from '../../terminal/style.js';
-import { fitSentence, renderTable, type TableOptions, usualWidth } from '../../terminal/table.js';
-import { changeName, checkLines, memberColumns, safetyTable } from '../plan-text.js';
+import type { Start } from '../../../clusters/membership.js';
+import type { Step, StepPlan } from '../../../planning/members/single-steps/plan.js';
+import { escapeControl } from '../../terminal/style.js';
+import { fitSentence, usualWidth } from '../../terminal/table.js';
+import type { Plan } from '../engine.js';
 
-/** A plan as text: members, steps, the safety after each step, and the checks that warn or fail. */
-export async function stepPlanText(plan: StepPlan, cluster: string, options: TableOptions, style: Style) {
-  const table = { ...options, indent: '  ', width: undefined };
-  const { width = usualWidth } = options;
-  const fitted = (line: string, indent: number) => fitSentence(escapeControl(line), width, ' '.repeat(indent));
-  const members = plan.members.map(({ id, name, now, after }) => [
-    id ?? '-',
-    name,
-    now ?? '-',
-    after ?? '-',
-    changeName(now ?? '-', after ?? '-'),
-  ]);
-  const safety = [plan.now, ...plan.steps].map(({ voters, needed, live, tolerates }, at) => [
-    at === 0 ? 'now' : `after ${at}`,
-    `${needed}/${voters}`,
-    String(live.length),
-    ...(tolerates < 0 ? ['stopped', '-'] : [String(tolerates), `any ${tolerates + 1} of ${live.join(', ')}`]),
-  ]);
-  const blocks = [
-    fitted(`PLAN   for ${cluster}`, 7),
-    await renderTable(memberColumns, members, table),
-    [
-      '  STEPS',
-      ...plan.steps.map((step, at) =>
-        fitted(`  ${at + 1}  ${step.movesLeader ? 'move the leadership, then ' : ''}${stepText(step)}`, 5),
-      ),
-    ].join('\n'),
-    await safetyTable(safety, table, width),
-  ];
-  if (plan.checks.length > 0) blocks.push(['  CHECKS', ...checkLines(plan.checks, style, width)].join('\n'));
-  return blocks.join('\n\n');
+/** The parts of the plan that the operator reads. */
+export function outlineOf(plan: StepPlan): Pick<Plan, 'members' | 'steps' | 'safety' | 'checks'> {
+  const { members, now, steps, checks } = plan;
+  const handOver = ({ actor }: Step) =>
+    actor === 'command' ? 'move the leadership, then ' : 'after this command has moved the leadership, ';
+  return {
+    members,
+    steps: steps.map((step) => ({
+      actor: step.actor,
+      text: (step.movesLeader ? handOver(step) : '') + stepText(step),
+    })),
+    safety: [now, ...steps].map(({ voters, needed, live, tolerates }, at) => ({
+      phase: at === 0 ? 'now' : `after ${at}`,
+      sets: [{ voters, needed, live: live.length }],
+      tolerates: tolerates < 0 ? null : tolerates,
+      cuts: `any ${tolerates + 1} of ${live.join(', ')}`,
+      isLeftAtOnce: at === 0 && steps.length > 0,
+    })),
+    checks,
+  };
 }
 
 /** A step in words. */
-export function stepText({ action, member }: StepPlan['steps'][number]): string {
-  if (action === 'add') return `add ${member.name} at ${member.peerUrl} as a learner`;
-  if (action === 'promote') return `promote ${member.name} when it runs and has caught up`;
-  return `remove ${member.name}`;
+export function stepText({ action, actor, member: { name, peerUrl } }: Step): string {
+  switch (action) {
+    case 'add':
+      return actor === 'command' ? `add ${name} at ${peerUrl} as a learner` : `start ${name} at ${peerUrl}, to join`;
+    case 'promote':
+      return actor === 'command'
+        ? `promote ${name} when the operator has started it, and it has caught up`
+        : `promote ${name} when it has caught up and is stable`;
+    case 'stop':
+      return `stop ${name} for good, or it would join again`;
+    case 'remove':
+      return `remove ${name}`;
+  }
 }
 
-/** The flags of a new member, ready to be pasted into a shell. */
-export function startText(name: string, flags: Readonly<Record<string, string>>): string {
-  const lines = Object.entries(flags).map(([flag, value]) => escapeControl(`    --${flag} ${shellWord(value)}`));
-  const sentence = `  Now start ${name} with an empty data directory, your usual flags, and:`;
-  return `${fitSentence(escapeControl(sentence), usualWidth, '  ')}\n${lines.join(' \\\n')}`;
+/** How to start a new member. Flags and lines are ready to be pasted. */
+export function startText({ name, flags = {}, configuration = [], afterwards }: Start & { name: string }): string {
+  const sentence = (text: string) => fitSentence(escapeControl(`  ${text}`), usualWidth, '  ');
+  const words = Object.entries(flags).map(([flag, value]) => escapeControl(`    --${flag} ${shellWord(value)}`));
+  const usual = words.length > 0 ? 'flags' : 'configuration';
+  return [
+    sentence(`Now start ${name} with an empty data directory, your usual ${usual}, and:`),
+    words.join(' \\\n'),
+    ...configuration.map((line) => escapeControl(`    ${line}`)),
+    afterwards && sentence(afterwards),
+  ]
+    .filter(Boolean)
+    .join('\n');
 }
 
 /** The members at the end of a plan. */

@@ -2,19 +2,20 @@
 import { majority } from '../../../base/majority.js';
 import { ascending, except, memberIds, type TargetSets } from '../target.js';
 import { STOPPED, tolerance } from '../tolerance.js';
+import type { StepRules } from './roster.js';
 
 /** The present state of a cluster, and the wanted one. A voter cannot become a learner. */
-export interface StepFacts {
+export interface StepFacts extends Pick<StepRules, 'additionNeeds' | 'learnersMax'> {
   readonly now: TargetSets;
   readonly target: TargetSets;
-  /** The members that respond. */
+  /** The members that count for a quorum. */
   readonly live: ReadonlySet<number>;
+  /** The members that run, but are not known to count. The cluster may still add a member. */
+  readonly doubtful?: readonly number[];
   /** 0 without a leader. */
   readonly leader: number;
   /** New members that take the address or the name of an old member, which must leave first. */
   readonly reuses: readonly { readonly id: number; readonly old: number }[];
-  /** The voters that must be live for an addition: all, or a majority of the enlarged cluster. */
-  readonly additionNeeds: 'all' | 'majority';
 }
 
 /** One change of the configuration. `add` always adds a learner, so a member that never starts costs no quorum. */
@@ -97,11 +98,12 @@ function applied({ voters, learners }: TargetSets, { action, id }: Move): Target
   return { voters: set(voters, action === 'promote'), learners: set(learners, action === 'add') };
 }
 
-/** The defaults of etcd's settings `strict-reconfig-check` and `max-learners`. */
 function rulesAgainstAddition({ voters, learners }: TargetSets, live: ReadonlySet<number>, facts: StepFacts) {
-  const needed = facts.additionNeeds === 'all' ? voters.length : Math.min(voters.length, majority(voters.length + 1));
+  const { additionNeeds, learnersMax = Infinity, doubtful = [] } = facts;
+  const needed = additionNeeds === 'all' ? voters.length : Math.min(voters.length, majority(voters.length + 1));
+  const running = voters.filter((id) => live.has(id) || doubtful.includes(id));
   const rules: SingleStep['breaks'][number][] = [];
-  if (voters.filter((id) => live.has(id)).length < needed) rules.push('voters-connected');
-  if (learners.length > 0) rules.push('learner-limit');
+  if (additionNeeds !== undefined && running.length < needed) rules.push('voters-connected');
+  if (learners.length >= learnersMax) rules.push('learner-limit');
   return rules;
 }

@@ -1,22 +1,17 @@
 /** The plan for the rest of a goal: its steps, the safety after each step, and the checks. */
-
 import { RaftctlError } from '../../../base/errors.js';
 import { majority } from '../../../base/majority.js';
-import { counted } from '../../../base/words.js';
-import { evenVotersWarning, STOPPED, tolerance } from '../tolerance.js';
-import { collide, type Goal, type GoalMember, type Roster, type RosterMember } from './goal.js';
-import { expectedLive, type SingleStep, type StepFacts, safestOrder, weakestOf } from './order.js';
+import { tolerance } from '../tolerance.js';
+import { checksOf } from './checks.js';
+import { collide, type Goal, type GoalMember } from './goal.js';
+import { expectedLive, type SingleStep, type StepFacts, safestOrder } from './order.js';
+import { counts, type Roster, type RosterMember, type StepRules } from './roster.js';
 
 export type StepPlan = ReturnType<typeof planSteps>;
+export type Step = StepPlan['steps'][number];
 
-/** The settings with which etcd allows what these checks refuse. A client cannot read them. */
-const allowingSettings: Readonly<Record<string, string>> = {
-  'voters-connected': '--strict-reconfig-check=false',
-  'learner-limit': 'a higher --max-learners',
-};
-
-/** The failed checks that `--accept-risk` may name. */
-export const stepRisks: readonly string[] = [...Object.keys(allowingSettings), 'successor-live'];
+/** Who takes a step. The command waits for the steps of the others. */
+export type Actor = 'command' | 'operator' | 'cluster';
 
 /**
  * Plans the steps that are left. A tolerance of -1 means that writes stop.
@@ -28,7 +23,7 @@ export function planSteps(goal: Goal, roster: Roster) {
   const order = safestOrder(facts);
   if (order === undefined) {
     throw new RaftctlError('E_REFUSED', 'the only voter cannot leave before its successor has joined', {
-      hint: 'give the new member another name and another peer URL',
+      hint: `give the new member another name and another ${roster.rules.addressName}`,
     });
   }
   const safety = (voters: readonly number[], live: ReadonlySet<number>) => ({
@@ -37,56 +32,76 @@ export function planSteps(goal: Goal, roster: Roster) {
     live: voters.filter((id) => live.has(id)).map((id) => goal[id - 1]!.name),
     tolerates: tolerance([voters], live),
   });
-  const movesAt = order.findIndex(({ action, id }) =>
-    action === 'remove' ? id === facts.leader : hasBetterLeader(goal, roster),
+  const live = expectedLive(facts);
+  const stages = order.flatMap((step, at) => {
+    const { action, id, after } = step;
+    const done = { action, id, ...safety(after.voters, live) };
+    if (!needsStop(step, goal, roster)) return done;
+    // A stopped member keeps its place in the quorum until it is removed.
+    const { voters } = order[at - 1]?.after ?? facts.now;
+    return [{ action: 'stop' as const, id, ...safety(voters, live.difference(new Set([id]))) }, done];
+  });
+  const movesAt = stages.findIndex(({ action, id }) =>
+    action === 'add' || action === 'promote' ? hasBetterLeader(goal, roster) : id === facts.leader,
   );
+  const steps = stages.map(({ action, id, ...after }, at) => ({
+    action,
+    actor: actorOf(action, roster.rules),
+    member: goal[id - 1]!,
+    /** Whether the command moves the leadership first. Without a leader, writes would stop for an election. */
+    movesLeader: at === movesAt && roster.rules.successorBy !== 'nobody',
+    ...after,
+  }));
   return {
     clusterId: roster.clusterId,
     leader: roster.leader,
     members: goal,
     now: safety(facts.now.voters, facts.live),
-    steps: order.map(({ action, id, after }, at) => ({
-      action,
-      member: goal[id - 1]!,
-      /** Whether the leadership moves first. Removing a leader would stop writes for an election. */
-      movesLeader: at === movesAt,
-      ...safety(after.voters, expectedLive(facts)),
-    })),
+    steps,
     /** Only the checks that warn or fail. */
-    checks: order.length === 0 ? [] : checksOf(order, facts, goal, roster.hasDiverged),
+    checks: order.length === 0 ? [] : checksOf({ order, steps, facts, goal, roster }),
   };
 }
 
-/** The best other voter to lead; undefined if the leader is the last live voter. */
+function needsStop({ action, id }: SingleStep, goal: Goal, { members, rules }: Roster): boolean {
+  const leaving = members.find((member) => member.id === goal[id - 1]!.id);
+  return action === 'remove' && rules.rejoins && leaving?.liveness !== 'down';
+}
+
+function actorOf(action: SingleStep['action'] | 'stop', { joinsItself }: StepRules): Actor {
+  if (action === 'stop') return 'operator';
+  if (action === 'remove' || !joinsItself) return 'command';
+  return action === 'add' ? 'operator' : 'cluster';
+}
+
+/** The best other voter to lead; undefined if none is live and has sound data. */
 export function successorOf(goal: Goal, { members, leader }: Roster): RosterMember | undefined {
+  const lagOf = ({ lag = Number.MAX_SAFE_INTEGER }: RosterMember) => lag;
   return members
-    .filter((member) => member.id !== leader && member.role === 'voter' && counts(member))
-    .sort((a, b) => doubtsAbout(a, goal) - doubtsAbout(b, goal) || a.lag - b.lag)[0];
+    .filter((member) => member.id !== leader && member.role === 'voter' && counts(member) && !member.dataProblem)
+    .sort((a, b) => doubtsAbout(a, goal) - doubtsAbout(b, goal) || lagOf(a) - lagOf(b))[0];
 }
 
 /** A new member copies the leader's data. If the leader is corrupt or is being replaced, that data may be wrong. */
 function hasBetterLeader(goal: Goal, roster: Roster): boolean {
   const leader = roster.members.find(({ id }) => id === roster.leader);
   const successor = successorOf(goal, roster);
-  if (leader === undefined || successor === undefined) return false;
+  if (leader === undefined || successor === undefined || roster.rules.successorBy !== 'command') return false;
   // A leader that is out of reach cannot be asked to hand over, so that alone is not a reason.
   return doubtsAbout(successor, goal) < doubtsAbout({ ...leader, answers: true }, goal);
 }
 
-/** Lower is better for a leader. Corrupt data weighs most, then being out of reach, then being about to leave. */
-function doubtsAbout({ id, isCorrupt, answers }: RosterMember, goal: Goal): number {
+/** Lower is better for a leader. Wrong data weighs most, then being out of reach, then being about to leave. */
+function doubtsAbout({ id, dataProblem, answers }: RosterMember, goal: Goal): number {
   const leaves = goal.some((member) => member.id === id && member.after === null);
-  return 4 * Number(isCorrupt) + 2 * Number(!answers) + Number(leaves);
-}
-
-/** A voter that does not catch up gives no quorum. A learner is not promoted until it has caught up. */
-function counts({ isLive, role, lag }: RosterMember): boolean {
-  return isLive && (role === 'learner' || lag < Infinity);
+  return 4 * Number(dataProblem !== undefined) + 2 * Number(!answers) + Number(leaves);
 }
 
 /** The search knows a member by its place in the goal, from 1. */
-function factsOf(goal: Goal, { members, leader, additionNeeds }: Roster): StepFacts {
+function factsOf(goal: Goal, { members, leader, rules }: Roster): StepFacts {
   const ids = (test: (member: GoalMember) => boolean) => goal.flatMap((member, at) => (test(member) ? at + 1 : []));
+  const having = (test: (member: RosterMember) => boolean) =>
+    ids(({ id }) => members.some((member) => member.id === id && test(member)));
   const sets = (when: 'now' | 'after') => ({
     voters: ids((member) => member[when] === 'voter'),
     learners: ids((member) => member[when] === 'learner'),
@@ -94,67 +109,13 @@ function factsOf(goal: Goal, { members, leader, additionNeeds }: Roster): StepFa
   return {
     now: sets('now'),
     target: sets('after'),
-    live: new Set(ids(({ id }) => members.some((member) => member.id === id && counts(member)))),
+    live: new Set(having(counts)),
+    doubtful: having(({ liveness, follows, answers }) => liveness === 'live' && !follows && !answers),
     leader: ids(({ id }) => id === leader)[0] ?? 0,
     reuses: ids(({ id }) => id === null).flatMap((id) =>
       ids((old) => old.after === null && collide(old, goal[id - 1]!)).map((old) => ({ id, old })),
     ),
-    additionNeeds,
+    additionNeeds: rules.additionNeeds,
+    learnersMax: rules.learnersMax,
   };
-}
-
-function checksOf(order: readonly SingleStep[], { now, target, live }: StepFacts, goal: Goal, hasDiverged: boolean) {
-  const checks: { id: string; status: 'warn' | 'fail'; message: string }[] = [];
-  const fail = (id: string, message: string) => checks.push({ id, status: 'fail', message });
-  const warn = (id: string, message: string) => checks.push({ id, status: 'warn', message });
-  const names = (ids: readonly number[]) => ids.map((id) => goal[id - 1]!.name).join(', ');
-  const dead = now.voters.filter((id) => !live.has(id) && target.voters.includes(id));
-  const [before, weakest] = [tolerance([now.voters], live), weakestOf(order)];
-  const broken = order.flatMap(({ breaks }) => breaks);
-
-  if (before === STOPPED) fail('quorum-live', 'fewer than a majority of the voters answer');
-  else if (weakest === STOPPED) fail('quorum-live', `writes would stop: first start or remove ${names(dead)}`);
-  else if (weakest < before) warn('tolerance-loss', `failure tolerance drops ${before} -> ${weakest}`);
-
-  if (broken.includes('voters-connected')) {
-    fail('voters-connected', `the cluster refuses additions with a voter down: first start or remove ${names(dead)}`);
-  } else if (dead.length > 0) warn('voters-live', `no answer from ${names(dead)}`);
-
-  if (broken.includes('learner-limit')) {
-    const kept = now.learners.filter((id) => target.learners.includes(id));
-    const remedy = kept.length > 0 ? `promote or remove ${names(kept)}` : 'add only one learner';
-    fail('learner-limit', `each member joins as a learner, and the default limit is one: ${remedy}`);
-  }
-  const deadSuccessors = dead.filter((id) => goal[id - 1]!.isNew);
-  const leaving = now.voters.filter((id) => live.has(id) && !target.voters.includes(id));
-  if (deadSuccessors.length > 0 && leaving.length > 0) {
-    fail('successor-live', `start ${names(deadSuccessors)} before the removal of ${names(leaving)}`);
-  }
-  if (hasDiverged && order.some(({ action }) => action !== 'remove')) {
-    warn('data-differs', "the alarm CORRUPT is set, and a new member copies the leader's data: verify it afterwards");
-  }
-  const schemeOf = ({ peerUrl }: GoalMember) => peerUrl.split(':')[0];
-  const schemes = goal.filter(({ id }) => id !== null).map(schemeOf);
-  for (const member of goal.filter((other) => !schemes.includes(schemeOf(other)))) {
-    warn('peer-scheme', `${member.name} would use ${schemeOf(member)}, but its peers use ${schemes[0]}`);
-  }
-  const even = evenVotersWarning(target.voters.length);
-  if (even !== undefined && target.voters.length !== now.voters.length) warn('even-voters', even);
-  return checks;
-}
-
-/** E_REFUSED if a check has failed and is not accepted as a risk. */
-export function stepRefusal({ checks }: StepPlan, accepted: readonly string[]): RaftctlError | undefined {
-  const failed = checks.filter(
-    ({ id, status }) => status === 'fail' && !(accepted.includes(id) && stepRisks.includes(id)),
-  );
-  if (failed.length === 0) return undefined;
-  const ids = failed.map(({ id }) => id);
-  const settings = ids.flatMap((id) => allowingSettings[id] ?? []).join(' and ');
-  return new RaftctlError('E_REFUSED', `${counted(ids.length, 'check')} failed: ${ids.join(', ')}`, {
-    facts: failed.map(({ message }) => message),
-    hint: ids.every((id) => stepRisks.includes(id))
-      ? `fix the cause, or ${settings ? `if etcd runs with ${settings}` : 'accept the risk'}: --accept-risk ${ids.join()}`
-      : 'raftctl doctor',
-  });
 }

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { optional, RaftctlError, rethrowAfterChanges } from '../../base/errors.js';
-import { isLinkAlive } from '../../base/limits.js';
-import { formatDuration, nameIn } from '../../base/words.js';
-import type { ChangeRecord } from '../../client/index.js';
-import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
-import { nodeName } from '../../planning/members/words.js';
-import { localUser } from '../command/connection.js';
-import { escapeControl } from '../terminal/style.js';
-import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
+import { optional, RaftctlError, rethrowAfterChanges } from '../../../base/errors.js';
+import { isLinkAlive } from '../../../base/limits.js';
+import { formatDuration, nameIn } from '../../../base/words.js';
+import type { ChangeRecord } from '../../../client/index.js';
+import type { RaftctlAdapter } from '../../../clusters/raftctl/adapter.js';
+import { nodeName } from '../../../planning/members/words.js';
+import { localUser } from '../../command/connection.js';
+import { escapeControl } from '../../terminal/style.js';
+import { fitSentence, renderTable, type TableOptions } from '../../terminal/table.js';
 import {
   type ChangeRecordData,
   type ChangeStatusData,

@@ -1,6 +1,6 @@
-import { RaftctlError } from '../../base/errors.js';
-import { quotedWord, shellWord } from '../../base/shell-word.js';
-import { isoTime } from '../../base/units.js';
+import { RaftctlError } from '../../../base/errors.js';
+import { quotedWord, shellWord } from '../../../base/shell-word.js';
+import { isoTime } from '../../../base/units.js';
 import type {
   CatchUp,
   ChangeMembersRequest,
@@ -8,10 +8,10 @@ import type {
   ChangePlan,
   ChangeRecord,
   GetChangeResponse,
-} from '../../client/index.js';
-import { checkNames, phaseNames, promoteWhenNames, resultNames } from '../../client/wire-names.js';
-import { settledSets } from '../../planning/members/index.js';
-import { nodeName } from '../../planning/members/words.js';
+} from '../../../client/index.js';
+import { checkNames, phaseNames, promoteWhenNames, resultNames } from '../../../client/wire-names.js';
+import { settledSets } from '../../../planning/members/index.js';
+import { nodeName } from '../../../planning/members/words.js';
 
 /** `data` of the commands that plan or run a change. */
 export type ChangeData = ReturnType<typeof toChangeData>;
@@ -232,16 +232,6 @@ export function stillRunning(id: string, phase: string, outage?: string): Raftct
   });
 }
 
-/** The warning of a check, for the document. */
-export function checkWarning({ id, message }: { readonly id: string; readonly message: string }) {
-  return { code: `W_${id.replaceAll('-', '_').toUpperCase()}`, message: `${id}: ${message}` };
-}
-
-/** The warnings of a plan. */
-export function checkWarnings({ checks }: ChangeData) {
-  return checks.filter(({ status }) => status === 'warn').map(checkWarning);
-}
-
 /** Hints for failed checks that may pass later. The first match counts. */
 const refusalHints = [
   ['no-change-in-flight', 'see what the running change waits for: raftctl member change status'],
@@ -255,18 +245,6 @@ export function planRefusal({ checks }: ChangeData): RaftctlError | undefined {
   if (facts.length === 0) return undefined;
   const hint = refusalHints.find(([check]) => failed.some(({ id }) => id === check))?.[1];
   return new RaftctlError('E_REFUSED', 'the change would be refused', { facts, hint });
-}
-
-/** E_UNHEALTHY unless the cluster tolerates `required` failures during and after the change. */
-export function toleranceError({ safety, steps }: ChangeData, required: number | undefined): RaftctlError | undefined {
-  if (required === undefined) return undefined;
-  if (safety.length === 0) return new RaftctlError('E_UNHEALTHY', 'the tolerance of a started change is not known');
-  // The first phase is the cluster as it is now. It counts if nothing changes, or if new nodes must join first.
-  const countsNow = safety.length === 1 || steps.some(({ phase }) => phase === 'adding-learners');
-  const weak = safety.slice(countsNow ? 0 : 1).find(({ tolerates }) => (tolerates ?? -1) < required);
-  if (weak === undefined) return undefined;
-  const found = weak.tolerates === null ? 'writes would stop' : `failure tolerance is ${weak.tolerates}`;
-  return new RaftctlError('E_UNHEALTHY', `${found} in phase "${weak.phase}", and ${required} is required`);
 }
 
 /** A `catch` handler that makes `command` the hint of a failed change. For commands that cannot simply be repeated. */

@@ -1,19 +1,19 @@
-import { RaftctlError, usageError } from '../../base/errors.js';
-import { replaceCommand } from '../../base/peer-facts.js';
+import { RaftctlError, usageError } from '../../../base/errors.js';
+import { replaceCommand } from '../../../base/peer-facts.js';
 import {
   type ChangeMembersRequest,
   isJoining,
   isTokenWithheld,
   type ListMembersResponse,
   type Member,
-} from '../../client/index.js';
-import { freshId } from '../../client/joiners.js';
-import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
-import { memberIds, settledSets, wantedSets } from '../../planning/members/index.js';
-import type { ChangeTarget } from './change-flags.js';
+} from '../../../client/index.js';
+import { freshId } from '../../../client/joiners.js';
+import type { RaftctlAdapter } from '../../../clusters/raftctl/adapter.js';
+import { memberIds, settledSets, wantedSets } from '../../../planning/members/index.js';
+import type { ChangeTarget } from './request.js';
 
-/** A new node, as the command line describes it. */
-export interface Joiner {
+/** A new node, with its words resolved. */
+interface Joiner {
   readonly address: string;
   readonly id?: number | undefined;
   readonly name?: string | undefined;

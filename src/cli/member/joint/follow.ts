@@ -1,10 +1,10 @@
-import type { ChangeMembersRequest, ChangeMembersResponse, ChangePlan, OnOutage } from '../../client/index.js';
-import { phaseNames } from '../../client/wire-names.js';
-import { INTERRUPTED_EXIT } from '../terminal/interrupted.js';
-import { isUtf8 } from '../terminal/style.js';
+import type { ChangeMembersRequest, ChangeMembersResponse, ChangePlan, OnOutage } from '../../../client/index.js';
+import { phaseNames } from '../../../client/wire-names.js';
+import { INTERRUPTED_EXIT } from '../../terminal/interrupted.js';
+import { isUtf8 } from '../../terminal/style.js';
 import { hasEnded, toCatchUpData } from './change-data.js';
-import { whenNumbers } from './change-flags.js';
 import { ChangeProgress, changeBlock, heartbeatLine, phaseLine } from './change-progress.js';
+import { whenNumbers } from './request.js';
 
 /** A command always waits this long for its change to start. Before that, there is nothing to re-attach to. */
 export const beginTimeoutMs = 30_000;
@@ -93,7 +93,7 @@ export function restingPhases({ explicitLeave, promotion }: Partial<ChangeMember
 }
 
 /** An event as `ndjson` documents: one for each node that is catching up, or else just one. */
-function eventDocuments({ changeId, phase, text, catchUp }: ChangeMembersResponse): object[] {
+export function eventDocuments({ changeId, phase, text, catchUp }: ChangeMembersResponse): object[] {
   const head = { kind: 'ChangeEvent', changeId, phase: phaseNames[phase] };
   const ts = new Date().toISOString();
   if (catchUp.length === 0) return [{ ...head, text, ts }];

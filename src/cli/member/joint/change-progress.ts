@@ -1,10 +1,10 @@
-import { formatIds } from '../../base/units.js';
-import { formatBytes, formatDuration, nameIn } from '../../base/words.js';
-import type { CatchUp, ChangeMembersResponse, QuorumAcks } from '../../client/index.js';
-import { checkNames, phaseNames } from '../../client/wire-names.js';
-import type { TargetSets } from '../../planning/members/index.js';
-import { escapeControl } from '../terminal/style.js';
-import { fitMessage, fitSentence } from '../terminal/table.js';
+import { formatIds } from '../../../base/units.js';
+import { formatBytes, formatDuration, nameIn } from '../../../base/words.js';
+import type { CatchUp, ChangeMembersResponse, QuorumAcks } from '../../../client/index.js';
+import { checkNames, phaseNames } from '../../../client/wire-names.js';
+import type { TargetSets } from '../../../planning/members/index.js';
+import { escapeControl } from '../../terminal/style.js';
+import { fitMessage, fitSentence } from '../../terminal/table.js';
 import { type ChangeStatusData, hasEnded, outlineOf } from './change-data.js';
 
 const snapshotCounters = ['snapshotBytesWritten', 'snapshotBytesSent'] as const;

@@ -1,12 +1,12 @@
-import { RaftctlError } from '../../base/errors.js';
-import { shellWord } from '../../base/shell-word.js';
-import { nodeList } from '../../base/words.js';
-import type { ChangeRecord, ListMembersResponse } from '../../client/index.js';
-import { resultNames } from '../../client/wire-names.js';
-import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
-import { memberIds, sameSets, settledSets, type TargetSets } from '../../planning/members/index.js';
-import type { ChangeTarget } from './change-flags.js';
+import { RaftctlError } from '../../../base/errors.js';
+import { shellWord } from '../../../base/shell-word.js';
+import { nodeList } from '../../../base/words.js';
+import type { ChangeRecord, ListMembersResponse } from '../../../client/index.js';
+import { resultNames } from '../../../client/wire-names.js';
+import type { RaftctlAdapter } from '../../../clusters/raftctl/adapter.js';
+import { memberIds, sameSets, settledSets, type TargetSets } from '../../../planning/members/index.js';
 import { setsText } from './change-progress.js';
+import type { ChangeTarget } from './request.js';
 import { asFlags } from './target.js';
 
 /**

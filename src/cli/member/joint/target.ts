@@ -1,9 +1,7 @@
-import { Flags, type Interfaces } from '@oclif/core';
-import { RaftctlError, usageError } from '../../base/errors.js';
-import { nodeList } from '../../base/words.js';
-import type { ChangeRecord, ListMembersResponse, Member } from '../../client/index.js';
-import { phaseNames, resultNames } from '../../client/wire-names.js';
-import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
+import { RaftctlError } from '../../../base/errors.js';
+import type { ChangeRecord, ListMembersResponse, Member } from '../../../client/index.js';
+import { phaseNames, resultNames } from '../../../client/wire-names.js';
+import type { RaftctlAdapter } from '../../../clusters/raftctl/adapter.js';
 import {
   addressConflict,
   differingOptions,
@@ -11,42 +9,9 @@ import {
   settledSets,
   type TargetSets,
   wantedSets,
-} from '../../planning/members/index.js';
-import { findDuplicate } from '../command/flag-values.js';
-import { idFlag, idSetFlag, joinerFlag, zonedAddressFlag } from '../command/flags.js';
+} from '../../../planning/members/index.js';
 import { peerFlag } from './change-data.js';
-import { type ChangeTarget, type PlanFlagValues, type spareFlag, toRequest } from './change-flags.js';
-import { resolveJoiner, withOwnNames } from './joiner.js';
-
-/** Flags of `member change`. A list that is not given stays the same. */
-export const setFlags = {
-  voters: idSetFlag({ description: 'complete list of voters' }),
-  learners: idSetFlag({ description: 'complete list of learners' }),
-  peer: zonedAddressFlag({ description: 'address of a new node; @ZONE may follow' }),
-  'explicit-leave': Flags.boolean({
-    description: 'stay in the joint configuration until raftctl member change leave',
-    helpGroup: 'CHANGE',
-  }),
-};
-
-/** The target of `member change`. @throws RaftctlError E_USAGE */
-export function targetOf(flags: Interfaces.InferredFlags<typeof setFlags>): ChangeTarget {
-  const { voters, learners, peer: peers = [], 'explicit-leave': explicitLeave } = flags;
-  if (voters === undefined && learners === undefined) {
-    throw usageError('no target: give --voters, --learners or both', 'raftctl member change --help');
-  }
-  if (voters?.length === 0) throw usageError('--voters none: a cluster needs at least one voter');
-  const both = voters?.filter((id) => learners?.includes(id)) ?? [];
-  if (both.length > 0) throw usageError(`both --voters and --learners name ${nodeList(both)}`);
-  const twice = findDuplicate(peers.map(({ id }) => id));
-  if (twice !== undefined) throw usageError(`--peer names node ${twice} twice`);
-  return {
-    voters: voters && { ids: [...voters] },
-    learners: learners && { ids: [...learners] },
-    peers: peers.map((peer) => ({ ...peer, name: '', addedIndex: 0 })),
-    explicitLeave,
-  };
-}
+import { type ChangeTarget, type JointOptions, toRequest } from './request.js';
 
 /**
  * Derives a target from the current members, in a way that is safe to repeat. If `make` gives the target of the newest
@@ -178,50 +143,6 @@ function learnersOf({ confState }: ListMembersResponse): readonly number[] {
   return confState?.learners ?? [];
 }
 
-/** Flags of `member plan`, which can plan each kind of change. */
-export const targetFlags = {
-  ...setFlags,
-  add: joinerFlag({ description: 'add this node' }),
-  voter: Flags.boolean({ description: 'with --add: add it as a voter', dependsOn: ['add'] }),
-  promote: idSetFlag({ description: 'promote these learners' }),
-  demote: idSetFlag({ description: 'demote these voters' }),
-  remove: idSetFlag({ description: 'remove these members' }),
-  replace: idFlag({ description: 'replace this member', dependsOn: ['with'] }),
-  with: joinerFlag({ description: 'with --replace: the new node', dependsOn: ['replace'] }),
-  'keep-old-as-learner': Flags.boolean({
-    description: 'keep the replaced member as a learner',
-    dependsOn: ['replace'],
-  }),
-};
-
-type TargetFlagValues = Interfaces.InferredFlags<typeof targetFlags & typeof spareFlag>;
-
-/** The kind of change in `member plan`. @throws RaftctlError E_USAGE unless the flags name exactly one change */
-export function plannedVerb(flags: TargetFlagValues) {
-  const { voters, learners, add, promote, demote, remove, replace } = flags;
-  if ([voters ?? learners, add, promote, demote, remove, replace].filter(Boolean).length !== 1) {
-    const choices = '--voters and --learners, --add, --promote, --demote, --remove, or --replace with --with';
-    throw usageError(`name one change: ${choices}`, 'raftctl member plan --help');
-  }
-  if (!(voters ?? learners) && (flags.peer || flags['explicit-leave'])) {
-    throw usageError('--peer and --explicit-leave need --voters or --learners', 'raftctl member plan --help');
-  }
-  return (['add', 'promote', 'remove', 'replace'] as const).find((verb) => flags[verb] !== undefined) ?? 'change';
-}
-
-/** The target of `member plan`, for flags that `plannedVerb` accepts. */
-export async function plannedTarget(client: RaftctlAdapter, flags: TargetFlagValues) {
-  const { voters, learners, add, promote, demote, remove, replace } = flags;
-  if (voters ?? learners) return withOwnNames(client, targetOf(flags));
-  const current = await client.listMembersOfLeader();
-  if (promote !== undefined) return promotion(current, promote);
-  if (demote !== undefined) return demotion(current, demote);
-  if (remove !== undefined) return removal(current, remove);
-  const joiner = await resolveJoiner(client, add ?? { ...flags.with!, replaces: replace }, current);
-  if (replace !== undefined) return replacement(current, replace, joiner, flags['keep-old-as-learner']);
-  return addition(current, joiner, flags.voter && !flags['keep-spare']);
-}
-
 /** `--voters 1,2 --learners none --peer 2=10.0.0.2:7400`. */
 export function asFlags({ voters, learners }: TargetSets, peers: readonly Member[] = []): string {
   return [`--voters ${voters.join()} --learners ${learners.join() || 'none'}`, ...peers.map(peerFlag)].join(' ');
@@ -231,7 +152,7 @@ export function asFlags({ voters, learners }: TargetSets, peers: readonly Member
  * The waiting change that `member promote` releases, if there is one.
  * @throws RaftctlError E_CONFLICT if it promotes a different set, or if it contradicts the flags
  */
-export async function waitingChange(client: RaftctlAdapter, ids: readonly number[], flags: PlanFlagValues) {
+export async function waitingChange(client: RaftctlAdapter, ids: readonly number[], flags: JointOptions) {
   // A command that asks to wait may be a repeat of the one that began the change.
   if ((flags['promote-when']?.when ?? 'ready') !== 'ready') return undefined;
   const [newest] = await client.changes.list(1);
@@ -256,8 +177,8 @@ export async function waitingChange(client: RaftctlAdapter, ids: readonly number
 }
 
 /** For a command that continues a change. @throws RaftctlError E_CONFLICT if the change would ignore a flag */
-export function requireSameOptions(record: ChangeRecord, flags: PlanFlagValues): void {
-  const differing = differingOptions(record, toRequest({ voters: undefined, learners: undefined }, flags, false));
+export function requireSameOptions(record: ChangeRecord, flags: JointOptions): void {
+  const differing = differingOptions(record, toRequest({ voters: undefined, learners: undefined }, flags));
   if ((flags['request-id'] ?? record.id) !== record.id) differing.push('--request-id');
   if (differing.length === 0) return;
   throw new RaftctlError('E_CONFLICT', `change ${record.id} keeps the options that it began with`, {

@@ -1,12 +1,12 @@
-import { RaftctlError, usageError } from '../../base/errors.js';
-import { nameOrDefault } from '../../base/words.js';
-import type { UpdateMemberRequest } from '../../client/index.js';
-import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
-import { fatalZone, idsIn } from '../../planning/members/placement/distances.js';
-import { braces, nounWithIds } from '../../planning/members/words.js';
-import type { Output } from '../command/base-command.js';
-import type { Warning } from '../command/documents.js';
-import { escapeControl } from '../terminal/style.js';
+import { RaftctlError, usageError } from '../../../base/errors.js';
+import { nameOrDefault } from '../../../base/words.js';
+import type { UpdateMemberRequest } from '../../../client/index.js';
+import type { RaftctlAdapter } from '../../../clusters/raftctl/adapter.js';
+import { fatalZone, idsIn } from '../../../planning/members/placement/distances.js';
+import { braces, nounWithIds } from '../../../planning/members/words.js';
+import type { Output } from '../../command/base-command.js';
+import type { Warning } from '../../command/documents.js';
+import { escapeControl } from '../../terminal/style.js';
 
 /**
  * Updates a member. A new address is checked first, and refused if another node answers there.

@@ -1,0 +1,28 @@
+import { shellWord } from '../../base/shell-word.js';
+import type { Api } from '../hashicorp/api.js';
+import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
+import { serverMembership } from '../hashicorp/membership.js';
+import type { StepMembership } from '../membership.js';
+
+export function vaultMembership(api: Api, handover: Handover): StepMembership {
+  return serverMembership({
+    observe: handover.observe,
+    // A removed server cannot join again with its old data.
+    rules: () => ({ rejoins: false, successorBy: 'cluster', addressName: 'cluster address', usualPeerPort: 8201 }),
+    async remove({ id, liveness }) {
+      const path = 'sys/storage/raft/remove-peer';
+      const needs = `path "${path}" { capabilities = ["update"] }`;
+      await api.call({ method: 'POST', path: `/v1/${path}`, body: { server_id: id }, needs });
+      return liveness === 'down' ? undefined : `stop ${id} now; it can only return with an empty data directory`;
+    },
+    handOver: () => moveLeadership(handover),
+    start({ name, peerUrl }, { members, leader }) {
+      const [active] = members.find(({ id }) => id === leader)?.clientUrls ?? [];
+      const join = `vault operator raft join ${active === undefined ? 'ACTIVE_URL' : shellWord(active)}`;
+      return {
+        configuration: [`cluster_addr = "https://${peerUrl}"`, `storage "raft" { node_id = "${name}" }`],
+        afterwards: `Unless it has retry_join, run "${join}" with its own VAULT_ADDR. Then unseal it. Autopilot makes it a voter.`,
+      };
+    },
+  });
+}
