@@ -1,10 +1,10 @@
 import { Args, Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { idFlag, overwriteFlag, reasonFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { memberFlag, overwriteFlag, reasonFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { resolveMember } from '../../src/cli/command/node-names.js';
 import { refuseToOverwrite, standardOutput } from '../../src/cli/files/write-file.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
 import {
-  downloadOf,
   refuseTerminal,
   saveSnapshotFile,
   streamSnapshot,
@@ -15,7 +15,7 @@ import {
 export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   static override summary = 'save a verified backup of the cluster';
   static override description =
-    'The snapshot contains every write that was acknowledged before the call. You get a complete, verified file, or none. With - as the file, it streams to stdout and prints the result on stderr; check the exit code. --stale also works without a leader. For etcd, the file is the one that etcdctl would save.';
+    'The snapshot contains every write that was acknowledged before the call. You get a complete, verified file, or none. With - as the file, it streams to stdout and prints the result on stderr; check the exit code. --stale also works without a leader. For etcd, Vault, Nomad and Consul, the file is the one that their own tools save. An etcd member whose data has diverged is never the source. Vault has neither --stale nor --from, and Nomad and Consul take --from only with --stale.';
   static override examples = [
     'raftctl snapshot save "prod-$(date +%F).snap"',
     'raftctl snapshot save prod.snap --overwrite --reason nightly',
@@ -25,7 +25,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   static override baseFlags = wholeClusterFlags;
   static override args = { file: Args.string({ description: 'file to write, or - for stdout', required: true }) };
   static override flags = {
-    from: idFlag({ description: 'source node [default: the leader; without one, the most up-to-date node]' }),
+    from: memberFlag({ description: 'source node [default: the leader; without one, the most up-to-date node]' }),
     stale: Flags.boolean({ description: 'skip the quorum check; recent writes may be missing', default: false }),
     overwrite: overwriteFlag,
     reason: reasonFlag,
@@ -42,11 +42,12 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     } else {
       await refuseToOverwrite(file, overwrite);
     }
-    const cluster = await this.adapter();
+    const snapshots = await this.ability('snapshots');
+    const id = from === undefined ? undefined : resolveMember(from, (await (await this.open()).observe()).members);
     // A pipe cannot take bytes back, and a named source has no substitute.
     const restartsMax = isStreamed || from !== undefined ? 0 : 2;
     const { snapshot, source } = await withRestarts(restartsMax, {
-      open: async () => downloadOf(await cluster.saveSnapshot(stale, reason, from)),
+      open: () => snapshots.download({ from: id, stale, reason }),
       save: async (sent) => {
         const download = process.stderr.isTTY ? withProgress(sent, this.progress) : sent;
         const saving = isStreamed ? streamSnapshot(process.stdout, download) : saveSnapshotFile(file, download);

@@ -5,7 +5,6 @@ import type {
   GetStateHashResponse,
   LeaderSight,
   ListMembersResponse,
-  SaveSnapshotResponse,
   TransferLeaderResponse,
 } from '../client/index.js';
 import type { RaftctlAdapter } from './raftctl/adapter.js';
@@ -26,8 +25,6 @@ export interface Adapter
   listMembers(): Promise<ListMembersResponse>;
   /** Moves the leadership, by default to the most up-to-date voter. @param maxLag in entries */
   transferLeader(target?: number, maxLag?: number): Promise<TransferLeaderResponse>;
-  /** Streams a snapshot: first its size, then its bytes. @param stale skip the quorum check */
-  saveSnapshot(stale: boolean, reason: string, id?: number): Promise<AsyncIterable<SaveSnapshotResponse>>;
   /** Chooses the point at which members hash their state. `unit` names it, if it is not an index of the log. */
   beginStateHash(at: number, bytesPerSecond: number): Promise<{ index: number; unit?: string }>;
   /** Waits for a member's hash, until `performance.now()` reaches the deadline. */

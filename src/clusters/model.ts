@@ -4,6 +4,7 @@ import type { TlsOptions } from '../client/index.js';
 import type { Membership } from './membership.js';
 import type { Advice, MemberId, Observation } from './observation.js';
 import type { RaftctlAdapter } from './raftctl/adapter.js';
+import type { Snapshots } from './snapshots.js';
 
 /** A product whose clusters can be administered. */
 export interface Kind {
@@ -50,6 +51,7 @@ export interface Cluster extends Disposable {
   watch?(signal: AbortSignal): AsyncGenerator<Observation | RaftctlError>;
   readonly advice: Advice;
   readonly leadership?: Leadership;
+  readonly snapshots?: Snapshots;
   readonly membership?: Membership;
 }
 

@@ -3,25 +3,11 @@ import type { Writable } from 'node:stream';
 import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError, reasonOf, usageError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
-import type { SaveSnapshotResponse } from '../../client/index.js';
 import { verifySnapshot } from '../../clusters/snapshot-formats.js';
 import type { Download } from '../../clusters/snapshots.js';
 import { openSnapshot, recogniseSnapshot, type SnapshotInput } from '../../input/snapshot-input.js';
 import { writeWholeFile } from '../files/write-file.js';
 import { escapeControl } from '../terminal/style.js';
-
-/** The download that these messages carry: first its size, then its bytes. */
-export async function downloadOf(parts: AsyncIterable<SaveSnapshotResponse>): Promise<Download> {
-  const messages = parts[Symbol.asyncIterator]();
-  const { part }: SaveSnapshotResponse = (await messages.next()).value ?? {};
-  async function* chunks() {
-    for await (const message of { [Symbol.asyncIterator]: () => messages }) {
-      if (message.part?.$case === 'chunk') yield message.part.value;
-    }
-  }
-  const bytes = part?.$case === 'snapshot' ? part.value.bytes : 0;
-  return { chunks: chunks(), bytes, cancel: () => void messages.return?.() };
-}
 
 /** Saves a snapshot atomically. It gets its name after it has been read back and verified. */
 export function saveSnapshotFile(path: string, download: Download) {

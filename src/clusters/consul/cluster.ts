@@ -5,6 +5,7 @@ import { Api } from '../hashicorp/api.js';
 import { fieldAt, textAt } from '../hashicorp/fields.js';
 import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
 import { observationOf } from '../hashicorp/observe.js';
+import { agentSnapshots } from '../hashicorp/snapshots.js';
 import type { Cluster, LookOptions, Target } from '../model.js';
 import type { Member } from '../observation.js';
 import { consulMembership } from './membership.js';
@@ -45,6 +46,7 @@ export function openCluster(target: Target): Cluster {
       stepDown: () => moveLeadership(handover),
     },
     membership: consulMembership(api, handover),
+    snapshots: agentSnapshots(api, observe, { path: '/v1/snapshot', needs: 'acl = "write"' }),
     [Symbol.dispose]() {},
   };
 }

@@ -6,6 +6,7 @@ import { look } from './look.js';
 import { etcdMembership } from './membership.js';
 import { toObservation } from './observe.js';
 import { PeerPorts } from './peer-ports.js';
+import { etcdSnapshots } from './snapshot/download.js';
 import { transferLeader } from './transfer.js';
 
 /** An etcd cluster. It connects on the first call. */
@@ -19,6 +20,7 @@ export function openCluster(options: EtcdOptions): Cluster {
     advice,
     leadership: { transfer: (to, maxLag) => transferLeader(connection, to?.toString(), maxLag) },
     membership: etcdMembership(connection, observe),
+    snapshots: etcdSnapshots(connection),
     [Symbol.dispose]: () => connection.close(),
   };
 }

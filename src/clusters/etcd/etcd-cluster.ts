@@ -7,7 +7,7 @@ import type { EtcdOptions } from './channel.js';
 import { EtcdConnection } from './connection.js';
 import { orError } from './errors.js';
 import { EtcdDatabases } from './maintenance/databases.js';
-import { awaitStateHash, beginStateHash, snapshotParts, snapshotSource } from './maintenance/state.js';
+import { awaitStateHash, beginStateHash } from './maintenance/state.js';
 import { transferLeader } from './transfer.js';
 import { viewCluster } from './view.js';
 
@@ -66,10 +66,6 @@ export class EtcdCluster {
   async transferLeader(target?: number, maxLag?: number) {
     const { from, to, term = 0, ...rest } = await transferLeader(this.#connection, textOf(target), maxLag);
     return { from: standInFor(`0x${from}`), to: standInFor(`0x${to}`), term, ...rest };
-  }
-
-  async saveSnapshot(stale: boolean, _reason: string, id?: number) {
-    return snapshotParts(this.#connection, await snapshotSource(this.#connection, stale, textOf(id)));
   }
 
   beginStateHash(at: number, bytesPerSecond: number) {

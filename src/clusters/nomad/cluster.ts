@@ -4,6 +4,7 @@ import { Api } from '../hashicorp/api.js';
 import { fieldAt, flagAt, textAt } from '../hashicorp/fields.js';
 import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
 import { observationOf } from '../hashicorp/observe.js';
+import { agentSnapshots } from '../hashicorp/snapshots.js';
 import type { Cluster, LookOptions, Target } from '../model.js';
 import { nomadMembership } from './membership.js';
 import { nomad } from './product.js';
@@ -54,6 +55,7 @@ export function openCluster(target: Target): Cluster {
       stepDown: () => moveLeadership(handover),
     },
     membership: nomadMembership(api, handover),
+    snapshots: agentSnapshots(api, observe, { path: '/v1/operator/snapshot', needs: management }),
     [Symbol.dispose]() {},
   };
 }

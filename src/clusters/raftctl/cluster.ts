@@ -1,9 +1,15 @@
 import { assert } from '../../base/assert.js';
 import type { Cluster, Target } from '../model.js';
 import { observing } from './observing.js';
+import { ownSnapshots } from './snapshots.js';
 
 /** raftctl's own nodes. The owner of `target.nodes` closes that client. */
 export function openCluster({ nodes }: Target): Cluster {
   assert(nodes !== undefined, 'the client of the nodes is missing');
-  return { ...observing(nodes), membership: { engine: 'joint', nodes }, [Symbol.dispose]: () => {} };
+  return {
+    ...observing(nodes),
+    membership: { engine: 'joint', nodes },
+    snapshots: ownSnapshots(nodes),
+    [Symbol.dispose]: () => {},
+  };
 }

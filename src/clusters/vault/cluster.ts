@@ -6,6 +6,7 @@ import type { Cluster, LookOptions, Target } from '../model.js';
 import type { Advice } from '../observation.js';
 import { vaultMembership } from './membership.js';
 import { vault } from './product.js';
+import { vaultSnapshots } from './snapshots.js';
 import { type Memory, surveyVault } from './survey.js';
 
 const advice: Advice = {
@@ -48,6 +49,7 @@ export function openCluster(target: Target): Cluster {
     advice,
     leadership: { stepDown: () => moveLeadership(handover) },
     membership: vaultMembership(api, handover),
+    snapshots: vaultSnapshots(api),
     [Symbol.dispose]() {},
   };
 }

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError, usageError } from '../../../base/errors.js';
-import { SnapshotInfo, StateHashPhase } from '../../../gen/raftctl/v1/cluster.js';
-import type { SaveSnapshotResponse } from '../../../gen/raftctl/v1/snapshot.js';
+import { StateHashPhase } from '../../../gen/raftctl/v1/cluster.js';
 import {
   AlarmRequest,
   AlarmType,
@@ -12,9 +11,7 @@ import {
 import type { EtcdConnection, Receiver } from '../connection.js';
 import { isEndedByElection, orError } from '../errors.js';
 import { hexId, type Status, toStatus } from '../status.js';
-import { newestVoter } from '../survey.js';
 
-const sha256Bytes = 32;
 const pollMs = 200;
 
 /** A linearizable read. It proves that a voter has a quorum, and has applied every acknowledged write. */
@@ -32,37 +29,6 @@ export async function alarmsUnlessCorrupt(connection: EtcdConnection, hint: stri
   const { alarms } = await connection.call('voter', MaintenanceService.alarm, AlarmRequest.create());
   if (alarms.every(({ alarm }) => alarm !== AlarmType.CORRUPT)) return alarms;
   throw new RaftctlError('E_CORRUPT', 'the cluster has the alarm CORRUPT: the data of a member may be wrong', { hint });
-}
-
-/**
- * Chooses the member that sends a snapshot.
- * @param stale skip the quorum check. etcd makes none, and serves old data from a member that is cut off.
- */
-export async function snapshotSource(connection: EtcdConnection, stale: boolean, id?: string): Promise<Receiver> {
-  // The last survey may still name the source of a failed attempt.
-  const members = id === undefined ? (await connection.survey()).members : [];
-  const source = stale ? { id: id ?? newestVoter(members)?.id } : await orError(readBarrier(connection, id ?? 'voter'));
-  if (source instanceof RaftctlError) {
-    const needsQuorum = ['E_NO_LEADER', 'E_CONN_TIMEOUT'].includes(source.code);
-    throw needsQuorum ? source.with({ hint: 'without a quorum, add --stale; recent writes may be missing' }) : source;
-  }
-  const hint = 'find a sound member with raftctl cluster verify, then add --stale --from NAME';
-  if (!stale) await alarmsUnlessCorrupt(connection, hint);
-  return source.id ?? 'voter';
-}
-
-/** Streams the size of a snapshot, and then the file that etcdctl would save: the database and its SHA-256. */
-export async function* snapshotParts(
-  connection: EtcdConnection,
-  source: Receiver,
-): AsyncGenerator<SaveSnapshotResponse> {
-  let isFirst = true;
-  for await (const response of connection.stream(source, MaintenanceService.snapshot, {})) {
-    const bytes = response.blob.length + Number(response.remainingBytes) + sha256Bytes;
-    if (isFirst) yield { part: { $case: 'snapshot', value: SnapshotInfo.create({ bytes }) } };
-    isFirst = false;
-    yield { part: { $case: 'chunk', value: response.blob } };
-  }
 }
 
 /**

@@ -66,4 +66,25 @@ describeWithEtcd('a backup of etcd', () => {
       for file in piped.db theirs.db; do raftctl snapshot verify $file; echo $?; done`);
     expect(stdout).toBe('14\n14\n14\n');
   });
+
+  test('never comes from a member that lacks writes, even if it leads', async () => {
+    const cluster = await startEtcd();
+    for (const name of ['old', 'new']) {
+      await cluster.etcdctl(['put', name, 'written']);
+      await cluster.etcdctl(['snapshot', 'save', `${name}.db`]);
+    }
+    await cluster.restore(['old.db', 'new.db', 'new.db']);
+    const id = (await cluster.memberList()).find(({ name }) => name === 'infra1')?.id;
+    await run(cluster, `etcdctl move-leader ${id}`);
+    const save = (...flags: string[]) => cluster.raftctl(['snapshot', 'save', 'backup.db', '--overwrite', ...flags]);
+
+    for (const flags of [[], ['--stale']]) {
+      const refused = await save('--from', 'infra1', ...flags);
+      expect(refused).toMatchObject({ exitCode: 14, stderr: expect.stringContaining('infra1 lacks writes') });
+      const [, other = ''] = /hint: use --from (\w+)/.exec(refused.stderr) ?? [];
+      for (const source of [[], ['--from', other]]) {
+        expect((await save(...source, ...flags)).stdout).toMatch(/2 keys {2}from infra[23]\n/);
+      }
+    }
+  });
 });
