@@ -27,6 +27,8 @@ export interface Observation {
   readonly alarms?: readonly string[] | undefined;
   /** The voters whose majority is needed. A joint configuration has two sets. */
   readonly voterSets: readonly (readonly MemberId[])[];
+  /** The list of members could not be read, so `members` has only those that this client found. No quorum is counted. */
+  readonly isPartial?: boolean | undefined;
   /** In the order in which they are shown. */
   readonly members: readonly Member[];
   /** Present if the cluster changes its members by itself. */

@@ -31,7 +31,8 @@ export const clusterRules: Rules = {
   /** With a voter of unknown liveness, there may be a margin. */
   *noMargin({ seen, data: { quorum } }) {
     if (seen.quorum !== 'proven' || quorum.tolerates > 0 || quorum.unknown.length > 0) return;
-    const nodes = quorum.minimalCuts.filter(({ length }) => length === 1).flat();
+    const needed = quorum.minimalCuts.filter(({ length }) => length === 1).flat();
+    const nodes = seen.members.flatMap(({ id }) => (needed.includes(id) ? id : []));
     // Full disks or stalled members have stopped writes already, and have findings of their own.
     if (nodes[0] === undefined || quorum.toleratesNominal === 0) return;
     yield {
@@ -108,6 +109,7 @@ export function toleranceText({ tolerates, unknown }: StatusData['quorum'], noun
 
 /** Whether writes may work although no quorum is proven. They do not if a majority answers and has no leader. */
 export function isUncertain(seen: Observation): boolean {
+  if (seen.isPartial) return true;
   if (seen.quorum !== 'unknown' || seen.outage?.effect !== undefined) return false;
   const answering = new Set(seen.members.filter(answers).map(({ id }) => id));
   return seen.leader !== undefined || tolerance(seen.voterSets, answering) === STOPPED;
@@ -147,6 +149,7 @@ function stateLine(member: Member, seen: Observation): string {
   const { address, peerAddresses, error, liveness, state, term } = member;
   const where = address ?? peerAddresses.join(',');
   const own = [state ?? 'up', ...(term === undefined ? [] : [`term ${term}`])].join(', ');
-  const other = error?.message.replace(`${where} `, '') ?? { live: 'runs', down: 'down', unknown: 'unknown' }[liveness];
-  return `${namesOf([member], seen)}  ${where}  ${answers(member) ? own : other}`;
+  const other = error?.message ?? (liveness === 'live' ? 'runs' : liveness);
+  const reason = other.startsWith(`${where} `) ? other.slice(where.length + 1) : other;
+  return `${namesOf([member], seen)}  ${where}  ${answers(member) ? own : reason}`;
 }

@@ -30,7 +30,8 @@ export const memberRules: Rules = {
       const forMs = member.figures?.lastSeenMs ?? null;
       const checks: Finding['checks'] = { members: 'warn', ...(id === seen.leader?.id && { leader: 'warn' }) };
       const finding = { code: 'W_UNREACHABLE', nodes: [id], checks, forMs } as const;
-      const reason = error === undefined ? '' : ` (${error.message})`;
+      const byPort = liveness === 'down' && member.seenBy === 'port' ? ' (its peer port refuses connections)' : '';
+      const reason = error === undefined ? byPort : ` (${error.message})`;
       const reach = `add an address that reaches ${name} to the endpoints`;
       if (liveness === 'unknown') {
         const what = `cannot tell whether ${name} runs${reason}`;

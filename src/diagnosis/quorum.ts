@@ -8,6 +8,7 @@ type VotingFact = 'liveness' | 'replicates' | 'isStalled' | 'isLowOnSpace' | 'la
 export interface Voting<Id extends MemberId> {
   readonly leader?: { readonly id: Id } | undefined;
   readonly quorum?: Observation['quorum'];
+  readonly isPartial?: boolean | undefined;
   readonly voterSets: VoterSets<Id>;
   readonly members: readonly Pick<Member<Id>, 'id' | 'figures' | VotingFact>[];
 }
@@ -60,7 +61,8 @@ export function toQuorumData<Id extends MemberId>(seen: Voting<Id>) {
       return { name: names[at] ?? '', size: set.voters.length, needed: set.needed, live: set.live };
     }),
     /** A quorum is proven, or enough voters are live to elect a leader. */
-    available: seen.quorum === 'proven' || (seen.quorum !== 'lost' && tolerance(sets, live) !== STOPPED),
+    available:
+      seen.quorum === 'proven' || (seen.quorum !== 'lost' && !seen.isPartial && tolerance(sets, live) !== STOPPED),
     /** The number of live voters that may fail, in the worst case, before writes stop. */
     tolerates: Math.max(0, margin.tolerates),
     /** The same if all voters were up. */

@@ -4,26 +4,45 @@ import type { MemberId, Observation } from '../clusters/observation.js';
 import { STOPPED } from '../planning/members/tolerance.js';
 import { isUnsteady, judgeSituation, type Situation, smallLosses, without } from '../planning/members/what-if.js';
 import { type Assumption, applyAssumption, describeAssumption } from './assumption.js';
+import { isUncertain } from './cluster-rules.js';
+import { unknownVoters } from './quorum.js';
 
 export type WhatIfData = ReturnType<typeof toWhatIfData>;
 
+const unprovenText = 'the live voters reach each other (not checked: no quorum is proven)';
+const uncertainText = 'writes would need a voter that is not known to run';
 const unsteadyText = 'writes need a link that keeps breaking';
 
 export const uncertainElectionText = 'An election fails if a voter with broken links has the newest log.';
 
 /** `data` of `what-if`. `tolerates` is null if writes stop. @throws RaftctlError as `applyAssumption` */
 export function toWhatIfData(seen: Observation, assumption: Assumption, { matrix = false, requireTolerance = 0 } = {}) {
+  if (seen.isPartial) {
+    throw new RaftctlError('E_NO_LEADER', 'cannot tell: the voters are not known', { hint: 'raftctl doctor' });
+  }
   const phases = applyAssumption(seen, assumption);
   // At most one side of a partition has a quorum, and that side decides the result.
   const deciding = phases.flatMap((sides) => sides.find((side) => judgeSituation(side).writes) ?? sides.slice(0, 1));
   const tolerates = worstTolerance(deciding);
   return {
-    assume: [...describeAssumption(seen, assumption)],
+    assume: [...describeAssumption(seen, assumption), ...(isUncertain(seen) ? [unprovenText] : [])],
     phases: phases.flat().map((side) => ({ name: side.name, ...toOutcomeData(side) })),
     matrix: matrix ? lossMatrix(deciding) : [],
     verdict: verdictOf(tolerates, requireTolerance, deciding),
     tolerates,
+    /** Writes stop only because voters of unknown liveness count as down. */
+    isUncertain: tolerates === null && continuesIfAllRun(seen, assumption),
   };
+}
+
+function continuesIfAllRun(seen: Observation, assumption: Assumption): boolean {
+  if (unknownVoters(seen).length === 0) return false;
+  const members = seen.members.map((member) =>
+    member.liveness === 'unknown' ? { ...member, liveness: 'live' as const } : member,
+  );
+  return applyAssumption({ ...seen, members }, assumption).every((sides) =>
+    sides.some((side) => judgeSituation(side).writes),
+  );
 }
 
 /** The outcome of one situation. `tolerates` is null if writes stop. */
@@ -66,7 +85,9 @@ function lossMatrix(situations: readonly Situation<MemberId>[]) {
 }
 
 /** The error to exit with, if writes would stop or the margin is too small. */
-export function whatIfError({ verdict, tolerates }: WhatIfData, required: number): RaftctlError | undefined {
+export function whatIfError(data: WhatIfData, required: number): RaftctlError | undefined {
+  const { verdict, tolerates } = data;
+  if (data.isUncertain) return new RaftctlError('E_UNHEALTHY', `cannot tell: ${uncertainText}`);
   if (verdict === 'writes-stop') return new RaftctlError('E_UNHEALTHY', 'writes would stop');
   if (verdict === 'unsteady') return new RaftctlError('E_UNHEALTHY', unsteadyText, { hint: 'raftctl doctor' });
   if (verdict !== 'too-little-margin') return undefined;
@@ -74,7 +95,9 @@ export function whatIfError({ verdict, tolerates }: WhatIfData, required: number
 }
 
 /** The verdict in words. */
-export function verdictText({ verdict, tolerates }: WhatIfData): string {
+export function verdictText(data: WhatIfData): string {
+  const { verdict, tolerates } = data;
+  if (data.isUncertain) return `CANNOT TELL: ${uncertainText}`;
   if (tolerates === null) return 'WRITES STOP';
   if (verdict === 'unsteady') return `UNSTEADY: ${unsteadyText}`;
   if (verdict === 'no-margin') return 'Writes continue; the next failure stops them';

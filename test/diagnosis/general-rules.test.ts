@@ -12,7 +12,7 @@ import type { Advice, Certificate, Finding, Member, Observation } from '../../sr
 import { type AssessOptions, assess, diagnose, doctorError, outageOf } from '../../src/diagnosis/assess.js';
 import { toHealthData } from '../../src/diagnosis/health.js';
 import { toOkToStopData } from '../../src/diagnosis/ok-to-stop.js';
-import { toWhatIfData } from '../../src/diagnosis/what-if.js';
+import { toWhatIfData, verdictText } from '../../src/diagnosis/what-if.js';
 
 // The cluster is of no product: a leads the voters a, b and c, whose ids are UUIDs.
 
@@ -105,6 +105,7 @@ describe('the quorum', () => {
   test.each([
     ['only one voter is in reach', cluster({ b: unknown, c: unknown }, leaderless)],
     ['a leader is named, but not confirmed', cluster({}, { quorum: 'unknown' })],
+    ['the list of members is not known', cluster({}, { ...leaderless, isPartial: true })],
     ['the majority runs out of reach', cluster({ b: unasked, c: unasked }, leaderless)],
   ])('cannot be told if %s, and no hint leads to a recovery', async (_, seen) => {
     const assessment = judged(seen);
@@ -177,6 +178,11 @@ describe('a voter of unknown liveness', () => {
 
   test('counts as down in a simulation, which says so', () => {
     expect(toWhatIfData(seen, {}).assume).toEqual(['c down (not known, so this is the worst case)']);
+  });
+
+  test('does not make a simulation say that writes stop', () => {
+    expect(verdictText(toWhatIfData(seen, { down: [idOf('b')] }))).toMatch(/^CANNOT TELL/);
+    expect(verdictText(toWhatIfData(seen, { down: [idOf('a'), idOf('b')] }))).toBe('WRITES STOP');
   });
 
   test('changes no verdict if it is a learner', () => {
@@ -309,6 +315,13 @@ test('a check that could not run is listed, and changes no verdict', async () =>
   expect(stop(seen, 'b')).toMatchObject({ ok: true, notChecked });
   expect(doctorText(diagnose(assessment), plainStyle, 80)).toContain('peer certificate of b: the port is closed');
   expect(await screen(seen)).toContain('not checked: peer certificate of b: see raftctl doctor');
+});
+
+test('a command for another machine stays on one line, so that it can be copied', () => {
+  const command = `echo '${'x '.repeat(50)}' > peers.json`;
+  const outage = { what: 'lost', next: [`on a: ${command}`, `on b: ${command}`] };
+  const text = doctorText(diagnose(judged(cluster({}, { quorum: 'lost', outage }))), plainStyle, 80);
+  expect(text.split(command)).toHaveLength(3);
 });
 
 describe('ids of text', () => {

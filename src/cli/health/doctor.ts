@@ -24,7 +24,8 @@ export function doctorText(data: DoctorData, style: Style, width: number | undef
 
 /** Wraps a step, but never the command at its end, so that it can be copied. */
 function stepText(step: string, width: number | undefined): string {
-  const [words = '', ...commands] = step.split(/ (?=raftctl )/);
+  // `on n1: …` introduces a command for that machine.
+  const [words = '', ...commands] = step.split(/ (?=raftctl )|(?<=^ +(?:next: )?on \S+:) /);
   return fitParts([...words.split(' '), ...commands], width, ' ', ' '.repeat(11));
 }
 

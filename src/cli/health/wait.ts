@@ -169,7 +169,9 @@ function onMember(word: string, check: (member: Member, cluster: Assessment) => 
 
 function answersLeader(member: Member, { findings }: Assessment): State {
   const silent = findings.find(({ code, nodes }) => code === 'W_SILENT' && nodes?.includes(member.id));
-  return { met: silent === undefined, detail: silent?.what ?? (answers(member) ? 'answers' : 'runs') };
+  if (silent) return { met: false, detail: silent.what };
+  if (member.replicates === false) return { met: false, detail: `${member.state ?? 'runs'}, and does not replicate` };
+  return { met: true, detail: answers(member) ? 'answers' : 'runs' };
 }
 
 /** The member replicates, and would serve a client. */

@@ -22,3 +22,9 @@ export function identityColumns(members: readonly Named[], wide: boolean): Colum
 export function livenessText({ reachable, liveness }: Pick<MemberRow, 'reachable' | 'liveness'>): string {
   return reachable ? 'up' : liveness === 'live' ? 'runs' : liveness;
 }
+
+/** The columns in which some row has a value. */
+export function filledColumns<Row>(columns: Columns<Row>, rows: readonly Row[]): Columns<Row> {
+  const filled = Object.entries(columns).filter(([, cellOf]) => rows.some((row) => (cellOf(row) ?? '?') !== '?'));
+  return Object.fromEntries(filled);
+}

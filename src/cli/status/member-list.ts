@@ -40,6 +40,8 @@ export interface MemberData {
   readonly liveness?: MemberRow['liveness'];
 }
 
+const partialText = 'the member list could not be read: these are only the members that this client found';
+
 /** Reads the members of any kind of cluster. The warning says why the list may be outdated. */
 export async function readMembers(cluster: Cluster) {
   const seen = await cluster.observe();
@@ -50,7 +52,7 @@ export async function readMembers(cluster: Cluster) {
   const isOld = list.configIndex < config.index;
   const warning =
     seen.leader === undefined
-      ? { code: 'W_NO_LEADER', message: mayBeOutdated }
+      ? { code: 'W_NO_LEADER', message: seen.isPartial ? partialText : mayBeOutdated }
       : isOld
         ? { code: 'W_OLD_MEMBERS', message: 'the node that answered has an outdated member list' }
         : undefined;
@@ -145,7 +147,7 @@ function urlTable(members: readonly MemberData[], wide: boolean, options: TableO
     ...identityColumns(members, wide),
     ROLE: ({ role, set }) => (role === 'leader' ? role : set),
     STATUS: (member) => (usualRoles.includes(member.role) ? statusText(member) : member.role),
-    'PEER-URLS': ({ address }) => address,
+    [members.every(({ address }) => address.includes('://')) ? 'PEER-URLS' : 'PEER-ADDRESS']: ({ address }) => address,
     ...(wide && { 'CLIENT-URLS': ({ clientUrls }) => clientUrls?.join(',') || '-' }),
   };
   return renderColumns(columns, members, options);

@@ -15,6 +15,7 @@ import type { Output } from '../command/base-command.js';
 import { closest } from '../command/errors.js';
 import { factsText } from '../terminal/style.js';
 import { type Columns, renderColumns, renderTable, type TableOptions } from '../terminal/table.js';
+import { filledColumns, identityColumns } from './member-columns.js';
 
 /** The output of `node show`: one node's own view. */
 export async function nodeOutput(status: NodeStatus, client: RaftctlAdapter, options: TableOptions): Promise<Output> {
@@ -123,8 +124,7 @@ type ListedNode = NodeData | MemberRow;
 /** The table of `node list`: each node's own view. */
 export function nodeListText(nodes: readonly ListedNode[], wide: boolean, options: TableOptions): Promise<string> {
   const columns: Columns<ListedNode> = {
-    ID: ({ id }) => id,
-    NAME: ({ name }) => name,
+    ...identityColumns(nodes, wide),
     ROLE: ({ reachable, role }) => (reachable ? role : 'unreachable'),
     TERM: ({ term }) => term,
     COMMIT: ({ commit }) => commit,
@@ -141,7 +141,9 @@ export function nodeListText(nodes: readonly ListedNode[], wide: boolean, option
       CLOCK: ({ clockAheadMs }) => orUnknown(clockAheadMs, formatOffset),
     }),
   };
-  return renderColumns(columns, nodes, options, wide ? [] : ['LOG-FIRST', 'LOG-LAST', 'DB', 'FREE', 'VERSION']);
+  // raftctl's own nodes, whose ids are numbers, have every figure.
+  const shown = nodes.some(({ id }) => typeof id === 'number') ? columns : filledColumns(columns, nodes);
+  return renderColumns(shown, nodes, options, wide ? [] : ['LOG-FIRST', 'LOG-LAST', 'DB', 'FREE', 'VERSION']);
 }
 
 type SortFacts = Pick<MemberRow, 'id' | 'role' | 'lag' | 'zone'>;

@@ -10,7 +10,7 @@ import { describeCuts } from '../../planning/members/words.js';
 import { notCheckedLine } from '../health/not-checked.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { type Columns, fitParts, fitSentence, renderColumns, type TableOptions } from '../terminal/table.js';
-import { identityColumns, livenessText } from './member-columns.js';
+import { filledColumns, identityColumns, livenessText } from './member-columns.js';
 import { logText } from './nodes.js';
 
 interface ScreenOptions extends TableOptions {
@@ -45,18 +45,16 @@ function header(cluster: Assessment, { style, width, wide }: ScreenOptions): str
   const wrap = (line: string) => fitParts(escapeControl(line).split('   '), width, '   ', indent);
   const color = { healthy: String, degraded: style.yellow, unavailable: style.red }[health];
   const name = escapeControl(`${seen.cluster.name}  ${seen.cluster.id}`.trim());
-  const top = fitParts(
-    [`CLUSTER  ${name}`, `HEALTH  ${color(isUncertain(seen) ? 'unknown' : health)}`],
-    width,
-    '   ',
-    '',
-  );
+  const verdict = color(isUncertain(seen) ? 'unknown' : health);
+  const top = fitParts([`CLUSTER  ${name}`, `HEALTH  ${verdict}`], width, '   ', '');
   const leads = leaderText(cluster) ?? style.red(isUncertain(seen) ? 'unknown' : 'none');
-  const oneLine = fitParts([top, `LEADER  ${leads}`], width, '   ', '');
+  const oneLine = fitParts([`CLUSTER  ${name}`, `HEALTH  ${verdict}`, `LEADER  ${leads}`], width, '   ', '');
+  // A long name takes a line of its own.
+  const lines = top.includes('\n') ? `CLUSTER  ${name}\nHEALTH   ${verdict}` : top;
   const timing = `election ${data.electionTimeoutMs ?? 0}ms   heartbeat ${data.heartbeatIntervalMs ?? 0}ms`;
   const machine = `MACHINE  ${orUnknown(stateMachine)}   incarnation ${seen.cluster.incarnation}   ${timing}`;
   return [
-    oneLine.includes('\n') ? `${top}\nLEADER   ${leads}` : oneLine,
+    oneLine.includes('\n') ? `${lines}\nLEADER   ${leads}` : oneLine,
     data.preferredZone !== null && wrap(`ZONE     ${data.preferredZone} is preferred for the leader`),
     seen.figures?.config &&
       wrap(`CONFIG   ${configText(data.config)}${change === null ? '' : `   change ${change} is running`}`),
@@ -81,6 +79,7 @@ function leaderText({ seen }: Assessment): string | undefined {
 /** `needs 2 of 3, live 2 -> tolerates 0 more failures (1 when all are up)`. */
 function quorumText({ seen, data: { quorum } }: Assessment): string {
   const { sets, available, tolerates, toleratesNominal, minimalCuts, unknown } = quorum;
+  if (seen.isPartial) return `the voters are not known -> ${cannotTellText}`;
   const isJoint = sets.length > 1;
   const counts = sets
     .map(({ name, size, needed, live }) => `${isJoint ? `${name} ` : ''}needs ${needed} of ${size}, live ${live}`)
@@ -155,8 +154,7 @@ function memberTable({ seen, data: { nodes } }: Assessment, options: ScreenOptio
       UPTIME: ({ uptimeMs }) => time(uptimeMs),
     }),
   };
-  const filled = Object.entries(columns).filter(([, cellOf]) => nodes.some((node) => (cellOf(node) ?? null) !== null));
-  return renderColumns(Object.fromEntries(filled), nodes, options, [
+  return renderColumns(filledColumns(columns, nodes), nodes, options, [
     'INDEX',
     'IN-USE',
     'QUOTA',

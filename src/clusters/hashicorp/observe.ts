@@ -19,6 +19,7 @@ export function observationOf(survey: Survey, target: Target): Observation {
     leader: leader && { id: leader.id, term: leader.own?.term },
     quorum: quorumOf(voters, leader !== undefined, survey),
     outage: survey.outage,
+    isPartial: survey.isPartial,
     voterSets: [voters.map(({ id }) => id)],
     members,
     automation: survey.automation,
