@@ -28,30 +28,29 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
 
   async execute() {
     const { 'dry-run': dryRun, 'keep-revisions': keep = 0, 'wait-timeout': timeoutMs, yes, force } = this.flags;
-    await this.view();
-    const cluster = await this.adapter();
-    const { databases } = cluster;
-    if (databases === undefined) {
+    const [cluster, space] = [await this.open(), await this.ability('space')];
+    if (space === 'automatic') {
+      await this.observe();
       const text = 'nothing to do: these nodes compact their history themselves, and reuse free space';
       return { data: { result: 'unchanged', steps: [], members: [] }, text };
     }
-    // `inspect` may wait for an election, so the plan needs a newer view.
-    const { revision, isFull } = await databases.inspect();
-    const view = await this.view();
-    const plan = planMaintenance(view, this.flags['no-compact'] ? 0 : revision - keep, isFull);
+    // `inspect` may wait for an election, so the plan looks at the cluster after it.
+    const { revision, isFull } = await space.inspect();
+    const seen = await this.observe();
+    const plan = planMaintenance(seen, this.flags['no-compact'] ? 0n : revision - BigInt(keep), isFull);
     const { steps, warnings } = plan;
     for (const message of warnings) this.note({ code: 'W_MAINTENANCE', message });
-    const text = `${await this.clusterLine(view.clusterId)}\n\n${maintenanceText(plan)}`;
+    const text = `${await this.clusterLine(seen.cluster.id)}\n\n${maintenanceText(plan)}`;
     const refusal = force ? undefined : plan.refusal;
     if (dryRun || refusal) {
       this.fail(refusal);
-      return { data: { result: 'planned', steps, members: toSizes(view) }, text };
+      return { data: { result: 'planned', steps, members: toSizes(seen) }, text };
     }
     if (yes) this.progress(`${text}\n`);
     else this.showAlways(`${text}\n`);
     if (!yes) await confirm('Run these steps?');
-    await runMaintenance(steps, { cluster, databases, timeoutMs, progress: this.progress });
-    const members = toSizes(view, await this.view().catch(rethrowAfterChanges));
+    await runMaintenance(steps, { cluster, space, timeoutMs, progress: this.progress });
+    const members = toSizes(seen, await this.observe().catch(rethrowAfterChanges));
     return { data: { result: 'done', steps, members }, text: () => sizesText(members, this.tableOptions) };
   }
 }

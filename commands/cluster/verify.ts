@@ -21,9 +21,10 @@ export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> 
 
   async execute() {
     const { at = 0, rate = 0, 'wait-timeout': waitMs } = this.flags;
-    const [view, client] = [await this.view(), await this.adapter()];
-    const { index, unit } = await client.beginStateHash(at, rate);
-    const data = toVerifyData(index, view.ledBy?.id, await collectHashes(client, view, index, waitMs), unit);
+    const hashes = await this.ability('stateHashes');
+    const seen = await this.observe();
+    const hashing = await hashes.begin(at, rate);
+    const data = toVerifyData(hashing, seen.leader?.id, await collectHashes(hashing, seen, waitMs));
     this.fail(verifyError(data));
     const value = data.nodes.every(({ ok }) => ok) ? (data.nodes[0]?.hash ?? '') : '';
     return {

@@ -2,7 +2,6 @@ import type {
   ClusterSight,
   ClusterView,
   ClusterWatchOptions,
-  GetStateHashResponse,
   LeaderSight,
   ListMembersResponse,
   TransferLeaderResponse,
@@ -25,34 +24,7 @@ export interface Adapter
   listMembers(): Promise<ListMembersResponse>;
   /** Moves the leadership, by default to the most up-to-date voter. @param maxLag in entries */
   transferLeader(target?: number, maxLag?: number): Promise<TransferLeaderResponse>;
-  /** Chooses the point at which members hash their state. `unit` names it, if it is not an index of the log. */
-  beginStateHash(at: number, bytesPerSecond: number): Promise<{ index: number; unit?: string }>;
-  /** Waits for a member's hash, until `performance.now()` reaches the deadline. */
-  awaitStateHash(id: number, index: number, deadlineMs: number): Promise<StateHash>;
-  /** Present if the members do not reclaim space by themselves. */
-  readonly databases?: Databases;
   /** Every change needs a confirmation, because the endpoints may have been set for another tool. */
   readonly confirmsChanges?: true;
   close(): void;
-}
-
-/** A member's hash of its state, or its progress. */
-export interface StateHash extends Partial<GetStateHashResponse> {
-  readonly phase: GetStateHashResponse['phase'];
-  readonly hash: string;
-  /** The start of the hashed history. Hashes are comparable only if this is equal. */
-  readonly compactedTo?: number;
-}
-
-/** The calls of `cluster maintain`. All are safe to repeat. */
-export interface Databases {
-  /** The current revision, and whether NOSPACE is raised. Needs a quorum. */
-  inspect(): Promise<{ revision: number; isFull: boolean }>;
-  /** Deletes the cluster's history before a revision, and waits until this voter has done so. */
-  compact(id: number, revision: number, timeoutMs: number): Promise<void>;
-  /** Rewrites a voter's file without its free pages. The voter serves no requests meanwhile. */
-  defragment(id: number, timeoutMs: number): Promise<void>;
-  /** Waits until a voter serves linearizable reads. Fails at once if it is down. */
-  awaitServing(id: number, timeoutMs: number): Promise<void>;
-  clearSpaceAlarms(): Promise<void>;
 }

@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest';
 import ClusterMaintain from '../../commands/cluster/maintain.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { planMaintenance, runMaintenance } from '../../src/cli/health/maintain.js';
+import { toObservation } from '../../src/clusters/raftctl/diagnosis/observation.js';
 import { afterThisTest } from '../clean-up.js';
 import { startTrio } from '../client/fake-node.js';
 import { runCommand } from './run-command.js';
@@ -15,14 +16,14 @@ test("cluster maintain has nothing to do on raftctl's own nodes, and does not as
 });
 
 test('cluster maintain defragments no further member after one has died', async () => {
-  const defragmented: number[] = [];
+  const defragmented: unknown[] = [];
   const steps = [1, 2, 3].map((id) => ({ action: 'defragment', id, name: `n${id}`, handsOver: id === 3 }) as const);
   const run = runMaintenance(steps, {
-    cluster: { view: vi.fn().mockResolvedValue({ ledBy: { id: 3 } }), transferLeader: vi.fn() },
-    databases: {
+    cluster: { observe: vi.fn().mockResolvedValue({ leader: { id: 3 } }) },
+    space: {
       inspect: vi.fn(),
       compact: vi.fn(),
-      clearSpaceAlarms: vi.fn(),
+      clearAlarms: vi.fn(),
       defragment: async (id) => void defragmented.push(id),
       async awaitServing(id) {
         if (defragmented.includes(id)) throw new RaftctlError('E_CONN_REFUSED', 'it is down');
@@ -37,7 +38,7 @@ test('cluster maintain defragments no further member after one has died', async 
 
 test('cluster maintain does not count on a voter that is cut off, but still names its leader', () => {
   const view = steady();
-  expect(planMaintenance(view, 1, false).refusal).toBeUndefined();
+  expect(planMaintenance(toObservation(view), 1n, false).refusal).toBeUndefined();
   view.nodes[2]!.status!.applyStalled = true;
-  expect(planMaintenance(view, 1, false).refusal?.message).toMatchSnapshot();
+  expect(planMaintenance(toObservation(view), 1n, false).refusal?.message).toMatchSnapshot();
 });

@@ -1,9 +1,12 @@
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
+import { memberName, memberWord } from '../../base/member-id.js';
 import { orUnknown } from '../../base/units.js';
 import { formatBytes } from '../../base/words.js';
-import type { ClusterView, NodeView } from '../../client/index.js';
-import type { Adapter, Databases } from '../../clusters/adapter.js';
+import type { Cluster } from '../../clusters/model.js';
+import type { Member, MemberId, Observation } from '../../clusters/observation.js';
+import { exactNumber, type Space } from '../../clusters/upkeep.js';
+import { answers, votersOf } from '../../diagnosis/members.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage, renderTable, type TableOptions } from '../terminal/table.js';
 
@@ -12,8 +15,8 @@ const roomBytesMin = 2 * 1024 * 1024;
 
 /** A step of `cluster maintain`. Each is safe to repeat, and to stop after. */
 type Step =
-  | { readonly action: 'compact'; readonly revision: number }
-  | { readonly action: 'defragment'; readonly id: number; readonly name: string; readonly handsOver: boolean }
+  | { readonly action: 'compact'; readonly revision: number | string }
+  | { readonly action: 'defragment'; readonly id: MemberId; readonly name: string; readonly handsOver: boolean }
   | { readonly action: 'clear-alarm' };
 
 interface MaintenancePlan {
@@ -24,21 +27,24 @@ interface MaintenancePlan {
 }
 
 /** Plans the steps, with the leader last. @param revision compact up to this one, unless it is the first or less */
-export function planMaintenance(view: ClusterView, revision: number, isFull: boolean): MaintenancePlan {
-  const { voters } = view.confState;
-  const serving = view.nodes.filter((node) => whySkipped(view, node) === undefined);
-  const outgoing = serving.length > 1 ? view.ledBy?.id : undefined;
+export function planMaintenance(seen: Observation, revision: bigint, isFull: boolean): MaintenancePlan {
+  const voters = votersOf(seen);
+  const serving = seen.members.filter((member) => whySkipped(member) === undefined);
+  const outgoing = serving.length > 1 ? seen.leader?.id : undefined;
   const rewrites = serving
-    .map(({ id, name }) => ({ action: 'defragment', id, name, handsOver: id === outgoing }) as const)
+    .map(
+      ({ id }) =>
+        ({ action: 'defragment', id, name: memberName(id, seen.members), handsOver: id === outgoing }) as const,
+    )
     .sort((a, b) => Number(a.handsOver) - Number(b.handsOver));
   const steps: Step[] = [
-    ...(revision > 1 ? [{ action: 'compact', revision } as const] : []),
+    ...(revision > 1 ? [{ action: 'compact', revision: exactNumber(revision) } as const] : []),
     ...rewrites,
     ...(isFull ? [{ action: 'clear-alarm' } as const] : []),
   ];
-  const warnings = view.nodes
-    .filter((node) => !serving.includes(node))
-    .map((node) => `${node.name} is skipped: ${whySkipped(view, node)}`);
+  const warnings = seen.members
+    .filter((member) => !serving.includes(member))
+    .map((member) => `${memberName(member.id, seen.members)} is skipped: ${whySkipped(member)}`);
   if (serving.length > majority(voters.length)) return { steps, warnings, refusal: undefined };
   warnings.push('the quorum needs every voter that answers, so requests may wait while one is defragmented');
   // A full cluster takes no writes anyway, and one of one or two voters will never have a better moment.
@@ -49,17 +55,18 @@ export function planMaintenance(view: ClusterView, revision: number, isFull: boo
   return { steps, warnings, refusal };
 }
 
-function whySkipped({ confState }: ClusterView, { id, status, error }: NodeView): string | undefined {
-  if (status === undefined) return error?.code === 'E_PERMISSION' ? error.message : 'it does not answer';
-  if (status.leader === 0) return 'it has no leader';
-  if (status.applyStalled) return 'it serves no linearizable reads';
-  return confState.voters.includes(id) ? undefined : 'a learner cannot be defragmented';
+function whySkipped(member: Member): string | undefined {
+  const { error, replicates, isStalled, role } = member;
+  if (!answers(member)) return error?.code === 'E_PERMISSION' ? error.message : 'it does not answer';
+  if (!replicates) return 'it has no leader';
+  if (role !== 'voter') return 'a learner cannot be defragmented';
+  return isStalled ? 'it serves no linearizable reads' : undefined;
 }
 
 /** The inputs of a run. `timeoutMs` applies to each call. */
 interface Run {
-  readonly cluster: Pick<Adapter, 'view' | 'transferLeader'>;
-  readonly databases: Databases;
+  readonly cluster: Pick<Cluster, 'observe' | 'leadership'>;
+  readonly space: Space;
   readonly timeoutMs: number;
   readonly progress: (line: string) => void;
 }
@@ -68,7 +75,7 @@ interface Run {
 export async function runMaintenance(steps: readonly Step[], run: Run): Promise<void> {
   const ids = steps.flatMap((step) => (step.action === 'defragment' ? step.id : []));
   const allServe = async () => {
-    for (const id of ids) await run.databases.awaitServing(id, run.timeoutMs);
+    for (const id of ids) await run.space.awaitServing(id, run.timeoutMs);
   };
   await allServe();
   for (const [at, step] of steps.entries()) {
@@ -78,43 +85,47 @@ export async function runMaintenance(steps: readonly Step[], run: Run): Promise<
       await allServe();
     } catch (thrown) {
       if (!(thrown instanceof RaftctlError)) throw thrown;
-      const facts = [...thrown.facts, `stopped at step ${at + 1} of ${steps.length}; it is safe to run this again`];
+      // A disk that has failed would fail again, and can take its member down.
+      const again = thrown.code === 'E_DISK' ? '' : '; it is safe to run this again';
+      const facts = [...thrown.facts, `stopped at step ${at + 1} of ${steps.length}${again}`];
       throw thrown.with({ facts, changed: at > 0 ? 'yes' : 'unknown' });
     }
   }
 }
 
-async function runStep(step: Step, ids: readonly number[], { cluster, databases, timeoutMs }: Run): Promise<void> {
+async function runStep(step: Step, ids: readonly MemberId[], { cluster, space, timeoutMs }: Run): Promise<void> {
   if (step.action === 'compact') {
-    for (const id of ids) await databases.compact(id, step.revision, timeoutMs);
+    for (const id of ids) await space.compact(id, BigInt(step.revision), timeoutMs);
     return;
   }
-  const view = await cluster.view();
+  const seen = await cluster.observe();
   if (step.action === 'clear-alarm') {
-    requireRoom(view);
-    return databases.clearSpaceAlarms();
+    requireRoom(seen);
+    return space.clearAlarms();
   }
   // The leader may have changed since the plan. The member that was done first need not hand over again.
   const successor = ids.find((id) => id !== step.id);
-  if (view.ledBy?.id === step.id && successor !== undefined) await cluster.transferLeader(successor);
-  await databases.defragment(step.id, timeoutMs);
+  if (seen.leader?.id === step.id && successor !== undefined) await cluster.leadership?.transfer?.(successor);
+  await space.defragment(step.id, timeoutMs);
 }
 
-/** One full member would raise the alarm again. A member without an address has never started, and has no data. */
-function requireRoom({ nodes, confState }: ClusterView): void {
+/** One full member would raise the alarm again. A member that has never started has no data. */
+function requireRoom({ members }: Observation): void {
   const stays = (reason: string, hint: string) => new RaftctlError('E_NO_SPACE', `NOSPACE stays: ${reason}`, { hint });
-  for (const { id, name, database, isRunning } of nodes.filter(({ address }) => address !== '')) {
-    if (database === undefined) {
-      const hint = isRunning
-        ? 'it runs: add a URL that reaches it to the endpoints'
-        : `start it, or remove it: raftctl member remove ${name}`;
+  for (const { id, role, liveness, figures } of members.filter(({ state }) => state !== 'not started')) {
+    const name = memberWord(id, members);
+    const { dbBytes = null, quotaBytes } = figures ?? {};
+    if (dbBytes === null) {
+      const hint =
+        liveness === 'down'
+          ? `start it, or remove it: raftctl member remove ${name}`
+          : 'if it runs, add a URL that reaches it to the endpoints';
       throw stays(`${name} does not answer, and may be full`, hint);
     }
-    const { bytes, quotaBytes } = database;
-    if (!quotaBytes || bytes + Math.min(roomBytesMin, quotaBytes / 2) <= quotaBytes) continue;
+    if (!quotaBytes || dbBytes + Math.min(roomBytesMin, quotaBytes / 2) <= quotaBytes) continue;
     throw stays(
-      `${name} still uses ${formatBytes(bytes)} of ${formatBytes(quotaBytes)}`,
-      confState.voters.includes(id)
+      `${name} still uses ${formatBytes(dbBytes)} of ${formatBytes(quotaBytes)}`,
+      role === 'voter'
         ? 'delete keys, keep fewer revisions, or restart each member with a larger --quota-backend-bytes'
         : `only a voter can be defragmented: raftctl member promote ${name}`,
     );
@@ -134,13 +145,13 @@ export function maintenanceText({ steps, warnings }: MaintenancePlan): string {
 }
 
 /** The database sizes before and after a run. Null if unknown. */
-export function toSizes(before: ClusterView, after?: ClusterView) {
-  return before.nodes.map(({ id, name, database }) => ({
+export function toSizes(before: Observation, after?: Observation) {
+  return before.members.map(({ id, name, figures }) => ({
     id,
     name,
-    beforeBytes: database?.bytes ?? null,
-    afterBytes: after?.nodes.find((node) => node.id === id)?.database?.bytes ?? null,
-    quotaBytes: database?.quotaBytes ?? null,
+    beforeBytes: figures?.dbBytes ?? null,
+    afterBytes: after?.members.find((member) => member.id === id)?.figures?.dbBytes ?? null,
+    quotaBytes: figures?.quotaBytes ?? null,
   }));
 }
 

@@ -1,78 +1,65 @@
 import { RaftctlError } from '../../base/errors.js';
 import { orUnknown } from '../../base/units.js';
 import { formatBytes } from '../../base/words.js';
-import type { ClusterView, NodeView } from '../../client/index.js';
-import { hashPhaseNames } from '../../client/wire-names.js';
-import type { Adapter, StateHash } from '../../clusters/adapter.js';
-import { assessNodes } from '../../clusters/raftctl/diagnosis/advice.js';
+import type { Member, MemberId, Observation } from '../../clusters/observation.js';
+import { exactNumber, type Hashing } from '../../clusters/upkeep.js';
+import { membersOf } from '../../diagnosis/members.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 
 /** `data` of `cluster verify`. `ok` and `hash` are null for a node that was not compared. */
 export type VerifyData = ReturnType<typeof toVerifyData>;
 
-type HashAnswer = StateHash | RaftctlError;
+type HashAnswer = Awaited<ReturnType<Hashing['hashOf']>> | RaftctlError;
 
 /** A member with one of these findings would never reach the index. */
 const haltedCodes = ['W_FENCED', 'W_LOST_ENTRIES', 'W_WIPED', 'W_FORMAT'];
 
 /** Waits for the hash of each member. @throws RaftctlError E_PERMISSION if all fail, and one denies access */
-export async function collectHashes(
-  client: Pick<Adapter, 'awaitStateHash'>,
-  view: ClusterView,
-  index: number,
-  waitMs: number,
-) {
+export async function collectHashes(hashing: Pick<Hashing, 'hashOf'>, seen: Observation, waitMs: number) {
   const deadlineMs = performance.now() + waitMs;
-  const halted = assessNodes(view).findings.filter(({ code }) => haltedCodes.includes(code));
-  const ask = async ({ id, isRunning, error }: NodeView) => {
-    if (!isRunning && error) return error;
+  const halted = seen.findings.filter(({ code }) => haltedCodes.includes(code));
+  const ask = async ({ id, liveness, error }: Member): Promise<HashAnswer> => {
     const finding = halted.find(({ nodes }) => nodes?.includes(id));
+    if (liveness !== 'live' && error) return error;
     if (finding !== undefined) return new RaftctlError('E_UNHEALTHY', finding.what);
-    const answer = client.awaitStateHash(id, index, deadlineMs);
+    const answer = hashing.hashOf(id, deadlineMs);
     return answer.catch((thrown) => (thrown instanceof RaftctlError ? thrown : Promise.reject(thrown)));
   };
-  const members = view.nodes.filter(({ member }) => member !== undefined);
-  const answers = await Promise.all(members.map(async (node) => [node.id, await ask(node)] as const));
+  const answers = await Promise.all(membersOf(seen).map(async (member) => [member.id, await ask(member)] as const));
   const errors = answers.flatMap(([, answer]) => (answer instanceof RaftctlError ? answer : []));
   const denial = errors.find(({ code }) => code === 'E_PERMISSION');
   if (denial !== undefined && errors.length === answers.length) throw denial;
   return new Map(answers);
 }
 
-/** Compares the state hashes at an index. The most common hash counts as correct, and the leader breaks a tie. */
+/**
+ * Compares the state hashes. The most common hash counts as correct. In a tie the leader's does, unless it lacks writes.
+ */
 export function toVerifyData(
-  index: number,
-  leader: number | undefined,
-  answers: ReadonlyMap<number, HashAnswer>,
-  unit = 'index',
+  { point, unit }: Pick<Hashing, 'point' | 'unit'>,
+  leader: MemberId | undefined,
+  answers: ReadonlyMap<MemberId, HashAnswer>,
 ) {
   const starts = [...answers.values()].flatMap((answer) => ('compactedTo' in answer ? answer.compactedTo : []));
-  const sharing = (start: number) => starts.filter((other) => other === start).length;
+  const sharing = (start: bigint | undefined) => starts.filter((other) => other === start).length;
   const [usualStart] = starts.toSorted((a, b) => sharing(b) - sharing(a));
   const nodes = [...answers].map(([id, answer]) => {
     const skipped = (skippedReason: string) => ({ id, hash: null, skippedReason, records: null, bytes: null });
     if (answer instanceof RaftctlError) return skipped(answer.message);
-    if (hashPhaseNames[answer.phase] !== 'done') return skipped(whySkipped(index, answer));
+    if ('skipped' in answer) return skipped(answer.skipped);
     const { hash, records = null, bytes = null, compactedTo = usualStart } = answer;
     if (compactedTo !== usualStart) return skipped('was compacted to another revision; try again');
     return { id, hash, skippedReason: null, records, bytes };
   });
   const count = (hash: string | null) => nodes.filter((node) => hash !== null && node.hash === hash).length;
-  const [best] = nodes.toSorted(
-    (a, b) => count(b.hash) - count(a.hash) || Number(b.id === leader) - Number(a.id === leader),
-  );
+  const short = [...answers].flatMap(([id, answer]) => ('lacksWrites' in answer ? id : []));
+  const trust = (id: MemberId) => (short.includes(id) ? -1 : Number(id === leader));
+  const [best] = nodes.toSorted((a, b) => count(b.hash) - count(a.hash) || trust(b.id) - trust(a.id));
   return {
-    index,
+    index: exactNumber(point),
     unit,
     nodes: nodes.map((node) => ({ ...node, ok: node.hash === null ? null : node.hash === best?.hash })),
   };
-}
-
-function whySkipped(index: number, answer: StateHash): string {
-  const phase = hashPhaseNames[answer.phase];
-  if (phase === 'waiting') return `has applied up to ${answer.appliedIndex}, not to ${index} yet`;
-  if (phase === 'running') return `is still hashing: ${orUnknown(answer.bytes, formatBytes)} so far`;
-  return answer.reason || 'has no hash for that index';
 }
 
 /** Whether the states consist of records that `snapshot diff` can compare. */

@@ -7,6 +7,8 @@ import { etcdMembership } from './membership.js';
 import { toObservation } from './observe.js';
 import { PeerPorts } from './peer-ports.js';
 import { etcdSnapshots } from './snapshot/download.js';
+import { EtcdSpace } from './space.js';
+import { stateHashesOf } from './state-hashes.js';
 import { transferLeader } from './transfer.js';
 
 /** An etcd cluster. It connects on the first call. */
@@ -21,6 +23,8 @@ export function openCluster(options: EtcdOptions): Cluster {
     leadership: { transfer: (to, maxLag) => transferLeader(connection, to?.toString(), maxLag) },
     membership: etcdMembership(connection, observe),
     snapshots: etcdSnapshots(connection),
+    stateHashes: stateHashesOf(connection),
+    space: new EtcdSpace(connection),
     [Symbol.dispose]: () => connection.close(),
   };
 }

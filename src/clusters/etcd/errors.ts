@@ -104,3 +104,8 @@ export function orError<Answer>(request: Promise<Answer>): Promise<Answer | Raft
 export function isEndedByElection(result: unknown): boolean {
   return result instanceof RaftctlError && result.message.includes('leader changed');
 }
+
+/** Whether etcd refused a revision as too old. */
+export function isCompacted({ message }: RaftctlError): boolean {
+  return message.includes('has been compacted');
+}

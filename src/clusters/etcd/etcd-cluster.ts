@@ -6,8 +6,6 @@ import { ListMembersResponse } from '../../gen/raftctl/v1/member.js';
 import type { EtcdOptions } from './channel.js';
 import { EtcdConnection } from './connection.js';
 import { orError } from './errors.js';
-import { EtcdDatabases } from './maintenance/databases.js';
-import { awaitStateHash, beginStateHash } from './maintenance/state.js';
 import { transferLeader } from './transfer.js';
 import { viewCluster } from './view.js';
 
@@ -66,25 +64,6 @@ export class EtcdCluster {
   async transferLeader(target?: number, maxLag?: number) {
     const { from, to, term = 0, ...rest } = await transferLeader(this.#connection, textOf(target), maxLag);
     return { from: standInFor(`0x${from}`), to: standInFor(`0x${to}`), term, ...rest };
-  }
-
-  beginStateHash(at: number, bytesPerSecond: number) {
-    return beginStateHash(this.#connection, at, bytesPerSecond);
-  }
-
-  awaitStateHash(id: number, revision: number, deadlineMs: number) {
-    return awaitStateHash(this.#connection, textOf(id)!, revision, deadlineMs);
-  }
-
-  get databases() {
-    const databases = new EtcdDatabases(this.#connection);
-    return {
-      inspect: () => databases.inspect(),
-      compact: (id: number, revision: number, ms: number) => databases.compact(textOf(id)!, revision, ms),
-      defragment: (id: number, ms: number) => databases.defragment(textOf(id)!, ms),
-      awaitServing: (id: number, ms: number) => databases.awaitServing(textOf(id)!, ms),
-      clearSpaceAlarms: () => databases.clearSpaceAlarms(),
-    };
   }
 
   close(): void {

@@ -243,7 +243,7 @@ describeWithEtcd('an etcd cluster with a dead member, one that never started, an
     ]);
     const status = await etcd.raftctl(['status']);
     expect(status).toMatchObject({ exitCode: 6, stdout: expect.stringContaining('needs 3 of 4, live 2') });
-    expect(status.stderr).toContain('etcdutl snapshot restore');
+    expect(status.stderr).toContain('hint: raftctl doctor\n');
     expect((await etcd.raftctl(['member', 'list'])).stdout).toMatch(/voter +not started/);
 
     const advice = (await findingsOf(etcd)).find(({ id }) => id === 'not-started')?.next ?? [];

@@ -7,7 +7,7 @@ import { type Snapshots, STALE_HINT } from '../../snapshots.js';
 import type { EtcdConnection, Receiver } from '../connection.js';
 import { findDataProblems } from '../divergence.js';
 import { copyDataHint } from '../errors.js';
-import { alarmsUnlessCorrupt, readBarrier } from '../maintenance/state.js';
+import { alarmsUnlessCorrupt, readBarrier } from '../quorum-calls.js';
 import { newestVoter, type SurveyedMember } from '../survey.js';
 
 const SHA256_BYTES = 32;

@@ -1,23 +1,27 @@
-import { RaftctlError } from '../../../base/errors.js';
-import { retry } from '../../../base/poll.js';
-import { AlarmAction, AlarmType, KVService, MaintenanceService } from '../../../gen/wide/etcdserverpb/etcd.js';
-import type { EtcdConnection } from '../connection.js';
-import { orError } from '../errors.js';
-import { alarmsUnlessCorrupt, isCompacted, readBarrier } from './state.js';
+import { RaftctlError } from '../../base/errors.js';
+import { retry } from '../../base/poll.js';
+import { AlarmAction, AlarmType, KVService, MaintenanceService } from '../../gen/wide/etcdserverpb/etcd.js';
+import type { Space } from '../upkeep.js';
+import type { EtcdConnection } from './connection.js';
+import { dataProblemsIn, findDivergence } from './divergence.js';
+import { isCompacted, orError } from './errors.js';
+import { alarmsUnlessCorrupt, readBarrier } from './quorum-calls.js';
 
 const pollMs = 200;
 
-/** The calls of `cluster maintain`. The interface `Databases` of the command line describes them. */
-export class EtcdDatabases {
+/** The calls of `cluster maintain`. */
+export class EtcdSpace implements Space {
   constructor(private readonly connection: EtcdConnection) {}
 
   async inspect() {
     const { revision } = await readBarrier(this.connection, 'leader');
     await this.#requireAdmin();
-    return { revision: Number(revision), isFull: (await this.#spaceAlarms()).length > 0 };
+    const isFull = (await this.#spaceAlarms()).length > 0;
+    await this.#requireSameRevisions();
+    return { revision, isFull };
   }
 
-  async compact(id: string, revision: number, timeoutMs: number): Promise<void> {
+  async compact(id: string, revision: bigint, timeoutMs: number): Promise<void> {
     // The first call compacts all members. Later ones are refused, but only after their receiver has finished.
     const result = await orError(
       this.connection.change(id, KVService.compact, { revision: String(revision), physical: true }, timeoutMs),
@@ -35,7 +39,7 @@ export class EtcdDatabases {
     await retry(() => readBarrier(this.connection, id), { intervalMs: pollMs, timeoutMs }, isBusy);
   }
 
-  async clearSpaceAlarms(): Promise<void> {
+  async clearAlarms(): Promise<void> {
     for (const alarm of await this.#spaceAlarms()) {
       await this.connection.change('voter', MaintenanceService.alarm, { ...alarm, action: AlarmAction.DEACTIVATE });
     }
@@ -49,6 +53,13 @@ export class EtcdDatabases {
     const request = { revision: String(2n ** 63n - 1n) };
     const result = await orError(this.connection.change('leader', MaintenanceService.hashKv, request));
     if (result instanceof RaftctlError && result.code === 'E_PERMISSION') throw result;
+  }
+
+  /** A compaction would delete the history that shows which writes a member lacks. */
+  async #requireSameRevisions(): Promise<void> {
+    const { members } = await this.connection.survey();
+    const [problem, ...facts] = dataProblemsIn(members, await findDivergence(this.connection, members)).values();
+    if (problem !== undefined) throw new RaftctlError('E_DIVERGED', problem, { facts, hint: 'raftctl doctor' });
   }
 
   /** Includes the alarms of members that have been removed. They still stop all writes. */
