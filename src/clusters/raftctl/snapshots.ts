@@ -15,7 +15,7 @@ export function ownSnapshots(nodes: RaftctlAdapter): Snapshots {
         chunks: chunks(),
         cancel: () => void messages.return(undefined),
         bytes: part?.$case === 'snapshot' ? part.value.bytes : 0,
-        damageHint: 'try another node with --from, and check the disk of this one with raftctl offline fsck',
+        damageHint: 'try another node with --from; to check the disk of this one: raftctl offline fsck --help',
       };
     },
   };
