@@ -35,7 +35,7 @@ export async function surveyAgents(api: Api, dialect: Dialect, { signal, isThoro
   const get: Get = async (url, path, needs, accepts = []) =>
     (await api.ask(url, { path: `/v1/${path}`, needs, accepts, signal })).json;
   const contacts = await api.contacts(signal);
-  const { witnesses, scope, denial, failures } = await askAgents(api, dialect, contacts, get);
+  const { witnesses, scope, denial, failures } = await askAgents(dialect, contacts, get);
   const via = (witnesses[0]?.contact ?? contacts.find(({ isOwn }) => isOwn))?.url ?? '';
   const { peers, claimed } =
     witnesses.length > 0 ? ownConfiguration(witnesses) : await relayedConfiguration(via, dialect, get, denial);

@@ -14,7 +14,7 @@ export interface Product {
   readonly tokenHeader: string;
   readonly tokenVariable: string;
   /** Asks a server which cluster it belongs to. `get` sends no token. @returns undefined for another program */
-  identify(get: (path: string) => Promise<Answer>): Promise<Identity | undefined>;
+  identify(get: (path: string) => Promise<Answer>, target: Target): Promise<Identity | undefined>;
 }
 
 /** What a server tells without a token. */
@@ -191,7 +191,7 @@ export class Api {
       throw new RaftctlError('E_TLS_REQUIRED', `${url} wants TLS`, { hint: 'write the address with https://' });
     };
     const identity =
-      (await orError(this.product.identify(get))) ??
+      (await orError(this.product.identify(get, this.target))) ??
       new RaftctlError('E_NOT_RAFTNODE', `${url} does not answer like ${this.product.name}`, { hint: portHint });
     if (identity instanceof RaftctlError) return { url, error: identity, isOwn: false, certificates: [] };
     return { url, identity, isOwn: false, certificates: identity.answers[0]?.certificates ?? [] };

@@ -1,6 +1,6 @@
 /** What the agents of Nomad and Consul say of themselves. That needs no leader. */
 import { optional, orError, RaftctlError } from '../../base/errors.js';
-import type { Api, Contact } from './api.js';
+import type { Contact } from './api.js';
 import { countAt, fieldAt, flagAt, listAt, serversMax, textAt } from './fields.js';
 import type { Peer, Server } from './survey.js';
 
@@ -8,7 +8,6 @@ import type { Peer, Server } from './survey.js';
 export interface Dialect {
   /** Reads `/v1/agent/self`. */
   self(json: unknown): Self;
-  /** The word for the scope of one Raft cluster. It is also the key in the target's settings. */
   readonly scope: 'region' | 'datacenter';
   /** The tags that a server of this scope has in gossip. */
   tags(scope: string): Readonly<Record<string, string>>;
@@ -23,6 +22,7 @@ export interface Dialect {
 }
 
 interface Self {
+  /** Its region or datacenter, which has one Raft cluster. */
   readonly scope: string | undefined;
   /** Its entry in gossip. */
   readonly member: unknown;
@@ -39,7 +39,7 @@ export type Witness = Self & { readonly id: string; readonly contact: Contact };
 export type Get = (url: string, path: string, needs: string, accepts?: number[]) => Promise<unknown>;
 
 /** Asks every agent about itself. */
-export async function askAgents(api: Api, dialect: Dialect, contacts: readonly Contact[], get: Get) {
+export async function askAgents(dialect: Dialect, contacts: readonly Contact[], get: Get) {
   const asked = contacts.filter(({ isOwn }) => isOwn);
   if (asked.length === 0) {
     const hint = 'start as many servers as bootstrap_expect says, with retry_join naming each other';
@@ -61,12 +61,6 @@ export async function askAgents(api: Api, dialect: Dialect, contacts: readonly C
     const id = textAt(self.member, 'Tags', 'id');
     scope = self.scope ?? scope;
     if (self.raft && id && !witnesses.some((other) => other.id === id)) witnesses.push({ ...self, id, contact });
-  }
-  const wanted = api.target.settings?.[dialect.scope];
-  if (wanted && !scope && denial) throw denial;
-  if (wanted && scope && wanted !== scope) {
-    const message = `the endpoints are in the ${dialect.scope} ${scope}, and not in ${wanted}`;
-    throw new RaftctlError('E_WRONG_CLUSTER', message, { hint: `name the servers of ${wanted} with -e` });
   }
   return { witnesses, scope, denial, failures };
 }
