@@ -1,11 +1,13 @@
 import { orError, RaftctlError } from '../../base/errors.js';
 import { agentAdvice } from '../hashicorp/advice.js';
-import { type Dialect, surveyAgents } from '../hashicorp/agents.js';
+import { surveyAgents } from '../hashicorp/agents.js';
 import { Api } from '../hashicorp/api.js';
 import { fieldAt, textAt } from '../hashicorp/fields.js';
 import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
+import { isBefore } from '../hashicorp/membership.js';
 import { observationOf } from '../hashicorp/observe.js';
 import { agentSnapshots } from '../hashicorp/snapshots.js';
+import type { Dialect } from '../hashicorp/witnesses.js';
 import type { Cluster, LookOptions, Target } from '../model.js';
 import type { Member } from '../observation.js';
 import { consulMembership } from './membership.js';
@@ -20,7 +22,6 @@ const dialect: Dialect = {
     dataDir: textAt(json, 'DebugConfig', 'DataDir'),
     hasPeerTls: textAt(json, 'Member', 'Tags', 'use_tls') === '1',
   }),
-  scope: 'datacenter',
   tags: (dc) => ({ role: 'consul', dc }),
   shortName: (name) => name,
   needs: {
@@ -40,7 +41,10 @@ export function openCluster(target: Target): Cluster {
   const handover: Handover = { observe, request: (to) => requestTransfer(api, to), timeoutMs: target.timeoutMs };
   return {
     observe,
-    advice: { ...agentAdvice, handOver: (leader) => handOverAdvice(leader) },
+    advice: {
+      ...agentAdvice,
+      handOver: ({ version }) => (isBefore(version, '1.15') ? withoutTransfer : 'raftctl leader transfer'),
+    },
     leadership: {
       transfer: (to, maxLag) => moveLeadership(handover, to, maxLag),
       stepDown: () => moveLeadership(handover),
@@ -52,11 +56,6 @@ export function openCluster(target: Target): Cluster {
 }
 
 const withoutTransfer = 'stop the leader, and the others elect a new one';
-
-function handOverAdvice({ version = '' }: Member): string {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  return major === 1 && minor < 15 ? withoutTransfer : 'raftctl leader transfer';
-}
 
 async function requestTransfer(api: Api, { id }: Member): Promise<void> {
   const path = `/v1/operator/raft/transfer-leader?id=${encodeURIComponent(id)}`;

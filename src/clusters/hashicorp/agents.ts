@@ -25,8 +25,6 @@ import {
   relayedConfiguration,
 } from './witnesses.js';
 
-export type { Dialect };
-
 /** Autopilot asks each server every 2 s, and waits up to 1 s for those that are silent. */
 const autopilotRoundMs = 3200;
 

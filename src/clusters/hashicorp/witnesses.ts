@@ -8,7 +8,6 @@ import type { Peer, Server } from './survey.js';
 export interface Dialect {
   /** Reads `/v1/agent/self`. */
   self(json: unknown): Self;
-  readonly scope: 'region' | 'datacenter';
   /** The tags that a server of this scope has in gossip. */
   tags(scope: string): Readonly<Record<string, string>>;
   /** A server's name without its scope. */

@@ -1,10 +1,11 @@
 import { agentAdvice } from '../hashicorp/advice.js';
-import { type Dialect, surveyAgents } from '../hashicorp/agents.js';
+import { surveyAgents } from '../hashicorp/agents.js';
 import { Api } from '../hashicorp/api.js';
 import { fieldAt, flagAt, textAt } from '../hashicorp/fields.js';
 import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
 import { observationOf } from '../hashicorp/observe.js';
 import { agentSnapshots } from '../hashicorp/snapshots.js';
+import type { Dialect } from '../hashicorp/witnesses.js';
 import type { Cluster, LookOptions, Target } from '../model.js';
 import { nomadMembership } from './membership.js';
 import { nomad } from './product.js';
@@ -24,7 +25,6 @@ const dialect: Dialect = {
       hasPeerTls: flagAt(config, 'TLSConfig', 'EnableRPC') === true,
     };
   },
-  scope: 'region',
   tags: (region) => ({ role: 'nomad', region }),
   shortName: (name, region) => (name.endsWith(`.${region}`) ? name.slice(0, -region.length - 1) : name),
   needs: {
