@@ -204,6 +204,8 @@ describe('what is not known, or not sound', () => {
   it('lets no wrong data fill a learner, or lead', () => {
     expect(refusalOf(planOf(add('d=d:2380'), 'a* b* c*'))?.message).toContain('leader-data');
     expect(refusalOf(planOf(remove('a'), 'a b* c*'))?.message).toContain('leader-data');
+    expect(refusalOf(planOf(remove('b', 'c'), 'a* b c'))?.message).toContain('leader-data');
+    expect(refusalOf(planOf(remove('a', 'b'), 'a b c*'))?.message).toContain('leader-data');
     expect(successorOf([], rosterOf('a b* c*'))).toBeUndefined();
     expect(refusalOf(planOf(remove('b'), 'a* b* c*'))).toBeUndefined();
   });

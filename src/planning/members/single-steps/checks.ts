@@ -4,7 +4,7 @@ import { counted } from '../../../base/words.js';
 import { evenVotersWarning, STOPPED, tolerance } from '../tolerance.js';
 import type { Goal, GoalMember } from './goal.js';
 import { type SingleStep, type StepFacts, weakestOf } from './order.js';
-import { counts, type Roster, type StepRules } from './roster.js';
+import { counts, type Roster, type RosterMember, type StepRules } from './roster.js';
 
 export interface StepCheck {
   readonly id: string;
@@ -83,13 +83,16 @@ function* reachChecks({ steps, roster }: Draft): Iterable<StepCheck> {
 function* leaderChecks({ steps, goal, roster }: Draft): Iterable<StepCheck> {
   const leader = roster.members.find(({ id }) => id === roster.leader)!;
   const fills = steps.some(({ action }) => action === 'add' || action === 'promote');
-  const leaves = goal.some(({ id, after }) => id === leader.id && after === null);
-  const others = roster.members.filter((member) => member !== leader && member.role === 'voter' && counts(member));
-  const isAlone = others.every(({ dataProblem }) => dataProblem !== undefined);
-  if (fills && leader.dataProblem && isAlone) {
+  const isLeaving = (member: RosterMember) => goal.some(({ id, after }) => id === member.id && after === null);
+  const leaves = isLeaving(leader);
+  const voters = roster.members.filter((member) => member.role === 'voter' && counts(member));
+  const sound = voters.filter(({ dataProblem }) => dataProblem === undefined);
+  const [heir] = voters.filter((voter) => !isLeaving(voter));
+  const losesSoundData = sound.every(isLeaving) && (leaves || sound.length > 0);
+  if (fills && leader.dataProblem && sound.length === 0) {
     yield fail('leader-data', `${leader.dataProblem}, and no sound voter can take over: a new member would copy it`);
-  } else if (leaves && isAlone && others.length > 0 && !steps.some(({ action }) => action === 'promote')) {
-    yield fail('leader-data', `only ${namesOf(others)} could lead next, and ${others[0]!.dataProblem}`);
+  } else if (heir && losesSoundData && !steps.some(({ action }) => action === 'promote')) {
+    yield fail('leader-data', `no voter with sound data would be left to lead: ${heir.dataProblem}`);
   } else if (fills && roster.hasDiverged) {
     yield warn('data-differs', "the members' data differs, and a new member copies the leader's: verify it afterwards");
   }
