@@ -1,6 +1,6 @@
 import type { RaftctlError } from '../base/errors.js';
 import { failureFields } from '../base/errors.js';
-import { type Message, MessageType } from '../gen/raft/v1/raft.js';
+import type { Message } from '../gen/raft/v1/raft.js';
 import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import { forbidsTransfer } from '../planning/members/index.js';
 import { checkMessage } from '../raft/malformed.js';
@@ -14,6 +14,7 @@ import { delayedPeers, fitWindows } from './health/peer-progress.js';
 import { HistoryFeed } from './history/feed.js';
 import { HistoryRecording } from './history/recording.js';
 import { Candidacy } from './leadership/candidacy.js';
+import { Failover } from './leadership/failover.js';
 import { PreferredZone } from './leadership/preferred-zone.js';
 import { Applier } from './loop/applier.js';
 import { Driver, type DriverHooks } from './loop/driver.js';
@@ -52,6 +53,7 @@ export class NodeParts {
   private readonly applier: Applier;
   private readonly recording: HistoryRecording;
   private readonly fencing: Fencing;
+  private readonly failover: Failover;
   private readonly startedMs: number;
   private softState: SoftState = { leaderId: 0, raftState: 'follower' };
   /** The last term in which this node knew a leader. */
@@ -70,6 +72,7 @@ export class NodeParts {
     this.stateHashes = new StateHashing(context, this.proposing);
     this.applier = new Applier(context, this.proposing.pending, (view) => this.loadRecords(view), this.stateHashes);
     this.candidacy = new Candidacy(context);
+    this.failover = new Failover(context, (messages) => this.onMessages(messages));
     this.history = new HistoryFeed(context);
     this.recording = new HistoryRecording(context);
     this.snapshots = new Snapshots(context, {
@@ -104,6 +107,7 @@ export class NodeParts {
         this.context.core.reportUnreachable(id);
         this.driver.schedule();
       },
+      onGone: (id) => this.failover.onGone(id),
       onSnapshotOffered: async (message, bytes) => {
         // Validate the message before the file is loaded.
         checkMessage(this.context.core.raft, message);
@@ -152,7 +156,10 @@ export class NodeParts {
   private driverHooks(): DriverHooks {
     const { store, metrics } = this.options;
     return {
-      beforeReady: () => this.reading.beginRound(),
+      beforeReady: () => {
+        this.failover.beforeReady();
+        this.reading.beginRound();
+      },
       onTick: () => this.onTick(),
       fitToDisk: (message) => this.context.space.fit(message),
       onFlushed: (elapsedMs) => this.context.stalls.onFlushed(elapsedMs),
@@ -170,7 +177,10 @@ export class NodeParts {
         for (const listener of this.appliedListeners) listener('snapshot');
       },
       sendSnapshot: (message) => this.snapshots.send(message),
-      onTimeoutNow: () => this.reading.giveUpLease(),
+      onSend: (message) => {
+        this.reading.onSend(message);
+        this.failover.onSend(message);
+      },
       onReadStates: (states) => this.reading.onReadStates(states),
       onSoftState: (state) => this.onSoftState(state),
       toEntries: (proposals) => this.proposing.toEntries(proposals),
@@ -183,16 +193,16 @@ export class NodeParts {
 
   private onMessages(messages: readonly Message[]): void {
     if (this.context.stopping) return;
-    if (this.context.members.length > 0) this.enqueue(messages);
-    else this.options.transport.send(answersOfFreshNode(messages));
+    const admitted = messages.filter((message) => this.failover.admits(message));
+    if (this.context.members.length > 0) this.enqueue(admitted);
+    else this.options.transport.send(answersOfFreshNode(admitted));
   }
 
   private enqueue(messages: readonly Message[]): void {
     if (this.context.stopping) return;
     this.options.metrics.messagesReceived(messages.length);
     this.recording.onMessages(messages);
-    const accepted = this.context.abstains ? messages.filter(({ msgType }) => !isVoteRequest(msgType)) : messages;
-    const dropped = this.driver.inbox.offerMessages(accepted);
+    const dropped = this.driver.inbox.offerMessages(messages);
     if (dropped > 0) this.options.logger.warn('the inbox is full: messages were dropped', { dropped });
     this.driver.schedule();
   }
@@ -281,8 +291,4 @@ export class NodeParts {
     this.halt();
     for (const listener of this.fatalListeners) listener(reason);
   }
-}
-
-function isVoteRequest(type: MessageType): boolean {
-  return type === MessageType.REQUEST_VOTE || type === MessageType.REQUEST_PRE_VOTE;
 }

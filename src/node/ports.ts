@@ -284,6 +284,8 @@ export interface TransportEvents {
   onMessages(messages: readonly Message[]): void;
   /** Messages to this peer may not have arrived. */
   onUnreachable(id: number): void;
+  /** The peer's process seems to have ended: it has restarted, or it has no stream and a new one fails at once. */
+  onGone?(id: number): void;
   /** A peer offers a snapshot file of this size. Rejects if it is not wanted. */
   onSnapshotOffered(message: Message, bytes: number): Promise<SnapshotSink>;
   /** Follows the sink's `finish`, with the message object of the offer. */

@@ -151,6 +151,7 @@ export class GrpcTransport implements Transport {
       retryable: true,
     });
     for (const upload of this.uploads) if (upload.to === id) upload.abort(error);
+    this.started().events.onGone?.(id);
   }
 
   private onConnect(call: ConnectCall): void {

@@ -281,6 +281,8 @@ export class PeerLink {
     else if (code === status.ABORTED) this.retryLater(details);
     // The error at the listed address is more useful than one at a guessed address.
     else this.onFailure(address === this.addresses.listed ? details : (this.error ?? details));
+    // A proxy in front of a dead process accepts the connection and then closes it, so that counts like a refusal.
+    if (code === status.UNAVAILABLE && !this.isLive) events.onGone?.(this.id);
   }
 
   private refuse({ stream }: InboundStream): void {
@@ -299,6 +301,7 @@ export class PeerLink {
 
   private goLive(stream: PeerStream, hello: PeerHello, address: string | undefined): void {
     assert(stream.isOpen, 'a stream that goes live is open');
+    const sinceMs = this.context.clock();
     const live = new LiveStream(stream, hello, this.context, {
       queue: this.queue,
       silences: this.silences,
@@ -310,7 +313,9 @@ export class PeerLink {
       flush: () => this.flush(),
       onClosed: (reason) => {
         if (!this.isLive || this.latest !== live) return;
-        this.onFailure(reason);
+        // A dial at once shows whether the peer is gone. A stream that keeps breaking must not cause a busy loop.
+        const wasSteady = this.context.clock() - sinceMs >= this.context.config.backOffMaxMs;
+        this.onFailure(reason, wasSteady ? 0 : undefined);
         this.context.onLinksChanged();
       },
     });
@@ -329,21 +334,21 @@ export class PeerLink {
   }
 
   /** Drops the queue, because Raft resends anything that is still needed. */
-  private onFailure(reason: string): void {
+  private onFailure(reason: string, retryMs?: number): void {
     const { quietLog, events } = this.context;
     const fields = { peer: this.id, address: this.addresses.listed, reason };
     quietLog.warn(`down ${this.id} ${reason}`, 'peer not connected', fields);
     this.queue.clear();
-    this.retryLater(reason);
+    this.retryLater(reason, retryMs);
     events.onUnreachable(this.id);
   }
 
-  private retryLater(reason: string): void {
+  private retryLater(reason: string, delayMs = this.backOff.next()): void {
     this.error = reason;
     const timer = setTimeout(() => {
       this.state = { kind: 'idle' };
       this.flush();
-    }, this.backOff.next());
+    }, delayMs);
     this.state = { kind: 'backing-off', timer };
   }
 

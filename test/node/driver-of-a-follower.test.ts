@@ -32,7 +32,7 @@ class Follower {
         onFlushed: nothing,
         onSnapshotInstalled: nothing,
         sendSnapshot: nothing,
-        onTimeoutNow: nothing,
+        onSend: nothing,
       },
       ...{
         onReadStates: nothing,

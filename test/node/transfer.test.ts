@@ -295,7 +295,7 @@ describe('a leader that has a lease', () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3], longLeases);
     const leader = await cluster.leader();
     await put(leader, 'a');
-    await get(leader, 'a', Consistency.LINEARIZABLE);
+    await get(leader, 'a', Consistency.LEASE);
     return { leader, others: [1, 2, 3].filter((id) => id !== leader.id) };
   }
 

@@ -47,6 +47,8 @@ const shortTimeoutMs = 1500;
 const roundMinMs = 100;
 /** How long a call to an empty node waits for a member with its id. Enough for a first status from another continent. */
 const memberWaitMs = 1000;
+/** The first pauses between rounds grow by this much. A crashed leader is replaced within a few of them. */
+const pauseStepMs = 5;
 const backOffMinMs = 50;
 const backOffMaxMs = 800;
 /** A cut causes a late break too, so this must not replace the error's hint. */
@@ -246,8 +248,7 @@ class Call<Result> implements UnansweredChange {
         if (this.#hasSuccessor && this.#deadlineMs - nowMs > roundMinMs) continue;
 
         if (thrown.code === 'E_OVERLOADED') await backOff(context, count, this.#deadlineMs);
-        // Pausing for an eighth of the elapsed time finds a new leader soon, and polls rarely in a long outage.
-        else await pause(context, Math.max(backOffMinMs, (nowMs - startMs) / 8), this.#deadlineMs);
+        else await pause(context, roundPauseMs(count, nowMs - startMs), this.#deadlineMs);
 
         // A write that hits the deadline would turn a definite refusal into an unknown outcome.
         const isTooLate = this.#deadlineMs - performance.now() < Math.max(roundMinMs, 2 * (nowMs - roundStartMs));
@@ -371,6 +372,11 @@ function memberNotAsked({ id, address }: { id: number; address: string }): Raftc
 /** Whether another program, another cluster or an empty node answers at the address. */
 function isReusedAddress({ code, changed }: RaftctlError): boolean {
   return changed === 'no' && ['E_WRONG_CLUSTER', 'E_NOT_BOOTSTRAPPED', 'E_NOT_RAFTNODE', 'E_TLS'].includes(code);
+}
+
+/** An eighth of the elapsed time finds a new leader soon, and polls rarely in a long outage. */
+function roundPauseMs(rounds: number, elapsedMs: number): number {
+  return Math.max(Math.min(rounds * pauseStepMs, backOffMinMs), elapsedMs / 8);
 }
 
 /** Exponential backoff with jitter. @param attempt counts from 1 */

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { type Message, MessageType } from '../../gen/raft/v1/raft.js';
 import { Consistency } from '../../gen/raftctl/v1/proposal.js';
 import type { RawNode } from '../../raft/raw-node.js';
 import type { ReadState } from '../../raft/read-only.js';
@@ -23,17 +24,28 @@ export function leaseMs({ electionTicks, tickMs }: Timing): number {
   return Math.max(0, electionTicks - earlyTicksMax) * tickMs * leaseShare;
 }
 
+/** A lease is valid in one term and one configuration, because the voters of another one have promised nothing. */
+interface Lease {
+  /** The ReadIndex round that asks for it. */
+  readonly round: ReadRound;
+  readonly term: number;
+  readonly confIndex: number;
+  /** When the round started. Undefined until a quorum has confirmed it. */
+  fromMs?: number;
+  /** Computed by the first read that uses it. */
+  lengthMs?: number;
+}
+
 /**
  * Serves linearizable, lease and local reads.
  *
- * Leases rely on check-quorum: a voter that confirmed a ReadIndex round grants no vote for an election timeout (Thesis
- * §6.4.1). A lease runs on the monotonic clock, which continues while the process is paused.
+ * A lease (Thesis §6.4.1) delays the replacement of a crashed leader, so only a lease read asks for one. All heartbeats
+ * carry that request until its round is confirmed. Each voter that has confirmed the round has therefore promised not
+ * to vote for an election timeout (`Failover`). A lease runs on the monotonic clock, which continues during a pause.
  */
 export class Reading {
   private readonly pending = new PendingReads();
-  private leaseFromMs = Number.NEGATIVE_INFINITY;
-  /** Computed by the first lease read after each round. */
-  private leaseLengthMs: number | undefined;
+  private lease: Lease | undefined;
   private noLeaseInTerm = 0;
   /** The core drops the rounds in flight when the leader changes. */
   private mustRestartRounds = false;
@@ -108,20 +120,23 @@ export class Reading {
   onReadStates(states: readonly ReadState[]): void {
     for (const { requestContext, index } of states) {
       const startedMs = this.pending.confirm(requestContext, index);
-      if (startedMs === undefined || !this.context.isLeader) continue;
-      this.leaseFromMs = startedMs;
-      this.leaseLengthMs = undefined;
+      const { lease } = this;
+      if (startedMs !== undefined && lease?.round.index !== undefined) lease.fromMs ??= startedMs;
     }
   }
 
-  /** Disables leases for the rest of the term: the target of a leadership transfer campaigns regardless of them. */
-  giveUpLease(): void {
-    this.noLeaseInTerm = this.context.core.raft.term;
-    this.leaseFromMs = Number.NEGATIVE_INFINITY;
+  onSend(message: Message): void {
+    const { lease } = this;
+    if (message.msgType === MessageType.HEARTBEAT) {
+      message.wantsLease = lease !== undefined && lease.fromMs === undefined;
+    } else if (message.msgType === MessageType.TIMEOUT_NOW) {
+      // Its target campaigns regardless of promises, and may get the message at any time in this term.
+      this.noLeaseInTerm = this.context.core.raft.term;
+    }
   }
 
   onLeaderChanged(): void {
-    this.leaseFromMs = Number.NEGATIVE_INFINITY;
+    this.lease = undefined;
     this.mustRestartRounds = this.context.core.raft.leaderId !== 0;
     this.context.wake();
   }
@@ -153,6 +168,7 @@ export class Reading {
       if (context.core.raft.leaderId === 0) throw context.notLeaderError();
     }
     const round = this.pending.join();
+    if (consistency === Consistency.LEASE) this.askForLease(round);
     context.wake();
     const isFresh = () => round.index !== undefined && context.applied.index >= round.index;
     // Nearly all rounds complete within two ticks. Until then their reads share one wait.
@@ -192,21 +208,26 @@ export class Reading {
     };
   }
 
-  /**
-   * The timeouts of the voters protect a lease, so the shortest one counts. The default counts too: a voter may be
-   * restarted with it during the lease.
-   */
-  private get leaseUntilMs(): number {
-    const { context } = this;
-    this.leaseLengthMs ??= Math.min(
-      ...[defaultNodeConfig, context.options.config, ...context.peerTimings].map(leaseMs),
-    );
-    return this.leaseFromMs + this.leaseLengthMs;
+  /** @param round has not started yet */
+  private askForLease(round: ReadRound): void {
+    const { term, pendingConfIndex: confIndex, hasPendingConf } = this.context.core.raft;
+    const isAsking = this.lease !== undefined && this.lease.fromMs === undefined;
+    if (this.mayHoldLease && !hasPendingConf && !isAsking) this.lease = { round, term, confIndex };
   }
 
-  private hasLease(): boolean {
-    const { core, options, isLeader } = this.context;
-    return isLeader && core.raft.term !== this.noLeaseInTerm && options.clock() < this.leaseUntilMs;
+  private get mayHoldLease(): boolean {
+    return this.context.isLeader && this.context.core.raft.term !== this.noLeaseInTerm;
+  }
+
+  /** Whether no other leader can exist now. */
+  hasLease(): boolean {
+    const { lease, context } = this;
+    const { term, pendingConfIndex } = context.core.raft;
+    if (lease?.fromMs === undefined || !this.mayHoldLease) return false;
+    if (lease.term !== term || lease.confIndex !== pendingConfIndex) return false;
+    // The shortest timeout of the voters counts. So does the default: a voter may be restarted with it during the lease.
+    lease.lengthMs ??= Math.min(...[defaultNodeConfig, context.options.config, ...context.peerTimings].map(leaseMs));
+    return context.options.clock() < lease.fromMs + lease.lengthMs;
   }
 
   private lateError(): RaftctlError {

@@ -32,9 +32,23 @@ export function bestSuccessor(context: NodeContext, among: readonly number[], go
 /** Connected, willing voters, best first. */
 export function successors(context: NodeContext, among?: readonly number[], goal?: ConfState): number[] {
   const facts = successionOf(context, goal);
+  return rankSuccessors(facts, willingPeers(context, among ?? facts.voters));
+}
+
+/** The voters that are better successors of `leader` than this follower. A follower does not know their lag. */
+export function votersAhead(context: NodeContext, leader: number): number[] {
+  const { id } = context.options;
+  const facts = { ...successionOf(context), leader, lag: () => 0 };
+  const others = willingPeers(context, facts.voters).filter((peer) => peer !== leader);
+  // An outgoing voter comes last.
+  if (!facts.voters.includes(id)) return others;
+  const order = rankSuccessors(facts, [...others, id]);
+  return order.slice(0, order.indexOf(id));
+}
+
+function willingPeers(context: NodeContext, ids: readonly number[]): number[] {
   const isWilling = (link?: LinkStatus) => link?.connected && !link.declinesLeadership;
-  const isAble = (id: number) => id !== context.options.id && context.isVoter(id) && isWilling(context.linkTo(id));
-  return rankSuccessors(facts, (among ?? facts.voters).filter(isAble));
+  return ids.filter((id) => id !== context.options.id && context.isVoter(id) && isWilling(context.linkTo(id)));
 }
 
 /** This leader's input for the choice of a successor. */

@@ -35,8 +35,8 @@ export interface DriverHooks {
   apply(entries: readonly Entry[]): AppliedMark;
   onSnapshotInstalled(): void;
   sendSnapshot(message: Message): void;
-  /** A peer is about to be told to campaign, regardless of leases. */
-  onTimeoutNow(): void;
+  /** A message is about to be sent. The hook may set its fields. */
+  onSend(message: Message): void;
   onReadStates(states: readonly ReadState[]): void;
   onSoftState(state: SoftState): void;
   toEntries(proposals: readonly QueuedProposal[]): readonly ProposedEntry[];
@@ -370,7 +370,7 @@ export class Driver {
     if (messages.length === 0) return;
     metrics.messagesSent(messages.length);
     for (const message of messages) {
-      if (message.msgType === MessageType.TIMEOUT_NOW) hooks.onTimeoutNow();
+      hooks.onSend(message);
       if (message.msgType === MessageType.SNAPSHOT) hooks.sendSnapshot(message);
     }
     // A former leader's core forwards the reads of other nodes. Peers drop those, and the reader asks again anyway.

@@ -9,8 +9,8 @@ export const nodeMutants: readonly Mutant[] = [
     changes: [
       {
         file: 'node/calls/reading',
-        from: 'options.clock() < this.leaseUntilMs',
-        to: 'this.leaseUntilMs > Number.NEGATIVE_INFINITY',
+        from: 'context.options.clock() < lease.fromMs + lease.lengthMs',
+        to: 'true',
       },
     ],
   },
