@@ -6,7 +6,7 @@ import { described, joinerArg, joinerFlags } from '../../src/cli/member/request-
 export default class MemberAdd extends MemberCommand<typeof MemberAdd> {
   static override summary = 'add a node to the cluster';
   static override description =
-    'A voter joins as a learner, and is promoted when it has caught up. If it makes no progress for --stall, it stays a learner. With --keep-spare it catches up and stays a learner, so raftctl member promote is instant. With --promote-when voter-down, the failed voter stays a member; to remove it too, use raftctl member replace. Without --id, the node is asked for its id. If it is not running yet, it gets an unused id.';
+    'A voter joins as a learner, and is promoted when it has caught up. If it makes no progress for --stall, it stays a learner. With --keep-spare it catches up and stays a learner, so raftctl member promote is instant. With --promote-when voter-down, the failed voter stays a member; to remove it too, use raftctl member replace. Without --id, the node is asked for its id. If it is not running yet, it gets an unused id. On Vault, Nomad and Consul, the command says how to start the server, and waits until it votes.';
   static override examples = [
     'raftctl member add 10.0.0.4:7400',
     'raftctl member add 10.0.0.4:7400 --voter --zone eu-west-1b',
@@ -14,7 +14,7 @@ export default class MemberAdd extends MemberCommand<typeof MemberAdd> {
     'raftctl member add 10.0.0.4:7400 --keep-spare --max-rounds 10',
   ];
   static override args = {
-    address: joinerArg({ description: 'address of the node; on etcd, NAME=PEER_URL', required: true }),
+    address: joinerArg({ description: 'address of the node; on other clusters, NAME=PEER_ADDRESS', required: true }),
   };
   static override flags = {
     ...joinerFlags,

@@ -5,7 +5,7 @@ import { setFlags, setsRequest } from '../../src/cli/member/request-flags.js';
 export default class MemberChange extends MemberCommand<typeof MemberChange> {
   static override summary = 'set the voters and learners';
   static override description =
-    '--voters and --learners are complete lists: members that you leave out are removed. If you give only one list, the other stays the same, except for nodes that move. If a change with the same target is running, the command follows it. If another change is running, it exits with 10. On etcd, give names, and --peer NAME=PEER_URL for each new member.';
+    '--voters and --learners are complete lists: members that you leave out are removed. If you give only one list, the other stays the same, except for nodes that move. If a change with the same target is running, the command follows it. If another change is running, it exits with 10. On other clusters, give names, and --peer NAME=PEER_ADDRESS for each new member.';
   static override examples = [
     'raftctl member change --voters 1,3 --learners 4,5 --dry-run',
     'raftctl member change --learners 4 --peer 4=10.0.0.4:7400',

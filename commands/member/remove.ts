@@ -6,7 +6,7 @@ import { MemberCommand } from '../../src/cli/member/member-command.js';
 export default class MemberRemove extends MemberCommand<typeof MemberRemove> {
   static override summary = 'remove members from the cluster';
   static override description =
-    'A leader transfers its role first. The removed node keeps running; stop it afterwards. Its id cannot be reused with another data directory.';
+    'A leader transfers its role first. The removed node keeps running; stop it afterwards. Its id cannot be reused with another data directory. A removal that would stop writes is refused. On Nomad and Consul, the command waits until you have stopped the server, because it would join again.';
   static override examples = [
     'raftctl member remove 2',
     'raftctl member remove 2 4 --dry-run --require-tolerance 1',

@@ -148,7 +148,8 @@ export class StepRun {
       this.#showStart(member, roster);
       return `${member.name} has not ${listed === undefined ? 'joined' : 'started'}`;
     }
-    return actor === 'command' ? this.#learnerObstacle(listed) : `the cluster has not promoted ${member.name}`;
+    if (actor === 'command') return this.#learnerObstacle(listed);
+    return `the cluster has not promoted ${member.name}${listed.follows ? '' : ', which is not known to replicate'}`;
   }
 
   #showStart(joiner: GoalMember, roster: Roster): void {
