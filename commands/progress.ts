@@ -22,11 +22,14 @@ export default class Progress extends WatchCommand<typeof Progress> {
       names: [...data.peers, ...data.nodes].map(({ id }) => `node/${id}`),
     });
     if (this.flags.watch) {
+      // The updates show errors, and do not end with them.
+      if (await this.isOtherProduct()) throw await this.refusal();
       const nodes = await this.ownCluster();
-      return this.watch(
-        (signal) => observationsOf(nodes.watch(signal)),
-        ({ facts }) => render(progressOf(facts.view)),
-      );
+      const sights = async function* (signal: AbortSignal) {
+        for await (const seen of observationsOf(nodes.watch(signal)))
+          yield seen instanceof RaftctlError ? seen : { seen };
+      };
+      return this.watch(sights, ({ seen }) => render(progressOf(seen.facts.view)));
     }
     try {
       const { leader, status } = await (await this.ownCluster()).leader();

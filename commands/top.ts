@@ -14,6 +14,6 @@ export default class Top extends WatchCommand<typeof Top> {
   async execute() {
     const { stdout, stdin, env } = process;
     const fits = stdout.isTTY && stdin.isTTY && stdout.columns >= 80 && env['TERM'] !== 'dumb';
-    return fits && this.format === 'table' ? runTop(await this.open(), this.style) : this.watchStatus();
+    return fits && this.format === 'table' ? runTop(await this.follow(), this.style) : this.watchStatus();
   }
 }

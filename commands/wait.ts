@@ -25,9 +25,9 @@ export default class Wait extends ClusterCommand<typeof Wait> {
   async execute() {
     const conditions = this.args.conditions.map(parseCondition);
     // --timeout is for the whole wait, so each request needs its own.
-    const client = await this.open({ timeoutMs: 10_000 });
+    const follow = await this.follow({ timeoutMs: 10_000 });
     const log = this.verbose ? this.progress : undefined;
-    const { data, error } = await waitFor(client, conditions, this.flags.timeout, log);
+    const { data, error } = await waitFor(follow, conditions, this.flags.timeout, log);
     this.fail(error);
     const width = this.tableOptions.width ?? usualWidth;
     return { data, text: data.conditions.map((state) => fitSentence(conditionLine(state), width, '  ')).join('\n') };

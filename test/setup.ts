@@ -4,8 +4,9 @@ import { registerCleanUp } from './clean-up.js';
 // Runs before each test file, even if files share a process.
 registerCleanUp();
 
-// These would choose the developer's own etcd cluster.
-for (const name of Object.keys(process.env)) if (name.startsWith('ETCDCTL_')) delete process.env[name];
+// These would choose the developer's own clusters, or send their tokens.
+for (const name of Object.keys(process.env))
+  if (/^(?:ETCDCTL|VAULT|BAO|NOMAD|CONSUL)_/.test(name)) delete process.env[name];
 
 // Expected texts do not depend on the ports that test servers get.
 const chosenPort = /(?<=127\.0\.0\.1:)\d{5}/g;

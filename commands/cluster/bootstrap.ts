@@ -2,9 +2,11 @@ import { Flags } from '@oclif/core';
 import { isSecureUrl, toSecureUrl } from '../../src/base/address.js';
 import { usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { chooseCluster } from '../../src/cli/command/connection.js';
+import { chooseCluster, isOtherKind, mayBeOwnNodes } from '../../src/cli/command/connection.js';
+import { ofFlag } from '../../src/cli/command/errors.js';
 import { findDuplicate } from '../../src/cli/command/flag-values.js';
 import { nameFlag, wholeClusterFlags, zonedAddressFlag } from '../../src/cli/command/flags.js';
+import { resolvePlaces } from '../../src/cli/command/node-names.js';
 
 export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBootstrap> {
   static override summary = 'form a cluster from new nodes';
@@ -33,21 +35,20 @@ export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBoots
   static override kind = 'Bootstrap';
   static override mutating = true;
 
-  /** There is no cluster to ask yet. */
-  protected override async knownNodes() {
-    return { members: [] };
-  }
-
   async execute() {
-    const { peer: voters, learner: learners = [], name, 'cluster-id': clusterId } = this.flags;
+    const { peer, learner = [], name, 'cluster-id': clusterId } = this.flags;
+    // There is no cluster to ask for names yet.
+    const voters = await ofFlag('--peer', () => resolvePlaces(peer, { members: [] }));
+    const learners = await ofFlag('--learner', () => resolvePlaces(learner, { members: [] }));
     const nodes = [...voters, ...learners];
     const endpoints = nodes.map(({ address }) => address);
     const [sameId, sameAddress] = [findDuplicate(nodes.map(({ id }) => id)), findDuplicate(endpoints)];
     if (sameId !== undefined) throw usageError(`node ${sameId} is named twice`);
     if (sameAddress !== undefined) throw usageError(`two nodes have the address ${sameAddress}`);
     // The credentials are chosen for the new nodes. The usual endpoints only show whether their cluster already exists.
-    const usual = await chooseCluster(this.values).catch(() => undefined);
-    const urls = usual?.urls.some(isSecureUrl) && usual.kind !== 'etcd' ? endpoints.map(toSecureUrl) : endpoints;
+    const chosen = await chooseCluster(this.values).catch(() => undefined);
+    const usual = chosen && mayBeOwnNodes(chosen) ? chosen : undefined;
+    const urls = usual?.urls.some(isSecureUrl) && !isOtherKind(usual) ? endpoints.map(toSecureUrl) : endpoints;
     this.values = { ...this.values, endpoints: urls, isOneCluster: true };
     const client = await this.connect({ endpoints: usual?.endpoints ?? endpoints });
     const data = await client.bootstrap({ name, voters, learners, ...(clusterId === undefined ? {} : { clusterId }) });

@@ -1,8 +1,7 @@
-import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
-import { alreadyMoved, sessionOf, transferOutput } from '../../src/cli/node/leading.js';
+import { alreadyMoved, LeadershipCommand, sessionOf, transferOutput, yesFlag } from '../../src/cli/node/leading.js';
 
-export default class LeaderStepDown extends ClusterCommand<typeof LeaderStepDown> {
+export default class LeaderStepDown extends LeadershipCommand<typeof LeaderStepDown> {
   static override summary = 'make the leader step down';
   static override description =
     'The leader transfers its role if it can. With --cooldown it does not campaign for that long, unless no other node can be elected. A second run makes the next leader step down, unless it has the same --request-id.';
@@ -14,15 +13,26 @@ export default class LeaderStepDown extends ClusterCommand<typeof LeaderStepDown
   static override flags = {
     cooldown: durationFlag({ description: 'how long the old leader does not campaign' }),
     'request-id': proposalIdFlag,
+    yes: yesFlag,
   };
-  static override kind = 'Transfer';
-  static override mutating = true;
 
   async execute() {
     const { cooldown, 'request-id': requestId } = this.flags;
-    const client = await this.connect(sessionOf('step-down', requestId));
+    const session = sessionOf('step-down', requestId);
+    if (await this.isOtherProduct(session)) return this.#onOtherProduct();
+    const client = await this.connect(session);
     const response = await client.stepDown({ cooldownMs: cooldown, once: requestId !== undefined });
     if (response.unchanged) this.caution(alreadyMoved);
     return transferOutput(response);
+  }
+
+  async #onOtherProduct() {
+    const { stepDown } = await this.ability('leadership');
+    if (stepDown === undefined) throw await this.refusal();
+    const flag = (['cooldown', 'request-id'] as const).find((name) => this.flags[name] !== undefined);
+    if (flag !== undefined) throw await this.refusal(`--${flag}`, `leave out --${flag}`);
+    const members = await this.introduce();
+    await this.confirmMove();
+    return transferOutput(await stepDown(), members);
   }
 }

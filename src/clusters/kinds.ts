@@ -1,16 +1,14 @@
+import type { Kind, OtherKind } from './choice.js';
 import { consul } from './consul/kind.js';
 import { etcd } from './etcd/kind.js';
-import type { Kind } from './model.js';
 import { nomad } from './nomad/kind.js';
 import { raftctl } from './raftctl/kind.js';
-import { vault } from './vault/kind.js';
-
-/** All kinds of cluster. Every command loads them, so a `kind.ts` loads the rest of its folder only on demand. */
-export const kinds: readonly Kind[] = [raftctl, etcd, vault, nomad, consul];
+import { openbao, vault } from './vault/kind.js';
 
 /** The kind of raftctl's own nodes. */
 export const ownKind: Kind = raftctl;
 
-export function kindNamed(name: string | undefined): Kind | undefined {
-  return kinds.find((kind) => kind.name === name);
-}
+/** The other products, in the order in which unknown endpoints are tested for them. */
+export const otherKinds: readonly OtherKind[] = [etcd, vault, openbao, nomad, consul];
+
+export const kinds: readonly Kind[] = [ownKind, ...otherKinds];

@@ -6,18 +6,6 @@ import type { Advice, MemberId, Observation } from './observation.js';
 import type { RaftctlAdapter } from './raftctl/adapter.js';
 import type { Snapshots } from './snapshots.js';
 
-/** A product whose clusters can be administered. */
-export interface Kind {
-  /** The value of `kind` in a context. */
-  readonly name: string;
-  /** How a sentence names its cluster: `an etcd cluster`. */
-  readonly title: string;
-  /** What to use instead of a command that this kind has no ability for. @param command such as `kv get` */
-  otherTool(command: string): string;
-  /** Loads the rest of the folder. It does not connect yet. */
-  open(target: Target): Promise<Cluster>;
-}
-
 /** Where a cluster is, and how to talk to it. All files have been read. */
 export interface Target {
   /** `http://HOST:PORT`, `https://HOST:PORT`, `unix:PATH` or `unixs:PATH`. */
@@ -27,6 +15,8 @@ export interface Target {
   readonly skipVerify?: boolean | undefined;
   /** It goes only to members of this cluster. */
   readonly token?: string | undefined;
+  /** If present, the token is sent only if this accepts the marks by which the servers identify their cluster. */
+  readonly isTokenFor?: ((marks: readonly string[]) => Promise<boolean>) | undefined;
   /** The login of etcd, or HTTP basic authentication. It goes only where the token may go. */
   readonly login?: { readonly name: string; readonly password: string } | undefined;
   /** For a whole call, with its retries. */

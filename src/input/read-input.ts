@@ -128,3 +128,13 @@ async function* pipeParts(fd: number, first: Buffer | undefined): AsyncGenerator
     rest.destroy();
   }
 }
+
+/** Decodes UTF-8, and drops a byte order mark. @throws RaftctlError E_USAGE if the bytes are invalid */
+export function decodeText(bytes: Uint8Array, name: string): string {
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  } catch (cause) {
+    const hint = 'save it as UTF-8; Windows PowerShell writes UTF-16 with >';
+    throw new RaftctlError('E_USAGE', `${name} is not valid UTF-8`, { cause, hint });
+  }
+}

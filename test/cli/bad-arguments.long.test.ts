@@ -11,7 +11,7 @@ import NodeList from '../../commands/node/list.js';
 import NodeReset from '../../commands/node/reset.js';
 import Progress from '../../commands/progress.js';
 import Status from '../../commands/status.js';
-import { parseDuration, parseSize, parseWholeNumber } from '../../src/cli/command/flag-values.js';
+import { parseDuration, parseSize, parseWholeNumber } from '../../src/base/amounts.js';
 import { renderTable } from '../../src/cli/terminal/table.js';
 import { ListChangesResponse, ListMembersResponse } from '../../src/gen/raftctl/v1/member.js';
 import { afterThisTest } from '../clean-up.js';

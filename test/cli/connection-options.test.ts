@@ -2,9 +2,10 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { chooseCluster, toClientOptions } from '../../src/cli/command/connection.js';
+import { chooseCluster } from '../../src/cli/command/connection.js';
 import { configFiles, findContext } from '../../src/cli/files/contexts.js';
 import { createClient } from '../../src/client/index.js';
+import { toClientOptions } from '../../src/clusters/client-options.js';
 
 let folder: string;
 let token: string;

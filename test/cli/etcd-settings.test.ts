@@ -23,7 +23,7 @@ test('the variables of etcdctl are not mixed with those of raftctl', async () =>
   expect(await choose({ RAFTCTL_CACERT: 'other', RAFTCTL_TOKEN_FILE: 'token' })).toMatchObject({
     urls: ['https://a:2379', 'https://b:2379'],
     credentials: { cacert: 'ca', 'token-file': undefined },
-    etcd: { login: { name: 'root', password: 'x:y' } },
+    secrets: { login: { name: 'root', password: 'x:y' } },
   });
   expect(await choose({ RAFTCTL_ENDPOINTS: 'c:7400' })).toMatchObject({
     kind: undefined,
@@ -33,9 +33,12 @@ test('the variables of etcdctl are not mixed with those of raftctl', async () =>
 });
 
 test('a typed endpoint gets the password only if it is one of the exported ones', async () => {
-  expect(await choose({}, ['b:2379'])).toMatchObject({ urls: ['https://b:2379'], etcd: { login: { name: 'root' } } });
-  expect((await choose({}, ['b:2379', 'c:2379'])).etcd).toBeUndefined();
-  expect((await choose({}, ['http://b:2379'])).etcd).toBeUndefined();
+  expect(await choose({}, ['b:2379'])).toMatchObject({
+    urls: ['https://b:2379'],
+    secrets: { login: { name: 'root' } },
+  });
+  expect((await choose({}, ['b:2379', 'c:2379'])).secrets).toBeUndefined();
+  expect((await choose({}, ['http://b:2379'])).secrets).toBeUndefined();
 });
 
 test.each(['ETCDCTL_ENDPOINTS', 'ETCDCTL_INSECURE_SKIP_TLS_VERIFY'])('a bad %s is named', async (name) => {

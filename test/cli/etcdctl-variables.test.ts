@@ -105,8 +105,8 @@ test('discovery finds the endpoints, and wins over ETCDCTL_ENDPOINTS', async () 
     urls: ['https://localhost:1'],
     credentials: { 'tls-server-name': 'a.test' },
   });
-  expect((await choose(env, ['localhost:1'])).etcd?.login).toMatchObject({ name: 'root' });
-  expect((await choose(env, ['localhost:9'])).etcd).toBeUndefined();
+  expect((await choose(env, ['localhost:1'])).secrets?.login).toMatchObject({ name: 'root' });
+  expect((await choose(env, ['localhost:9'])).secrets).toBeUndefined();
 });
 
 test('a discovery without a result leads to no other address', async () => {

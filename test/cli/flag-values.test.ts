@@ -1,14 +1,14 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { parseDuration, parseSize } from '../../src/base/amounts.js';
 import {
   parseAddressList,
-  parseDuration,
   parseId,
-  parseIdSet,
-  parseMemberAddress,
+  parseMemberSet,
   parsePromotion,
-  parseSize,
+  parseZonedAddress,
 } from '../../src/cli/command/flag-values.js';
+import { eachOnce, resolveNode, resolvePlaces } from '../../src/cli/command/node-names.js';
 
 const ids = fc.uniqueArray(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), { minLength: 1, maxLength: 9 });
 const usage = expect.objectContaining({ code: 'E_USAGE', exitCode: 2 });
@@ -23,11 +23,15 @@ function thrownBy(call: () => unknown): unknown {
   throw new Error('expected a refusal');
 }
 
+const noNames = { members: [] };
+const parseIdSet = (text: string) => eachOnce(parseMemberSet(text), (word) => resolveNode(word, noNames));
+const parseMemberAddress = (text: string) => resolvePlaces([parseZonedAddress(text)], noNames)[0];
+
 describe('a set of ids', () => {
-  test('is read as written, in ascending order', async () => {
+  test('is read as written', async () => {
     await fc.assert(
       fc.property(ids, (set) => {
-        expect(parseIdSet(set.join(','))).toEqual([...set].sort((a, b) => a - b));
+        expect(parseIdSet(set.join(','))).toEqual(set);
       }),
     );
   });
@@ -65,7 +69,7 @@ describe('a set of ids', () => {
       '١',
       '1;3',
       '1\n3',
-      'n1',
+      'db1',
       '∞',
       'NaN',
     ]),
@@ -80,8 +84,8 @@ describe('a set of ids', () => {
         const text = set.join(',');
         const at = place % (text.length + 1);
         const damaged = text.slice(0, at) + letter + text.slice(at);
-        // A comma may split one id into two valid ones. Any other character is invalid.
-        fc.pre(letter !== ',');
+        // A comma may split one id into two valid ones, and n1 is the name of 1. Any other character is invalid.
+        fc.pre(letter !== ',' && letter !== 'n');
         expect(thrownBy(() => parseIdSet(damaged))).toEqual(usage);
       }),
     );

@@ -12,8 +12,8 @@ import { leaderless, link, oneDown, steady } from './views.js';
 const found = (view: ClusterView) => assessNodes(view).findings.map(({ what }) => what);
 
 test('an address may end with a zone', () => {
-  expect(parseZonedAddress('1=[::1]:7400@eu-west')).toEqual({ id: 1, address: '[::1]:7400', zone: 'eu-west' });
-  expect(parseZonedAddress('1=n1:7400')).toEqual({ id: 1, address: 'n1:7400' });
+  expect(parseZonedAddress('1=[::1]:7400@eu-west')).toEqual({ node: '1', address: '[::1]:7400', zone: 'eu-west' });
+  expect(parseZonedAddress('1=n1:7400')).toEqual({ node: '1', address: 'n1:7400' });
   expect(parseZonedAddress('1=n1:7400@aws://eu').zone).toBe('aws://eu');
   expect(() => parseZonedAddress('1=n1:7400@')).toThrow('has no zone');
 });

@@ -97,7 +97,7 @@ export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/cli/status/period.ts': 'events since a time of day',
   'commands/history.ts': 'how long the current leader has led',
   'src/cli/member/joint/change-status.ts': 'age of a recorded change',
-  'src/cli/command/credential-files.ts': 'validity of a certificate',
+  'src/clusters/credential-files.ts': 'validity of a certificate',
   'src/client/library/client.ts': 'validity of a certificate',
   'src/client/routing/connection.ts': 'gRPC takes deadlines by the wall clock',
   'src/client/routing/download.ts': 'gRPC takes deadlines by the wall clock',

@@ -97,7 +97,7 @@ export const areas: readonly Area[] = [
   },
   {
     path: 'src/clusters',
-    imports: 'base base/poll.ts client gen input planning/members',
+    imports: 'base base/poll.ts client credentials gen input planning/members',
     types: 'clusters/raftctl',
     packages: `${grpc} modern-tar`,
   },

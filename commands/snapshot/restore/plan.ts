@@ -1,6 +1,8 @@
 import { Args, Flags } from '@oclif/core';
 import { localUser } from '../../../src/cli/command/connection.js';
+import { ofFlag } from '../../../src/cli/command/errors.js';
 import { nameFlag, numberFlag, riskFlag, zonedAddressFlag } from '../../../src/cli/command/flags.js';
+import { resolvePlaces } from '../../../src/cli/command/node-names.js';
 import {
   checkOldMembers,
   newCluster,
@@ -9,7 +11,7 @@ import {
   silenceWarning,
   UNIDENTIFIED_NODE,
 } from '../../../src/cli/recovery/old-members.js';
-import { once, PlanCommand, planFileFlags } from '../../../src/cli/recovery/plan-command.js';
+import { PlanCommand, planFileFlags } from '../../../src/cli/recovery/plan-command.js';
 import {
   applySteps,
   certificatesCommand,
@@ -48,21 +50,14 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
   };
   static override kind = 'RestorePlan';
 
-  readonly #facts = once(async () => {
-    const { readRestorable } = await import('../../../src/offline/snapshot-files.js');
-    return readRestorable(this.args.snapshot);
-  });
-
-  protected override knownNodes() {
-    return this.#facts();
-  }
-
   async execute() {
-    const { restoredSha256 } = await import('../../../src/offline/snapshot-files.js');
-    const { peer: voters, learner: learners, name, reason, 'same-cluster': isSame } = this.flags;
+    const { readRestorable, restoredSha256 } = await import('../../../src/offline/snapshot-files.js');
+    const { peer, learner, name, reason, 'same-cluster': isSame } = this.flags;
     const { snapshot } = this.args;
     const out = this.outFile(this.flags);
-    const facts = await this.#facts();
+    const facts = await readRestorable(snapshot);
+    const voters = peer && (await ofFlag('--peer', () => resolvePlaces(peer, facts)));
+    const learners = learner && (await ofFlag('--learner', () => resolvePlaces(learner, facts)));
     const plan = planRestore(facts, {
       voters,
       learners,

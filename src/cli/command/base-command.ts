@@ -1,9 +1,8 @@
 import type { Interfaces } from '@oclif/core';
 import { Command } from '@oclif/core/command';
 import { type RaftctlError, usageError } from '../../base/errors.js';
-import { isNodeName } from '../../base/node-names.js';
-import { isWideId, withShownIds } from '../../base/wide-ids.js';
-import type { Context } from '../files/contexts.js';
+import { withShownIds } from '../../base/wide-ids.js';
+import type { Context } from '../../clusters/choice.js';
 import { writtenFiles } from '../files/write-file.js';
 import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../terminal/style.js';
 import { fitMessage, type TableOptions } from '../terminal/table.js';
@@ -21,10 +20,8 @@ import {
   type Warning,
 } from './documents.js';
 import { errorText, toRaftctlError } from './errors.js';
-import { type IdOf, parseId } from './flag-values.js';
 import { clusterVariables, type OutputFormat, outputFlags, outputVariable } from './flags.js';
 import { lacksConnection, withConnection } from './hints.js';
-import { type KnownNodes, resolveNode } from './node-names.js';
 
 /** The result of a command, in every output format. */
 export interface Output {
@@ -82,32 +79,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   override async init(): Promise<void> {
     await super.init();
     await this.#printAs(guessOutputFlags(this.argv));
-    // The flags say which cluster knows the names. So names get placeholder ids first, and real ones in a second pass.
-    const words: string[] = [];
-    await this.#parseWith((word) => (isNodeName(word) || isWideId(word) ? -words.push(word) : parseId(word)));
-    if (words.length === 0) return;
-    const known = words.some(isNodeName) || (await this.mayHaveWideIds()) ? await this.knownNodes() : { members: [] };
-    if (known.members.length > 0 && (await this.resolvesNamesItself())) return;
-    await this.#parseWith((word) => resolveNode(word, known));
-  }
-
-  /** Whether the command reads names from `raw`. Its flags and arguments then keep the placeholder ids. */
-  protected async resolvesNamesItself(): Promise<boolean> {
-    return false;
-  }
-
-  /** The nodes that names refer to. It is called only if a name was typed, and must not use ids from the flags. */
-  protected async knownNodes(): Promise<KnownNodes> {
-    return { members: [] };
-  }
-
-  /** Whether a long number may be a hexadecimal id, which must be looked up like a name. */
-  protected async mayHaveWideIds(): Promise<boolean> {
-    return false;
-  }
-
-  async #parseWith(idOf: IdOf): Promise<void> {
-    const { flags, args, raw } = await this.parse(commandLineOf(this.ctor, idOf));
+    const { flags, args, raw } = await this.parse(commandLineOf(this.ctor));
     this.raw = raw;
     this.flags = flags as typeof this.flags;
     this.values = flags;
@@ -267,16 +239,13 @@ type Values = Record<string, unknown>;
 const readLater: ReadonlySet<unknown> = new Set([outputVariable, ...Object.values(clusterVariables)]);
 
 /** Input for the parser. Without `ignoreStdin` it would read a missing argument from stdin. */
-function commandLineOf(
-  { args, flags, baseFlags, strict }: typeof Command,
-  idOf: IdOf,
-): Interfaces.Input<Values, Values, Values> {
+function commandLineOf({ args, flags, baseFlags, strict }: typeof Command): Interfaces.Input<Values, Values, Values> {
   const typedOnly = (all: Interfaces.FlagInput): Interfaces.FlagInput =>
     Object.fromEntries(
-      Object.entries(all).map(([name, flag]) => [name, { ...flag, idOf, ...(readLater.has(flag.env) && { env: '' }) }]),
+      Object.entries(all).map(([name, flag]) => [name, { ...flag, ...(readLater.has(flag.env) && { env: '' }) }]),
     );
   return {
-    args: Object.fromEntries(Object.entries(args).map(([name, arg]) => [name, { ...arg, idOf, ignoreStdin: true }])),
+    args: Object.fromEntries(Object.entries(args).map(([name, arg]) => [name, { ...arg, ignoreStdin: true }])),
     flags: typedOnly(flags),
     baseFlags: typedOnly(baseFlags),
     strict,

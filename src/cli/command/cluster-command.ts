@@ -1,40 +1,31 @@
 import type { Command } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
-import { isOpenSecret } from '../../base/file-access.js';
 import { isNodeName } from '../../base/node-names.js';
 import { shellWord } from '../../base/shell-word.js';
 import type { Client, ClientOptions, ClusterView, NodeStatus } from '../../client/index.js';
 import type { Adapter } from '../../clusters/adapter.js';
-import { notForEtcd, otherToolFor } from '../../clusters/etcd/other-tools.js';
-import { kindNamed, ownKind } from '../../clusters/kinds.js';
-import type { Ability, Cluster, Kind, LookOptions, Target } from '../../clusters/model.js';
+import type { ChosenCluster, ConnectionFlags, Context, Kind } from '../../clusters/choice.js';
+import { ownKind } from '../../clusters/kinds.js';
+import type { Ability, Cluster, LookOptions } from '../../clusters/model.js';
 import type { Observation } from '../../clusters/observation.js';
 import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
-import type { Context } from '../files/contexts.js';
+import { type Follow, following, followingOnceUp } from '../status/observations.js';
 import { beforeFatalSignal } from '../terminal/interrupted.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage } from '../terminal/table.js';
 import { BaseCommand } from './base-command.js';
-import {
-  type ChosenCluster,
-  type ConnectionFlags,
-  chooseCluster,
-  defaultContext,
-  etcdctlDefault,
-  localUser,
-  readEtcdctlLimits,
-  readEtcdctlTimeouts,
-  toClientOptions,
-  toEtcdOptions,
-  withTrueKind,
-} from './connection.js';
-import { readToken, watchTlsFiles } from './credential-files.js';
+import { chooseCluster, defaultContext, localUser } from './connection.js';
+import { Connector } from './connector.js';
 import { identityOf, originOf, sourceOf } from './documents.js';
+import { ofFlag } from './errors.js';
 import { connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
 import { typedConnection } from './hints.js';
 import { type KnownNodes, resolveNode } from './node-names.js';
 
-/** Base class of commands that talk to a cluster. It chooses the cluster, and opens and closes the clients. */
+/**
+ * Base class of commands that talk to a cluster. A command says what it needs: `open` for any kind, `ability` for what
+ * only some have, and `ownCluster` or `connect` for raftctl's own nodes. Other kinds of cluster are refused.
+ */
 export abstract class ClusterCommand<C extends typeof Command> extends BaseCommand<C> {
   // Commands that ask all nodes override this with `wholeClusterFlags`.
   static override baseFlags: typeof wholeClusterFlags & Partial<Pick<typeof connectionFlags, 'node'>> = {
@@ -44,39 +35,35 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   /** Whether node names must be resolved by the leader. */
   protected readonly needsLeaderForNames: boolean = false;
-  /** Whether the command itself reads `--node` for other products. If not, they refuse that flag. */
-  protected readonly readsNodeFlag: boolean = false;
-  #opened: Promise<{ kind: Kind; cluster: Cluster }> | undefined;
+  readonly #connector = new Connector({
+    flags: () => this.values as Readonly<Record<string, unknown>> & ConnectionFlags,
+    isTyped: (flag) => this.raw.some((token) => token.type === 'flag' && token.flag === flag),
+    nodes: (options) => this.ownCluster(options),
+    warn: (code, message) => this.caution({ code, message }),
+    withhold: (message, hint) => this.#withhold(message, hint),
+  });
+  #cluster: Promise<Cluster> | undefined;
+  /** Set once the cluster of another product is open. */
+  #kind: Kind | undefined;
+  #nodes: RaftctlAdapter | undefined;
   #known: Promise<KnownNodes> | undefined;
-  #cluster: ChosenCluster | undefined;
-  /** The timeouts of etcdctl's variables, if they apply. */
-  #timeouts: Readonly<Record<string, number | undefined>> = {};
-  #own: RaftctlAdapter | undefined;
-  #etcd: Adapter | undefined;
-  readonly #cleanUps: (() => void)[] = [];
+  /** The secrets that were not sent, each with the hint how to give it. */
+  readonly #withheld = new Map<string, string>();
+  /** The lines about the choice of the cluster that have been printed. */
+  readonly #told = new Set<string>();
   /** Addresses of other clusters that already got a warning. */
   readonly #named = new Set<string>();
   /** Addresses of the cluster's nodes, as of the last view. */
   #nodeAddresses: readonly string[] = [];
 
   protected override get context(): Context | undefined {
-    return this.#cluster?.context;
+    return this.#connector.chosen?.context;
   }
 
   protected async chosenCluster(): Promise<ChosenCluster> {
-    if (this.#cluster !== undefined) return this.#cluster;
-    const named = await chooseCluster(this.#connectionFlags);
-    if (named.source === etcdctlDefault) this.progress(`no endpoints are given: using ${named.urls}, ${named.source}`);
-    if (named.kind === 'etcd') this.#useEtcdctlTimeouts();
-    this.#cluster = await withTrueKind(this.#connectionFlags, named);
-    return this.#cluster;
-  }
-
-  /** Only typed flags override them. */
-  #useEtcdctlTimeouts(): void {
-    const isTyped = (flag: string) => this.raw.some((token) => token.type === 'flag' && token.flag === flag);
-    const timeouts = Object.entries(readEtcdctlTimeouts(process.env));
-    this.#timeouts = Object.fromEntries(timeouts.filter(([flag, ms]) => ms !== undefined && !isTyped(flag)));
+    const chosen = await this.#connector.choose();
+    if (chosen.isDefault) this.#tell(`no endpoints are given: using ${chosen.urls}, ${chosen.source}`);
+    return chosen;
   }
 
   /** @throws RaftctlError E_USAGE if the context is protected and the reason is empty */
@@ -86,9 +73,19 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   }
 
   /** The cluster of this run, of any kind. It is closed with the command. Only the first call's options count. */
-  protected async open(options: Partial<ClientOptions> = {}): Promise<Cluster> {
-    this.#opened ??= this.#openAnyKind(options);
-    return (await this.#opened).cluster;
+  protected open(options: Partial<ClientOptions> = {}): Promise<Cluster> {
+    this.#cluster ??= this.#open(options);
+    return this.#cluster;
+  }
+
+  /** Like `open`, for a command that follows a cluster which may not run yet. */
+  protected async follow(options: Partial<ClientOptions> = {}): Promise<Follow> {
+    if ((await this.chosenCluster()).kind !== undefined) return following(await this.open(options));
+    return followingOnceUp(async () => {
+      const { absence } = await this.#connector.detect(options);
+      if (absence !== undefined) this.#connector.forgetKind();
+      return absence ?? this.open(options);
+    });
   }
 
   /** An ability that the command needs. @throws RaftctlError E_USAGE if this kind of cluster lacks it */
@@ -98,146 +95,37 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     return ability;
   }
 
+  /** Whether the cluster is another product's. Its endpoints may have been exported for another tool. */
+  protected async isOtherProduct(options?: Partial<ClientOptions>): Promise<boolean> {
+    return (await this.#connector.detect(options)).kind !== ownKind;
+  }
+
   /**
    * The error for a command or a flag that this kind of cluster cannot serve. It names the product.
    * @param flag with its dashes; by default the whole command is refused
    */
   protected async refusal(flag?: string, hint?: string): Promise<RaftctlError> {
-    this.#opened ??= this.#openAnyKind({});
-    const { kind } = await this.#opened;
-    const what = flag === undefined ? this.#name : `${this.#name} ${flag}`;
-    return usageError(`${what} has no meaning for ${kind.title}`, hint ?? kind.otherTool(what));
+    const { kind, absence } = await this.#connector.detect();
+    return absence ?? this.#refusalBy(kind, flag, hint);
   }
 
-  /** The id of one of raftctl's own nodes. Only a name costs a call. For any kind of cluster, use `resolveMember`. */
-  protected async nodeId(word: string): Promise<number> {
-    if (!isNodeName(word)) return resolveNode(word, { members: [] });
-    this.#known ??= this.knownNodes();
-    return resolveNode(word, await this.#known);
-  }
-
-  /** The node of `--node`, as by `nodeId`. */
-  protected async askedNode(): Promise<number | undefined> {
-    const word = this.values['node'];
-    return typeof word === 'string' ? this.nodeId(word) : undefined;
-  }
-
-  async #openAnyKind(options: Partial<ClientOptions>): Promise<{ kind: Kind; cluster: Cluster }> {
-    await this.chosenCluster();
-    await this.#detectEtcd();
-    const chosen = await this.chosenCluster();
-    const kind = kindNamed(chosen.kind) ?? ownKind;
-    const cluster = await kind.open(await this.#targetOf(kind, chosen, options));
-    this.#cleanUps.push(() => cluster[Symbol.dispose]());
-    return { kind, cluster };
-  }
-
-  async #targetOf(kind: Kind, chosen: ChosenCluster, options: Partial<ClientOptions>): Promise<Target> {
-    if (kind === ownKind) {
-      const nodes = await this.ownCluster(options);
-      return { ...nodes.context.settings, nodes };
-    }
-    if (this.values['node'] !== undefined && !this.readsNodeFlag) {
-      const hint = 'to ask one member: -e URL --no-discover';
-      throw usageError(`${this.#name} --node has no meaning for ${kind.title}`, hint);
-    }
-    if (this.verbose) this.#explain(chosen);
-    const warn = (message: string) => this.caution({ code: 'W_OPEN_KEY', message });
-    if (kind.name === 'etcd') this.#useEtcdctlTimeouts();
-    const target = await toEtcdOptions(this.#connectionFlags, chosen, warn);
-    if (kind.name === 'etcd') return { ...target, ...readEtcdctlLimits(process.env), ...options };
-    const file = chosen.credentials['token-file'];
-    return { ...target, token: file && (await readToken(file)), ...options };
-  }
-
-  /** The cluster of this run, of any kind. */
-  protected async adapter(options: Partial<ClientOptions> = {}): Promise<Adapter> {
-    return (await this.#openEtcd(options)) ?? this.ownCluster(options);
-  }
-
-  /** The adapter for etcd, if the cluster is known to be one. */
-  async #openEtcd(options: Partial<ClientOptions> = {}): Promise<Adapter | undefined> {
-    const { kind, credentials } = await this.chosenCluster();
-    // Only TLS shows who receives a token. In plain text, etcd must be ruled out before the first call.
-    if (kind === undefined && !this.#own && this.#connectionFlags.insecure && credentials['token-file'])
-      await this.#detectEtcd();
-    const cluster = await this.chosenCluster();
-    if (this.#etcd !== undefined || cluster.kind !== 'etcd') return this.#etcd;
-    if (otherToolFor(this.#name) !== undefined) throw notForEtcd(this.#name);
-    if (this.values['node'] !== undefined && this.#name !== 'snapshot save')
-      throw notForEtcd(`${this.#name} --node`, 'to ask one member: -e URL --no-discover');
-    if (this.verbose) this.#explain(cluster);
-    const { EtcdCluster } = await import('../../clusters/etcd/index.js');
-    const warn = (message: string) => this.caution({ code: 'W_OPEN_KEY', message });
-    this.#useEtcdctlTimeouts();
-    const chosen = await toEtcdOptions(this.#connectionFlags, cluster, warn);
-    this.#etcd = new EtcdCluster({ ...chosen, ...readEtcdctlLimits(process.env), ...options });
-    this.#cleanUps.push(() => this.#etcd?.close());
-    return this.#etcd;
-  }
-
-  /** Asks endpoints of an unknown kind whether they are etcd. If so, all later calls use its adapter. */
-  async #detectEtcd(): Promise<boolean> {
-    const cluster = this.#cluster;
-    if (cluster === undefined || cluster.kind !== undefined) return false;
-    const { isEtcd } = await import('../../clusters/etcd/index.js');
-    if (!(await isEtcd(await toEtcdOptions(this.#connectionFlags, cluster, () => {})))) return false;
-    this.#cluster = { ...cluster, kind: 'etcd' };
-    this.#own = undefined;
-    return true;
-  }
-
-  /**
-   * Does the work as for raftctl's own nodes, so they pay nothing for the detection. etcd refuses the first call, before
-   * anything has happened. Then the work begins again.
-   */
-  async #onAnyKind<Result>(work: () => Promise<Result>): Promise<Result> {
-    try {
-      return await work();
-    } catch (thrown) {
-      if (mayBeEtcd(thrown) && (await this.#detectEtcd())) return work();
-      throw thrown;
-    }
-  }
-
-  override run(): Promise<void> {
-    return this.#onAnyKind(() => super.run());
-  }
-
-  get #name(): string {
-    return this.id?.replaceAll(':', ' ') ?? '';
-  }
-
-  /** The client of this run, for what only raftctl's own nodes can do. @throws RaftctlError E_USAGE for etcd */
+  /** The client of this run, for what only raftctl's own nodes can do. @throws RaftctlError E_USAGE for other kinds */
   protected async connect(options: Partial<ClientOptions> = {}): Promise<Client> {
     return (await this.ownCluster(options)).client;
   }
 
-  /** The adapter around the client of `connect`. @throws RaftctlError E_USAGE for etcd */
+  /** The adapter around the client of `connect`. */
   protected async ownCluster(options: Partial<ClientOptions> = {}): Promise<RaftctlAdapter> {
-    if (this.#own !== undefined) return this.#own;
-    const cluster = await this.chosenCluster();
-    if (await this.#openEtcd()) throw notForEtcd(this.#name);
-    if (this.verbose) this.#explain(cluster);
+    if (this.#nodes !== undefined) return this.#nodes;
     const onRetry = (error: RaftctlError) => {
       if (this.verbose) this.progress(`again: ${escapeControl(error.message)}`);
       else options.onRetry?.(error);
     };
-    const chosen = await toClientOptions(this.#connectionFlags, cluster);
-    const origin = { user: localUser(), command: this.#name };
     const node = await this.askedNode();
-    const own = await this.#open({ ...chosen, ...(node && { node }), origin, ...options, onRetry });
-    this.#own = own;
-    if (this.mutating) this.#cleanUps.push(beforeFatalSignal(() => reportUnanswered(own, this.suggest)));
-    return own;
-  }
-
-  /** Opens an adapter that follows the renewal of its TLS files, and is closed with the command. */
-  async #open(options: ClientOptions): Promise<RaftctlAdapter> {
-    const { credentials } = await this.chosenCluster();
-    const own = await openCluster(options);
-    if (options.tls) this.#cleanUps.push(watchTlsFiles(credentials, options.tls, (tls) => own.useTls(tls)));
-    this.#cleanUps.push(() => own.close());
+    const origin = { user: localUser(), command: this.#name };
+    const own = await this.#client({ ...(node && { node }), origin, ...options, onRetry });
+    this.#nodes = own;
+    if (this.mutating) this.#connector.defer(beforeFatalSignal(() => reportUnanswered(own, this.suggest)));
     return own;
   }
 
@@ -249,28 +137,57 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   /** Independent clients, each with its own connections and session. */
   protected async connectMany(count: number): Promise<readonly Client[]> {
-    if (await this.#openEtcd()) throw notForEtcd(this.#name);
-    const cluster = await this.chosenCluster();
     const node = await this.askedNode();
-    const options = { ...(await toClientOptions(this.#connectionFlags, cluster)), ...(node && { node }) };
-    return Promise.all(Array.from({ length: count }, async () => (await this.#open(options)).client));
+    return Promise.all(Array.from({ length: count }, async () => (await this.#client(node ? { node } : {})).client));
   }
 
-  protected override knownNodes(): Promise<KnownNodes> {
-    return this.#onAnyKind(() => this.#listNodes());
+  /** The id of one of raftctl's own nodes. Only a name costs a call. For any kind of cluster, use `resolveMember`. */
+  protected async nodeId(word: string): Promise<number> {
+    if (!isNodeName(word)) return resolveNode(word, { members: [] });
+    this.#known ??= this.#listNodes();
+    return resolveNode(word, await this.#known);
   }
 
-  protected override async mayHaveWideIds(): Promise<boolean> {
-    const isEtcd = this.chosenCluster().then(({ kind }) => kind === 'etcd' || this.#detectEtcd());
-    return isEtcd.catch(() => false);
+  /** The node of `--node`, as by `nodeId`. */
+  protected async askedNode(): Promise<number | undefined> {
+    const word = this.values['node'];
+    return typeof word === 'string' ? ofFlag('--node', () => this.nodeId(word)) : undefined;
+  }
+
+  async #open(options: Partial<ClientOptions>): Promise<Cluster> {
+    await this.chosenCluster();
+    const { kind, absence } = await this.#connector.detect(options);
+    // The command would only wait as long again.
+    if (absence?.code === 'E_CONN_TIMEOUT' && !this.mutating) throw absence;
+    if (kind !== ownKind) {
+      if (this.values['node'] !== undefined)
+        throw this.#refusalBy(kind, '--node', 'to ask one member: -e URL --no-discover');
+      this.#kind = kind;
+      await this.#explain(kind);
+    }
+    return this.#connector.open(kind, options);
+  }
+
+  async #client(options: Partial<ClientOptions>): Promise<RaftctlAdapter> {
+    await this.chosenCluster();
+    const kind = this.#kind ?? (await this.#connector.assumedKind());
+    if (kind !== ownKind) throw this.#refusalBy(kind);
+    await this.#explain(kind);
+    return this.#connector.client(options);
+  }
+
+  #refusalBy(kind: Kind, flag?: string, hint?: string): RaftctlError {
+    const what = flag === undefined ? this.#name : `${this.#name} ${flag}`;
+    return usageError(`${what} has no meaning for ${kind.title}`, hint ?? kind.otherTool(what));
+  }
+
+  get #name(): string {
+    return this.id?.replaceAll(':', ' ') ?? '';
   }
 
   /** Asks the leader, or any node if there is none. It needs its own client, because `--node` may be a name too. */
   async #listNodes(): Promise<KnownNodes> {
-    const etcd = await this.#openEtcd();
-    if (etcd !== undefined) return etcd.listMembers();
-    const options = await toClientOptions(this.#connectionFlags, await this.chosenCluster());
-    const own = await this.#open(options);
+    const own = await this.#client({});
     try {
       const list = this.needsLeaderForNames ? own.listMembersOfLeader() : own.listMembers();
       const { members, announced, removed } = await list;
@@ -281,23 +198,48 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     }
   }
 
-  get #connectionFlags(): ConnectionFlags {
-    return { ...this.values, ...this.#timeouts } as Readonly<Record<string, unknown>> & ConnectionFlags;
+  #etcd: Adapter | undefined;
+
+  protected async adapter(options: Partial<ClientOptions> = {}): Promise<Adapter> {
+    await this.chosenCluster();
+    const { kind } = await this.#connector.detect(options);
+    if (kind.name !== 'etcd') {
+      if (kind !== ownKind) this.#kind = kind;
+      return this.ownCluster(options);
+    }
+    if (this.#etcd !== undefined) return this.#etcd;
+    await this.open(options);
+    const { EtcdCluster } = await import('../../clusters/etcd/index.js');
+    this.#etcd = new EtcdCluster(await this.#connector.targetOf(kind, options));
+    this.#connector.defer(() => this.#etcd?.close());
+    return this.#etcd;
   }
 
   /** For `-v`: prints the chosen cluster, and the settings that are ignored. */
-  #explain({ endpoints, urls, kind, source, context, unused }: ChosenCluster): void {
+  async #explain(kind: Kind): Promise<void> {
+    if (!this.verbose) return;
+    const { endpoints, urls, source, context, unused } = await this.chosenCluster();
     const of = context === undefined ? '' : ` of context ${context.name}`;
-    const chosen =
-      kind === 'etcd' ? `etcd endpoints from ${source}: ${urls.join(', ')}` : `endpoints${of}: ${endpoints.join(', ')}`;
-    this.progress(escapeControl(chosen));
-    if (unused.length > 0) this.progress(unusedText(unused));
+    if (kind === ownKind) this.#tell(`endpoints${of}: ${endpoints.join(', ')}`);
+    else this.#tell(`${kind.name} endpoints from ${source}: ${urls.join(', ')}`);
+    if (unused.length > 0) this.#tell(unusedText(unused));
+  }
+
+  #tell(line: string): void {
+    if (!this.#told.has(line)) this.progress(escapeControl(line));
+    this.#told.add(line);
+  }
+
+  #withhold(message: string, hint: string): void {
+    if (!this.#withheld.has(message)) this.caution({ code: 'W_SECRET_WITHHELD', message: `${message}; ${hint}` });
+    this.#withheld.set(message, hint);
   }
 
   /** Reports on stdout are not rewritten. This says so if their commands would reach another cluster, or none. */
   async #warnOfDefaultCluster(): Promise<void> {
-    if (!this.hasShownCommands || this.#cluster === undefined) return;
-    const own = [...this.#cluster.endpoints, ...this.#nodeAddresses];
+    const { chosen } = this.#connector;
+    if (!this.hasShownCommands || chosen === undefined) return;
+    const own = [...chosen.endpoints, ...this.#nodeAddresses];
     const typed = typedConnection(this.raw);
     const untyped = await chooseCluster({}).catch(() => undefined);
     // One foreign endpoint is enough, because two clusters are refused.
@@ -328,7 +270,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   /** Warns if the last local read came from a node without a leader, as in a region that is cut off. */
   protected warnOfOldData(): void {
-    const nearest = this.#own?.nearest;
+    const nearest = this.#nodes?.nearest;
     if (nearest === undefined || nearest.hadLeader) return;
     const message = `node ${nearest.id} has no leader, so its data may be old`;
     this.caution({ code: 'W_NO_LEADER', message, nodes: [nearest.id] });
@@ -364,19 +306,29 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   }
 
   override async catch(thrown: Error): Promise<void> {
-    const needsCredentials = thrown instanceof RaftctlError && credentialErrors.has(thrown.code);
-    await super.catch(
-      needsCredentials ? thrown.with({ facts: [...thrown.facts, ...(await this.#credentialFacts())] }) : thrown,
-    );
+    await super.catch(thrown instanceof RaftctlError ? await this.#explained(thrown) : thrown);
+  }
+
+  async #explained(thrown: RaftctlError): Promise<RaftctlError> {
+    const { chosen } = this.#connector;
+    if (chosen === undefined) return thrown;
+    const other = await this.#connector.kindBehind(thrown);
+    if (other !== undefined) return this.#refusalBy(other);
+    const mayBePort = this.#nodes !== undefined && this.#kind === undefined && chosen.kind === undefined;
+    const error = mayBePort ? await this.#connector.withPortAdvice(thrown) : thrown;
+    if (!credentialErrors.has(error.code)) return error;
+    const withheld = error.code === 'E_PERMISSION' ? this.#withheld : new Map<string, string>();
+    const facts = [...error.facts, ...withheld.keys(), ...(await this.#credentialFacts())];
+    return error.with({ facts, hint: [...withheld.values()].at(-1) ?? error.hint });
   }
 
   /** Likely causes of an error about credentials: settings that were not used, or a URL with `http://`. */
   async #credentialFacts(): Promise<string[]> {
-    const { unused = [], endpoints = [], urls = [], kind, context } = this.#cluster ?? {};
+    const { unused = [], endpoints = [], urls = [], kind, context } = this.#connector.chosen ?? {};
     const name = context === undefined ? await defaultContext(endpoints) : undefined;
     return [
       ...(unused.length > 0 ? [unusedText(unused), 'if it is meant for this one, give each value as a flag'] : []),
-      ...(urls.some((url) => url.startsWith('http://')) && kind === undefined
+      ...(urls.some((url) => url.startsWith('http://')) && kind === undefined && this.#kind === undefined
         ? ['for etcd with TLS, write https://']
         : []),
       ...(name === undefined ? [] : [`no context is used; for its credentials, add --context ${shellWord(name)}`]),
@@ -384,7 +336,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   }
 
   protected override async finally(error: Error | undefined): Promise<void> {
-    for (const cleanUp of this.#cleanUps) cleanUp();
+    this.#connector.close();
     await this.#warnOfDefaultCluster();
     await super.finally(error);
   }
@@ -395,21 +347,6 @@ function reportUnanswered({ unanswered }: RaftctlAdapter, suggest: (hint: string
     process.stderr.write('interrupted: sent the change, and has no answer yet — it may or may not be applied\n');
     if (hint !== undefined) process.stderr.write(`hint: ${escapeControl(suggest(hint))}\n`);
   }
-}
-
-/** Opens raftctl's own nodes. gRPC is loaded here, so that commands without a connection start faster. */
-export async function openCluster(options: ClientOptions): Promise<RaftctlAdapter> {
-  const { RaftctlAdapter } = await import('../../clusters/raftctl/adapter.js');
-  return new RaftctlAdapter(options);
-}
-
-/** Whether a call to etcd would fail like this. The two kinds of cluster choose TLS and check keys differently. */
-function mayBeEtcd(thrown: unknown): boolean {
-  return (
-    thrown instanceof RaftctlError &&
-    thrown.changed === 'no' &&
-    (['E_NOT_RAFTNODE', 'E_TLS', 'E_TLS_REQUIRED'].includes(thrown.code) || isOpenSecret(thrown))
-  );
 }
 
 /** Errors that missing credentials can cause. */

@@ -1,12 +1,7 @@
 import { normalizeAddress, normalizeEndpoint, splitAddresses } from '../../base/address.js';
+import { parseDuration } from '../../base/amounts.js';
 import { usageError } from '../../base/errors.js';
-import { nameProblem, TIMEOUT_MS_MAX } from '../../base/limits.js';
-
-/** The id and the address of a node. */
-export interface MemberAddress {
-  readonly id: number;
-  readonly address: string;
-}
+import { nameProblem } from '../../base/limits.js';
 
 const idPattern = /^[1-9][0-9]*$/;
 
@@ -17,26 +12,6 @@ export function parseId(text: string): number {
   const id = Number(text);
   if (!Number.isSafeInteger(id)) throw usageError(`${text} is too large for a node id`, 'the largest id is 2^53-1');
   return id;
-}
-
-/** Turns the word for one node into its id. */
-export type IdOf = (word: string) => number;
-
-/** Inclusive bounds. */
-export interface NumberRange {
-  readonly min: number;
-  readonly max?: number | undefined;
-}
-
-/** Parses a decimal integer within a range. It refuses a number that JavaScript would round. */
-export function parseWholeNumber(text: string, { min, max = Number.MAX_SAFE_INTEGER }: NumberRange): number {
-  if (!/^(?:-(?!0+$))?[0-9]+$/.test(text))
-    throw usageError(`"${text}" is not a whole number`, 'write it in decimal digits, as 1000');
-  const number = Number(text);
-  if (number < min) throw usageError(`${text} is too small`, `the minimum is ${min}`);
-  if (number > max)
-    throw usageError(`${text} is too large`, `the maximum is ${max === Number.MAX_SAFE_INTEGER ? '2^53-1' : max}`);
-  return number;
 }
 
 /** Inclusive bounds with their units, such as `100ms`. */
@@ -51,27 +26,6 @@ export function parseWithin(text: string, parse: (text: string) => number, { lea
   if (amount < parse(least)) throw usageError(`${text} is too little`, `the minimum is ${least}`);
   if (amount > parse(most)) throw usageError(`${text} is too much`, `the maximum is ${most}`);
   return amount;
-}
-
-/** Parses `1,3` or `none` into ascending ids. It refuses duplicates. */
-export function parseIdSet(text: string, idOf: IdOf = parseId): readonly number[] {
-  if (text === 'none') return [];
-  const places = text.split(',');
-  if (places.includes('')) throw usageError(`"${text}" has an empty item`, 'write a set as 1,3 or none');
-  const ids = places.map(idOf).sort((a, b) => a - b);
-  const twice = findDuplicate(ids);
-  if (twice !== undefined) throw usageError(`"${text}" names ${twice} twice`, 'give each node once');
-  return ids;
-}
-
-/** Parses disjoint, non-empty groups of ids, such as `1,2/3`. */
-export function parsePartition(text: string, idOf: IdOf = parseId): readonly (readonly number[])[] {
-  const groups = text.split('/').map((group) => parseIdSet(group, idOf));
-  if (groups.some(({ length }) => length === 0))
-    throw usageError(`"${text}" has an empty group`, 'write groups as 1,2/3');
-  const twice = findDuplicate(groups.flat());
-  if (twice !== undefined) throw usageError(`"${text}" has ${twice} on two sides`, 'give each node once');
-  return groups;
 }
 
 /** Checks the word for a member of any kind of cluster: its name, its id, or the start of its UUID. */
@@ -100,59 +54,6 @@ export function parseMemberGroups(text: string): readonly (readonly string[])[] 
   return groups;
 }
 
-/** Milliseconds in each unit. */
-export const durationUnits: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000,
-};
-
-/** The milliseconds in `500ms`, `1.5m`, `7d` or `1h30m`, without a limit; undefined for any other text. */
-export function durationMsOf(text: string): number | undefined {
-  const parts = text.split(/(?<=[a-z])(?=[0-9])/);
-  const ms = parts.reduce((sum, part) => sum + (parseAmount(part, durationUnits) ?? Number.NaN), 0);
-  return Number.isNaN(ms) ? undefined : ms;
-}
-
-/** Parses a duration that a timer can wait for, into milliseconds. Every number except 0 needs a unit. */
-export function parseDuration(text: string): number {
-  if (text === '0') return 0;
-  const ms = durationMsOf(text);
-  if (ms === undefined)
-    throw usageError(`"${text}" is not a duration`, 'write it with its unit, as 500ms, 2s, 5m, 1h30m, 7d or 2w');
-  if (ms > TIMEOUT_MS_MAX) throw usageError(`"${text}" is too long`, 'the longest duration is 24 days');
-  return ms;
-}
-
-/** Bytes in each unit. */
-export const sizeUnits: Readonly<Record<string, number>> = {
-  B: 1,
-  KB: 1e3,
-  MB: 1e6,
-  GB: 1e9,
-  TB: 1e12,
-  KiB: 1024,
-  MiB: 1024 ** 2,
-  GiB: 1024 ** 3,
-  TiB: 1024 ** 4,
-};
-
-/** Parses `64KiB` or `1GB` into bytes. The unit is required. */
-export function parseSize(text: string): number {
-  const bytes = parseAmount(text, sizeUnits);
-  if (bytes === undefined) throw usageError(`"${text}" is not a size`, 'write it with its unit, as 64KiB or 1GB');
-  if (!Number.isSafeInteger(bytes)) throw usageError(`"${text}" is too large for a size`);
-  return bytes;
-}
-
-function parseAmount(text: string, units: typeof sizeUnits): number | undefined {
-  const [, amount, unit = ''] = /^([0-9]+(?:\.[0-9]+)?)([A-Za-z]{1,3})$/.exec(text) ?? [];
-  return units[unit] && Math.round(Number(amount) * units[unit]);
-}
-
 /** Parses `90%` or `0.9` into a number from 0 to 1. */
 export function parseShare(text: string): number {
   const [, amount, percent] = /^([0-9]+(?:\.[0-9]+)?)(%?)$/.exec(text) ?? [];
@@ -169,13 +70,6 @@ export function parseAddressList(text: string): readonly string[] {
 /** Like `parseAddressList`, but a URL keeps its scheme. */
 export function parseEndpointList(text: string): readonly string[] {
   return [...new Set(splitAddresses(text).map(normalizeEndpoint))];
-}
-
-/** Parses `ID=HOST:PORT`. */
-export function parseMemberAddress(text: string, idOf: IdOf = parseId): MemberAddress {
-  const equals = text.indexOf('=');
-  if (equals === -1) throw usageError(`"${text}" is not ID=HOST:PORT`);
-  return { id: idOf(text.slice(0, equals)), address: normalizeAddress(text.slice(equals + 1)) };
 }
 
 /** The priorities that a member can have. */
@@ -205,10 +99,19 @@ export function splitZone(text: string): { readonly rest: string; readonly zone?
   return { rest: text.slice(0, at), zone: parseZone(text.slice(at + 1), 'for no zone, leave out @none') };
 }
 
+/** A node at an address. Its id or name stays text until the command resolves it. */
+export interface ZonedAddress {
+  readonly node: string;
+  readonly address: string;
+  readonly zone?: string;
+}
+
 /** Parses `ID=HOST:PORT` or `ID=HOST:PORT@ZONE`. */
-export function parseZonedAddress(text: string, idOf?: IdOf): MemberAddress & { readonly zone?: string } {
+export function parseZonedAddress(text: string): ZonedAddress {
   const { rest, ...zone } = splitZone(text);
-  return { ...parseMemberAddress(rest, idOf), ...zone };
+  const equals = rest.indexOf('=');
+  if (equals === -1) throw usageError(`"${rest}" is not ID=HOST:PORT`);
+  return { node: parseMember(rest.slice(0, equals)), address: normalizeAddress(rest.slice(equals + 1)), ...zone };
 }
 
 /** When a node that is ready to vote becomes a voter. */

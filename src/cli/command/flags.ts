@@ -2,31 +2,32 @@ import type { Interfaces } from '@oclif/core';
 import * as Args from '@oclif/core/args';
 import * as Flags from '@oclif/core/flags';
 import { normalizeAddress } from '../../base/address.js';
+import {
+  durationUnits,
+  type NumberRange,
+  parseDuration,
+  parseSize,
+  parseWholeNumber,
+  sizeUnits,
+} from '../../base/amounts.js';
 import { usageError } from '../../base/errors.js';
+import { kinds } from '../../clusters/kinds.js';
 import { colorChoices } from '../terminal/style.js';
 import {
   type AmountRange,
-  durationUnits,
-  type IdOf,
-  type NumberRange,
   parseAddressList,
-  parseDuration,
   parseEndpointList,
-  parseId,
-  parseIdSet,
   parseMember,
   parseMemberGroups,
   parseMemberSet,
-  parsePartition,
   parseRequestId,
   parseShare,
-  parseSize,
-  parseWholeNumber,
   parseWithin,
   parseZone,
   parseZonedAddress,
-  sizeUnits,
+  type ZonedAddress,
 } from './flag-values.js';
+import { resolveNode } from './node-names.js';
 
 /** Defines a type of flag by its placeholder in the help and its parser. */
 export function flagType<Value>(helpValue: string, parse: (text: string) => Value) {
@@ -51,23 +52,8 @@ export function inGroup<All extends Interfaces.FlagInput>(helpGroup: string, fla
   return Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, { ...flag, helpGroup }])) as All;
 }
 
-/** `BaseCommand` gives this option to every flag and argument, so that names work wherever an id does. */
-type NodeOptions = { idOf?: IdOf };
-
-/** A type of flag whose value refers to nodes. */
-function nodeType<Value>(helpValue: string, parse: (text: string, idOf: IdOf) => Value) {
-  return Flags.custom<Value, NodeOptions>({
-    helpValue,
-    parse: async (text, _context, { idOf = parseId }) => parse(text, idOf) as never,
-  });
-}
-
-export const idArg = Args.custom<number, NodeOptions>({
-  parse: async (text, _context, { idOf = parseId }) => idOf(text),
-});
-export const idFlag = nodeType('ID', (text, idOf) => idOf(text));
-export const idSetFlag = nodeType('ID,…|none', parseIdSet);
-export const partitionFlag = nodeType('IDS/IDS', parsePartition);
+/** The id of a node that has no cluster to ask: a number, or its default name. */
+export const idFlag = flagType('ID', (text) => resolveNode(text, { members: [] }));
 /** Members stay text until the command resolves them against its cluster: see `node-names.ts`. */
 export const memberArg = Args.custom<string>({ parse: async (text) => parseMember(text) });
 export const memberFlag = flagType('ID', parseMember);
@@ -99,11 +85,11 @@ export const numberFlag = Flags.custom<number, Partial<NumberRange>>({
 });
 
 /** `ID=HOST:PORT[@ZONE]`; may be repeated. */
-export const zonedAddressFlag = Flags.custom<ReturnType<typeof parseZonedAddress>, NodeOptions>({
+export const zonedAddressFlag = Flags.custom<ZonedAddress>({
   helpValue: 'ID=HOST:PORT',
   multiple: true,
   multipleNonGreedy: true,
-  parse: async (text, _context, { idOf }) => parseZonedAddress(text, idOf),
+  parse: async (text) => parseZonedAddress(text),
 });
 
 /** Comma-separated ids of risks; may be repeated. */
@@ -148,9 +134,6 @@ export const clusterVariables = {
   'token-file': 'RAFTCTL_TOKEN_FILE',
 } as const;
 
-export const tlsFlags = ['cacert', 'cert', 'key', 'tls-server-name'] as const;
-export const credentialFlags = [...tlsFlags, 'token-file'] as const;
-
 /** Flags of every command that talks to a cluster. */
 export const connectionFlags = inGroup('CONNECTION', {
   endpoints: flagType(
@@ -162,6 +145,10 @@ export const connectionFlags = inGroup('CONNECTION', {
     env: clusterVariables.endpoints,
   }),
   context: nameFlag({ description: 'cluster from the configuration file', env: clusterVariables.context }),
+  kind: Flags.option({ options: kinds.map(({ name }) => name) })({
+    description: 'product of the cluster, such as nomad',
+    helpValue: 'KIND',
+  }),
   node: memberFlag({ description: 'ask only this node, even if it is not the leader' }),
   timeout: durationFlag({ description: 'timeout for each request', default: 10_000, env: 'RAFTCTL_TIMEOUT' }),
   'dial-timeout': durationFlag({ description: 'timeout for one address', default: 2000, env: 'RAFTCTL_DIAL_TIMEOUT' }),

@@ -1,10 +1,10 @@
 import type { Interfaces } from '@oclif/core';
 import { normalizeAddress } from '../../base/address.js';
 import { shellWord } from '../../base/shell-word.js';
-import type { Context } from '../files/contexts.js';
+import { type Context, credentialFlags } from '../../clusters/choice.js';
 import { escapeControl } from '../terminal/style.js';
 import { commandPattern, quotedPattern } from '../terminal/table.js';
-import { clusterVariables, credentialFlags } from './flags.js';
+import { clusterVariables } from './flags.js';
 import { verbMethods } from './verb-methods.js';
 
 type Tokens = Interfaces.ParserOutput['raw'];
@@ -14,7 +14,7 @@ export function typedConnection(tokens: Tokens): string {
   const words = tokens.flatMap((token) => {
     if (token.type !== 'flag') return [];
     if (token.flag === 'insecure') return '--insecure';
-    if (!Object.hasOwn(clusterVariables, token.flag)) return [];
+    if (token.flag !== 'kind' && !Object.hasOwn(clusterVariables, token.flag)) return [];
     return [token.flag === 'endpoints' ? '-e' : `--${token.flag}`, shellWord(token.input)];
   });
   return escapeControl(words.join(' '));

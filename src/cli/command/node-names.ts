@@ -1,9 +1,8 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { findMember, type MemberId } from '../../base/member-id.js';
 import { isNodeName, type NamedNode } from '../../base/node-names.js';
-import { shownId } from '../../base/wide-ids.js';
 import { nameOrDefault } from '../../base/words.js';
-import { findDuplicate, parseId } from './flag-values.js';
+import { findDuplicate, parseId, type ZonedAddress } from './flag-values.js';
 
 /** The nodes that a command knows. `others` have left, or are about to join. */
 export interface KnownNodes {
@@ -18,8 +17,6 @@ const nameOf = ({ id, name }: NamedNode) => nameOrDefault(id, name);
  * @throws RaftctlError E_NOT_FOUND for an unknown name, E_USAGE for an ambiguous name or an invalid id
  */
 export function resolveNode(word: string, { members, others = [] }: KnownNodes): number {
-  const wide = members.find(({ id }) => shownId(id) === word.toLowerCase().replace(/^0+/, ''));
-  if (wide !== undefined) return wide.id;
   if (!isNodeName(word)) return parseId(word);
   for (const nodes of [members, others]) {
     const ids = [...new Set(nodes.filter((node) => nameOf(node) === word).map(({ id }) => id))];
@@ -34,6 +31,11 @@ export function resolveNode(word: string, { members, others = [] }: KnownNodes):
     facts: [...new Set(members.map((node) => `${node.id}  ${nameOf(node)}`))],
     hint: 'give one of these ids or names; a new node needs its id',
   });
+}
+
+/** Like `resolveNode`, for nodes at addresses. */
+export function resolvePlaces(places: readonly ZonedAddress[], known: KnownNodes) {
+  return places.map(({ node, ...place }) => ({ id: resolveNode(node, known), ...place }));
 }
 
 /** A member of any kind of cluster, as a command line can refer to it. */

@@ -2,32 +2,9 @@ import { constants, existsSync, type Stats } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { RaftctlError, usageError } from '../../base/errors.js';
-import { kindNamed, kinds } from '../../clusters/kinds.js';
+import type { Context } from '../../clusters/choice.js';
+import { kinds } from '../../clusters/kinds.js';
 import { booleanOf, endpointAt, fieldsOf, isMapping, type Place, type Refuse, readYaml, textOf } from './yaml-file.js';
-
-/** A named cluster in the configuration file. */
-export interface Context {
-  readonly name: string;
-  /** Undefined if the endpoints must be asked. */
-  readonly kind?: string | undefined;
-  readonly endpoints: readonly string[];
-  /** The only cluster that this context may talk to. */
-  readonly clusterId: string | undefined;
-  readonly tls: ContextTls;
-  readonly tokenFile: string | undefined;
-  /** Membership changes need a reason. */
-  readonly protected: boolean;
-  /** The file in the working directory chose this context, possibly without the user's knowledge. */
-  readonly isChosenByFolder?: true;
-}
-
-interface ContextTls {
-  readonly mode: 'auto' | 'required' | 'off';
-  readonly ca?: string;
-  readonly cert?: string;
-  readonly key?: string;
-  readonly serverName?: string;
-}
 
 /** The files that are searched for contexts. */
 export interface ConfigFiles {
@@ -133,7 +110,7 @@ function toContext(name: string, value: unknown, file: string, refuse: Refuse): 
   const isProtected = booleanOf(context['protected'] ?? 'false');
   if (isProtected === undefined) return refuse([...place, 'protected'], 'protected must be true or false');
   const kind = textOf(context['kind'], [...place, 'kind'], refuse);
-  if (kind !== undefined && kindNamed(kind) === undefined)
+  if (kind !== undefined && !kinds.some(({ name }) => name === kind))
     return refuse([...place, 'kind'], `kind must be one of ${kinds.map(({ name }) => name).join(', ')}`);
   return {
     name,
@@ -154,7 +131,7 @@ function endpointsOf(value: unknown, place: Place, refuse: Refuse): readonly str
   });
 }
 
-function toTls(value: unknown, file: string, place: Place, refuse: Refuse): ContextTls {
+function toTls(value: unknown, file: string, place: Place, refuse: Refuse): Context['tls'] {
   const tls = fieldsOf(value, ['mode', 'ca', 'cert', 'key', 'serverName'], place, refuse);
   const mode = textOf(tls['mode'], [...place, 'mode'], refuse) ?? 'auto';
   if (mode !== 'auto' && mode !== 'required' && mode !== 'off') {

@@ -2,7 +2,7 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { lineOf, strayIn } from '../../base/pasted-text.js';
 import { binaryFormatOf, documentFormatOf, type Format, peek, wrongFormat } from '../../input/formats.js';
-import { type InputFileRules, inputChunks, inputName, readWhole } from '../../input/read-input.js';
+import { decodeText, type InputFileRules, inputChunks, inputName, readWhole } from '../../input/read-input.js';
 
 /** Size limit of a plan or a similar document. `JSON.parse` may need 60 times the size in memory. */
 export const documentBytesMax = 2 * 1024 * 1024;
@@ -68,15 +68,5 @@ export function isJson(text: string): boolean {
     return true;
   } catch {
     return false;
-  }
-}
-
-/** Decodes UTF-8, and drops a byte order mark. @throws RaftctlError E_USAGE if the bytes are invalid */
-export function decodeText(bytes: Uint8Array, name: string): string {
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-  } catch (cause) {
-    const hint = 'save it as UTF-8; Windows PowerShell writes UTF-16 with >';
-    throw new RaftctlError('E_USAGE', `${name} is not valid UTF-8`, { cause, hint });
   }
 }

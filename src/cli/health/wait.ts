@@ -10,7 +10,7 @@ import { answers, commitOf, leaderOf, namesOf, termText } from '../../diagnosis/
 import { phaseText } from '../../diagnosis/status-data.js';
 import { parseId } from '../command/flag-values.js';
 import { findMember } from '../command/node-names.js';
-import { observations } from '../status/observations.js';
+import type { Follow } from '../status/observations.js';
 import { escapeControl } from '../terminal/style.js';
 
 /** The state of a condition. It is `impossible` if waiting cannot help any more. */
@@ -29,7 +29,7 @@ type Check = (cluster: Assessment, client: Cluster) => State | Promise<State>;
  * @throws RaftctlError if waiting cannot help, as with a wrong address or another cluster
  */
 export async function waitFor(
-  client: Cluster,
+  follow: Follow,
   wanted: readonly ReturnType<typeof parseCondition>[],
   timeoutMs: number,
   log?: (line: string) => void,
@@ -37,7 +37,7 @@ export async function waitFor(
   const startMs = performance.now();
   const stop = new AbortController();
   const timer = timeoutMs === 0 ? undefined : setTimeout(() => stop.abort(), timeoutMs);
-  const checkAll = (cluster: Assessment) =>
+  const checkAll = (cluster: Assessment, client: Cluster) =>
     Promise.all(
       wanted.map(async ({ text, check }) => ({ text, impossible: false, ...(await check(cluster, client)) })),
     );
@@ -45,11 +45,15 @@ export async function waitFor(
   let conditions = allUnmet('the cluster did not answer in time');
   let last: Assessment | RaftctlError | undefined;
   try {
-    for await (const seen of observations(client, stop.signal, { isFresh: true })) {
-      if (seen instanceof RaftctlError && !seen.retryable && seen.code !== 'E_NOT_BOOTSTRAPPED') throw seen;
-      last = seen instanceof RaftctlError ? seen : (seen.twoClustersError ?? assess(seen, client.advice));
+    for await (const sight of follow(stop.signal, { isFresh: true })) {
       const logged = conditions.map(conditionLine);
-      conditions = last instanceof RaftctlError ? allUnmet(last.message) : await checkAll(last);
+      if (sight instanceof RaftctlError) {
+        if (!sight.retryable && sight.code !== 'E_NOT_BOOTSTRAPPED') throw sight;
+        [last, conditions] = [sight, allUnmet(sight.message)];
+      } else {
+        last = sight.seen.twoClustersError ?? assess(sight.seen, sight.cluster.advice);
+        conditions = last instanceof RaftctlError ? allUnmet(last.message) : await checkAll(last, sight.cluster);
+      }
       for (const line of conditions.map(conditionLine)) if (!logged.includes(line)) log?.(line);
       if (timeoutMs === 0 || conditions.some((c) => c.impossible) || conditions.every((c) => c.met)) break;
     }

@@ -8,6 +8,7 @@ export const helpTopics: Readonly<Record<string, { readonly summary: string; tex
   options: { summary: 'options of every command', text: optionsText },
   contexts: { summary: 'named clusters in the configuration file', text: () => contexts },
   environment: { summary: 'environment variables, and which setting wins', text: environmentText },
+  products: { summary: 'the variables of etcd, Vault, Nomad and Consul', text: () => products },
   output: { summary: 'output formats, and which of them are stable', text: () => output },
   errors: { summary: 'how to read an error', text: () => errors },
   scripting: { summary: 'recipes for scripts', text: () => scripting },
@@ -76,16 +77,15 @@ const precedence = `An empty variable counts as unset. raftctl wait has its own 
 Flags override variables, and variables override the configuration file.
 The first of these that is set chooses the cluster:
 
-  1. --context, --endpoints
+  1. --context, --endpoints, or --kind alone for that product's variables
   2. RAFTCTL_CONTEXT, RAFTCTL_ENDPOINTS
   3. ETCDCTL_DISCOVERY_SRV, ETCDCTL_ENDPOINTS
   4. currentContext in the configuration file
+  5. credentials in ETCDCTL_*, for 127.0.0.1:2379
+  6. VAULT_*, BAO_*, NOMAD_* or CONSUL_*; for several, choose with --kind
 
-For etcd, the connection settings in ETCDCTL_* work as in etcdctl, and only
-flags override them. The password applies only to the addresses of line 3
-(default: 127.0.0.1:2379). ETCDCTL_CACERT, _CERT and _KEY also apply to
--e https://…. For raftctl's own nodes, the password is used as the token.
-An endpoint with https:// is always dialled with TLS.
+A command asks the endpoints which product they are, unless --kind, the context
+or line 6 says it. An endpoint with https:// is always dialled with TLS.
 
 If you give only endpoints, no context is used. If you give both, the endpoints
 must belong to the context: its credentials go to no other address.
@@ -98,8 +98,51 @@ Credentials are --cacert, --tls-server-name, and either --cert with --key or
   3. variables, unless they also name another cluster, or .raftctl.yaml chose it
   4. the context, if a variable or the configuration file names it
 
+The token of RAFTCTL_TOKEN_FILE goes only to raftctl's own nodes. A token of
+line 6 goes only to its own product, and only if one of these holds:
+
+  - Its address, such as NOMAD_ADDR, is the endpoint, or is not set.
+  - The server at that address and the endpoints show the same cluster, before
+    they get the token. If that server is down, the endpoints must include it,
+    and be on the hosts of all voters. Only Nomad and Consul can show that.
+
+It is never sent in plain text if its address has https://, nor to a context
+that .raftctl.yaml chose. A warning tells you if it is withheld.
+
 With -v, a command prints the endpoints it uses and the variables it ignores.
+The variables of other products: raftctl help products
 The configuration file: raftctl help contexts`;
+
+const products = `Commands read the variables of each product's own tool. Which cluster is
+chosen, and which one gets a token: raftctl help environment
+
+etcd: the connection settings in ETCDCTL_* work as in etcdctl, and only flags
+override them. The password applies only to the endpoints that they name
+(default: 127.0.0.1:2379). ETCDCTL_CACERT, _CERT and _KEY also apply to
+-e https://…. For raftctl's own nodes, the password is used as the token.
+
+                   VAULT_ or BAO_     NOMAD_           CONSUL_
+  address          ADDR, AGENT_ADDR   ADDR             HTTP_ADDR, HTTP_SSL
+  default port     8200, with TLS     4646             8500
+  token            TOKEN              TOKEN            HTTP_TOKEN(_FILE)
+  name:password                       HTTP_AUTH        HTTP_AUTH
+  skip the check   SKIP_VERIFY        SKIP_VERIFY      HTTP_SSL_VERIFY=false
+  other            CLIENT_TIMEOUT     REGION
+                   CACERT_BYTES
+
+All have CACERT, CAPATH, CLIENT_CERT, CLIENT_KEY and TLS_SERVER_NAME. Flags and
+contexts override each setting. With only a token or a certificate, the address
+is the default port on 127.0.0.1. An address may be unix://PATH.
+
+Without a token, Vault and OpenBao use ~/.vault-token. A token_helper is not
+run. BAO_* falls back to VAULT_*, unless their addresses differ. Settings for
+proxies, SRV records, headers, MFA, wrapping, retries and redirects are refused
+by name. A name and password go only to the address in the variable. Raft
+belongs to no namespace or partition, so those variables select nothing.
+
+An endpoint without a scheme uses the one that answers. Beyond this machine, a
+token goes in plain text only if you write http://. That of --token-file needs
+--insecure, unless --kind, the context or a variable names the product.`;
 
 const contexts = `A context is a name for a cluster and your credentials. Define contexts in
 ~/.config/raftctl/config.yaml, or for all users in /etc/raftctl/config.yaml:
@@ -114,9 +157,11 @@ const contexts = `A context is a name for a cluster and your credentials. Define
       protected: true              # a new membership change needs a --reason
     lab: { endpoints: [127.0.0.1:7401] }
     kube: { endpoints: [https://10.0.1.1:2379], kind: etcd }  # default: detect
+    jobs: { endpoints: [https://n1:4646, https://n2:4646], kind: nomad }
 
 Only endpoints is required. Paths are relative to the file. tls.mode is auto,
 required or off; tls.serverName sets the name to expect in node certificates.
+kind is raftctl, etcd, vault, openbao, nomad or consul.
 Commands use currentContext, unless you choose another context:
 
   raftctl status --context lab

@@ -1,9 +1,10 @@
 /** The input of `kv txn`. Source of the format: etcd, `etcdctl/README.md`, "TXN". */
+
+import { parseWholeNumber } from '../../base/amounts.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { KV_TXN_OPS_MAX } from '../../base/kv-limits.js';
 import { strayFacts } from '../../base/pasted-text.js';
 import type { KvComparison, KvKeys, KvOperation, KvTxn } from '../../client/index.js';
-import { parseWholeNumber } from '../command/flag-values.js';
 import { readInputText } from '../files/read-file.js';
 
 const helpHint = 'raftctl kv txn --help';

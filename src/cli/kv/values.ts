@@ -1,13 +1,13 @@
 import { isUtf8 } from 'node:buffer';
 import * as Args from '@oclif/core/args';
 import * as Flags from '@oclif/core/flags';
+import { parseDuration } from '../../base/amounts.js';
 import { usageError } from '../../base/errors.js';
 import { KV_LIST_LIMIT_MAX } from '../../base/kv-limits.js';
 import { shellWord } from '../../base/shell-word.js';
 import type { Client, KvListOptions, KvPair } from '../../client/index.js';
 import { inputName } from '../../input/read-input.js';
 import { RawJson } from '../command/documents.js';
-import { parseDuration } from '../command/flag-values.js';
 import { flagType } from '../command/flags.js';
 import { isJson } from '../files/read-file.js';
 import { isDeeperThan } from '../files/yaml-file.js';

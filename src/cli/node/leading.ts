@@ -1,13 +1,43 @@
-import type { Client, ClientOptions, LeaderChange } from '../../client/index.js';
+import { type Command, Flags } from '@oclif/core';
+import { memberWord } from '../../base/member-id.js';
+import type { Client, ClientOptions } from '../../client/index.js';
+import type { Transfer } from '../../clusters/model.js';
+import type { Member } from '../../clusters/observation.js';
 import type { Output } from '../command/base-command.js';
+import { ClusterCommand } from '../command/cluster-command.js';
+import { confirm } from '../terminal/confirm.js';
+import { escapeControl } from '../terminal/style.js';
+
+export const yesFlag = Flags.boolean({ char: 'y', description: 'do not ask; only other products need this' });
+
+/** Base class of `leader transfer` and `leader step-down`. */
+export abstract class LeadershipCommand<C extends typeof Command> extends ClusterCommand<C> {
+  static override kind = 'Transfer';
+  static override mutating = true;
+
+  /** Names the cluster of another product before its leadership moves, and returns its members. */
+  protected async introduce(): Promise<readonly Member[]> {
+    const { cluster, findings, members } = await this.observe();
+    this.progress(await this.clusterLine(cluster.id || cluster.name));
+    // The transfer refuses a corrupt successor, but cannot always tell which member is corrupt.
+    const alarm = findings.find(({ code }) => code === 'W_CORRUPT');
+    if (alarm) this.caution({ code: alarm.code, message: `${alarm.what}; compare with raftctl cluster verify` });
+    return members;
+  }
+
+  protected async confirmMove(successor = 'another voter'): Promise<void> {
+    if (this.values['yes'] !== true) await confirm(`Move the leadership to ${escapeControl(successor)}?`);
+  }
+}
 
 /** Output of `leader transfer` and `leader step-down`. `to` is null if there is no new leader yet. */
-export function transferOutput(response: LeaderChange, name = String(response.to)): Output {
-  const { from, to, term, elapsedMs: ms, unchanged } = response;
+export function transferOutput(transfer: Transfer, members: readonly Member[] = []): Output {
+  const { from, to, term = null, elapsedMs: ms, unchanged } = transfer;
   const result = unchanged ? 'unchanged' : to === 0 ? 'stepped-down' : 'transferred';
   const data = { from, to: to || null, term, ms, result };
-  if (to === 0) return { data, text: `node ${from} stepped down in term ${term}` };
-  return { data, text: `node ${name} leads in term ${term}`, names: [`member/${to}`] };
+  const inTerm = term === null ? '' : ` in term ${term}`;
+  if (to === 0) return { data, text: `node ${from} stepped down${inTerm}` };
+  return { data, text: escapeControl(`node ${memberWord(to, members)} leads${inTerm}`), names: [`member/${to}`] };
 }
 
 /** The warning of a repeated request. */

@@ -17,7 +17,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { Config } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
-import { openCluster } from '../command/cluster-command.js';
+import { openNodes } from '../command/connector.js';
 import { clusterVariables, outputVariable } from '../command/flags.js';
 import { canAsk } from '../terminal/confirm.js';
 import { withoutNodeVariables } from './start-flags.js';
@@ -171,7 +171,7 @@ async function untilEnter(): Promise<void> {
 
 /** Bootstraps the cluster without the tour. */
 export async function makeCluster(nodes: readonly LocalNode[], endpoints: readonly string[]): Promise<void> {
-  const { client } = await openCluster({ endpoints, timeoutMs: 20_000 });
+  const { client } = await openNodes({ endpoints, timeoutMs: 20_000 });
   try {
     const voters = nodes.map(({ id, address }) => ({ id, address, name: `n${id}` }));
     await client.bootstrap({ name: 'playground', voters, learners: [] });

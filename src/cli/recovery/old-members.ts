@@ -1,5 +1,7 @@
 import type { Interfaces } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
+import type { ChosenCluster } from '../../clusters/choice.js';
+import { toClientOptions } from '../../clusters/client-options.js';
 import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { newClusterId } from '../../credentials/index.js';
 import {
@@ -8,8 +10,8 @@ import {
   type RestorePlan,
   replacesCluster,
 } from '../../planning/recovery/index.js';
-import { openCluster } from '../command/cluster-command.js';
-import { type ChosenCluster, chooseCluster, isClusterNamed, toClientOptions } from '../command/connection.js';
+import { chooseCluster, isClusterNamed, isOtherKind, mayBeOwnNodes } from '../command/connection.js';
+import { openNodes } from '../command/connector.js';
 import type { Warning } from '../command/documents.js';
 import { wholeClusterFlags } from '../command/flags.js';
 
@@ -67,12 +69,13 @@ function merge(results: readonly Probed[]): Probed {
   return { found: [...byAddress.values()], silent: [...new Set(silent)] };
 }
 
-/** The current context may be meant for another cluster, or for etcd. There, only identified nodes count. */
+/** The current context may be meant for another cluster, or for another product. There, only identified nodes count. */
 async function probeUsualEndpoints(flags: ProbeFlags): Promise<Probed> {
   try {
     const cluster = await chooseCluster(flags);
+    if (!mayBeOwnNodes(cluster)) return nothing;
     const probed = await probeAll(cluster, flags);
-    if (isClusterNamed(flags) && cluster.kind !== 'etcd') return probed;
+    if (isClusterNamed(flags) && !isOtherKind(cluster)) return probed;
     return { found: probed.found.filter(({ reason }) => reason === null), silent: [] };
   } catch (thrown) {
     if (thrown instanceof RaftctlError) return nothing;
@@ -85,7 +88,7 @@ async function probeAll(cluster: ChosenCluster, flags: ProbeFlags): Promise<Prob
   const { endpoints } = cluster;
   const connection = { ...flags, endpoints, timeout: flags['dial-timeout'], 'no-discover': true };
   const { token: _, clusterId: __, ...options } = await toClientOptions(connection, cluster);
-  const client = await openCluster(options);
+  const client = await openNodes(options);
   const answers = await Promise.all(endpoints.map((address) => probe(client, address))).finally(() => client.close());
   return merge(answers);
 }

@@ -65,9 +65,3 @@ export const bytesMax = 256 * 1024 * 1024;
 export async function readSealed<Kind extends keyof Documents>(kind: Kind, path: string) {
   return readDocument(path, documents[kind], (text, name) => openDocument(kind, text, name), bytesMax);
 }
-
-/** Keeps the result of the first call. An input may be large, or a pipe, so it is read only once. */
-export function once<Input>(read: () => Promise<Input>): () => Promise<Input> {
-  let input: Promise<Input> | undefined;
-  return () => (input ??= read());
-}

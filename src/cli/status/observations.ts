@@ -8,8 +8,34 @@ import { pause } from '../load/index.js';
 
 const pollMs = 500;
 
+/** Like `observations`. Each observation comes with its cluster, whose kind may be unknown at the start. */
+export type Follow = (
+  signal: AbortSignal,
+  options?: Pick<LookOptions, 'isFresh'>,
+) => AsyncGenerator<{ seen: Observation; cluster: Cluster } | RaftctlError>;
+
+export function following(cluster: Cluster): Follow {
+  return async function* (signal, options) {
+    for await (const seen of observations(cluster, signal, options))
+      yield seen instanceof RaftctlError ? seen : { seen, cluster };
+  };
+}
+
+/** @param open is repeated until it gives the cluster, and not the reason why no endpoint answers */
+export function followingOnceUp(open: () => Promise<Cluster | RaftctlError>): Follow {
+  return async function* (signal, options) {
+    while (!signal.aborted) {
+      const cluster = await unlessAborted(signal, open);
+      if (cluster === undefined) return;
+      if (!(cluster instanceof RaftctlError)) return yield* following(cluster)(signal, options);
+      yield cluster;
+      await pause(pollMs, signal);
+    }
+  };
+}
+
 /** Yields an observation, or the error that prevented it, until the signal is aborted. The first one always comes. */
-export async function* observations(
+async function* observations(
   cluster: Cluster,
   signal: AbortSignal,
   options: Pick<LookOptions, 'isFresh'> = {},
@@ -24,12 +50,17 @@ export async function* observations(
   for (;;) {
     await pause(pollMs, signal);
     // A silent member must not keep a wait beyond its timeout.
-    const seen = await untilAborted(signal, observe).catch((thrown: unknown) => {
-      if (!signal.aborted) throw thrown;
-    });
+    const seen = await unlessAborted(signal, observe);
     if (seen === undefined) return;
     yield seen;
   }
+}
+
+async function unlessAborted<Result>(signal: AbortSignal, work: () => Promise<Result>): Promise<Result | undefined> {
+  return untilAborted(signal, work).catch((thrown: unknown) => {
+    if (signal.aborted) return undefined;
+    throw thrown;
+  });
 }
 
 /** Observes until a quorum confirms a leader. @throws RaftctlError at once for a lost quorum, else after the timeout */

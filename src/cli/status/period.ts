@@ -1,6 +1,6 @@
+import { durationMsOf, parseWholeNumber } from '../../base/amounts.js';
 import { usageError } from '../../base/errors.js';
 import type { ClusterEvent } from '../../client/index.js';
-import { durationMsOf, parseWholeNumber } from '../command/flag-values.js';
 import { flagType } from '../command/flags.js';
 
 /** A value of `--since` or `--until`: a sequence number, or the first and last Unix millisecond of a day or time. */

@@ -10,7 +10,6 @@ import { LineWriter } from '../terminal/interrupted.js';
 import { escapeControl } from '../terminal/style.js';
 import { usualWidth } from '../terminal/table.js';
 import { requireLines } from './events.js';
-import { observations } from './observations.js';
 import { statusScreen } from './screen.js';
 
 /** The flags of a `WatchCommand`. */
@@ -22,6 +21,8 @@ export const watchFlags = {
     range: { least: '100ms', most: '24h' },
   }),
 };
+
+type Sight = { readonly seen: Observation };
 
 type Render<Seen> = (seen: Seen) => {
   data: object;
@@ -48,7 +49,7 @@ export abstract class WatchCommand<C extends typeof Command> extends ClusterComm
   }
 
   /** Prints a screen or an NDJSON document for each new observation, until stdout is closed. */
-  protected async watch<Seen extends Observation>(
+  protected async watch<Seen extends Sight>(
     follow: (signal: AbortSignal) => AsyncIterable<Seen | RaftctlError>,
     render: Render<Seen>,
   ): Promise<undefined> {
@@ -63,11 +64,7 @@ export abstract class WatchCommand<C extends typeof Command> extends ClusterComm
   /** `status --watch`. */
   protected async watchStatus(): Promise<undefined> {
     requireLines(this.format, 'the updates of --watch');
-    const cluster = await this.open();
-    return this.watch(
-      (signal) => observations(cluster, signal),
-      (seen) => this.renderStatus(seen, cluster.advice),
-    );
+    return this.watch(await this.follow(), ({ seen, cluster }) => this.renderStatus(seen, cluster.advice));
   }
 
   /** Renders the output of `status`. Piped text is wrapped too, because it ends up in a pager or a mail. */
@@ -79,16 +76,16 @@ export abstract class WatchCommand<C extends typeof Command> extends ClusterComm
     return { ...statusScreen(cluster, { ...tableOptions, width, style, wide, hints }), error: outageOf(cluster) };
   }
 
-  async #screen<Seen>(seen: Seen | RaftctlError, render: Render<Seen>): Promise<string> {
-    const text = seen instanceof RaftctlError ? `error: ${escapeControl(seen.message)}` : await render(seen).text();
+  async #screen<Seen>(sight: Seen | RaftctlError, render: Render<Seen>): Promise<string> {
+    const text = sight instanceof RaftctlError ? `error: ${escapeControl(sight.message)}` : await render(sight).text();
     return process.stdout.isTTY ? `${clearScreen}${text}` : `${text}\n`;
   }
 
-  async #document<Seen extends Observation>(seen: Seen | RaftctlError, render: Render<Seen>): Promise<string> {
+  async #document<Seen extends Sight>(sight: Seen | RaftctlError, render: Render<Seen>): Promise<string> {
     const outcome =
-      seen instanceof RaftctlError
-        ? { data: null, error: seen }
-        : { error: seen.absence, ...render(seen), ...originOf(seen) };
+      sight instanceof RaftctlError
+        ? { data: null, error: sight }
+        : { error: sight.seen.absence, ...render(sight), ...originOf(sight.seen) };
     const envelope = toEnvelope({ kind: this.kind, warnings: [], ...outcome }, new Date());
     return (await documentText(envelope, 'ndjson')).trimEnd();
   }

@@ -5,7 +5,7 @@ import type { Cluster } from '../../clusters/model.js';
 import { assess } from '../../diagnosis/assess.js';
 import { pause } from '../load/index.js';
 import { toEventData } from '../status/events.js';
-import { observations } from '../status/observations.js';
+import type { Follow } from '../status/observations.js';
 import { INTERRUPTED_EXIT } from '../terminal/interrupted.js';
 import { isUtf8, type Style } from '../terminal/style.js';
 import { FullScreen } from './full-screen.js';
@@ -19,9 +19,9 @@ const retryMs = 2000;
 const ctrlC = '\u0003';
 
 /** Shows the cluster full screen until `q` or Ctrl-C. A frame costs no request. */
-export async function runTop(cluster: Cluster, style: Style): Promise<undefined> {
+export async function runTop(follow: Follow, style: Style): Promise<undefined> {
   const stop = new AbortController();
-  let state: TopState = { ...emptyState, lacksEvents: cluster.events === undefined };
+  let state: TopState = emptyState;
   let drawn = state;
   const draw = () => {
     drawn = state;
@@ -34,12 +34,16 @@ export async function runTop(cluster: Cluster, style: Style): Promise<undefined>
     state = next;
     draw();
   };
+  const opened = Promise.withResolvers<Cluster>();
   const followCluster = async () => {
-    for await (const seen of observations(cluster, stop.signal)) {
-      state = seeCluster(state, seen instanceof RaftctlError ? seen : assess(seen, cluster.advice));
+    for await (const sight of follow(stop.signal)) {
+      state = seeCluster(state, sight instanceof RaftctlError ? sight : assess(sight.seen, sight.cluster.advice));
+      if (!(sight instanceof RaftctlError)) opened.resolve(sight.cluster);
     }
   };
   const followEvents = async () => {
+    const cluster = await opened.promise;
+    state = { ...state, lacksEvents: cluster.events === undefined };
     for await (const event of eventsOf(cluster, stop.signal)) state = seeEvent(state, toEventData(toEvent(event)));
   };
 

@@ -6,5 +6,5 @@ export const consul: Product = {
   name: 'Consul',
   tokenHeader: 'X-Consul-Token',
   tokenVariable: 'CONSUL_HTTP_TOKEN',
-  identify: identifyByPeers,
+  identify: (get) => identifyByPeers('/v1/catalog/datacenters', get),
 };

@@ -1,9 +1,57 @@
-import type { Kind } from '../model.js';
-import { otherToolFor } from './other-tools.js';
+import { hintFor, type OtherKind } from '../choice.js';
+import { etcdctlVariables } from './variables.js';
 
-export const etcd: Kind = {
+export const etcd: OtherKind = {
   name: 'etcd',
   title: 'an etcd cluster',
-  otherTool: (command) => otherToolFor(command) ?? 'etcdctl --help',
+  fromEnvironment: (env) => etcdctlVariables(env, async (access) => (await import('./access.js')).settle(access)),
+  recognises: async (access) => (await import('./access.js')).recognises(access),
+  targetOf: async (access) => (await import('./access.js')).targetOf(access),
   open: async (target) => (await import('./cluster.js')).openCluster(target),
+  otherTool: (command) => hintFor(command, otherTools) ?? 'etcdctl --help',
+};
+
+const noHistory = 'etcd keeps no history, so read its log: journalctl -u etcd';
+const noRecord =
+  'etcd keeps no record of changes. To continue one, type it again. To see how far it is: raftctl member list';
+
+/** Alternatives on etcd, by command or topic. */
+const otherTools: Readonly<Record<string, string>> = {
+  audit: noHistory,
+  auth: 'etcdctl user get NAME --detail',
+  bench: 'etcdctl check perf',
+  'check net': 'etcdctl endpoint health --cluster',
+  'check perf': 'etcdctl check perf',
+  'cluster bootstrap': 'start each member with etcd --initial-cluster',
+  history: noHistory,
+  'kv cas': 'etcdctl txn',
+  'kv delete': 'etcdctl del KEY',
+  'kv get': 'etcdctl get KEY',
+  'kv list': 'etcdctl get --prefix PREFIX',
+  'kv put': 'etcdctl put KEY VALUE',
+  'kv txn': 'etcdctl txn',
+  'kv watch': 'etcdctl watch --prefix PREFIX',
+  'leader prefer': 'raftctl leader transfer',
+  'leader step-down': 'raftctl leader transfer',
+  log: 'etcd-dump-logs DATA-DIR',
+  'member change abort': noRecord,
+  'member change leave': noRecord,
+  'member change list': noRecord,
+  'member change revert': noRecord,
+  'member change status': noRecord,
+  'member change watch': noRecord,
+  'node drain': 'before you stop the leader: raftctl leader transfer',
+  'node election': 'every voter of etcd may lead. To choose one: raftctl leader transfer NAME',
+  'node list': 'raftctl status -o wide',
+  'node ready': 'etcdctl endpoint health',
+  'node reset': 'after raftctl member remove NAME, delete its data directory',
+  'node show': 'raftctl status -o wide',
+  'node undrain': 'to give the leadership back: raftctl leader transfer NAME',
+  progress: 'raftctl status --watch',
+  propose: 'etcdctl put KEY VALUE',
+  recover: 'etcdutl snapshot restore --help',
+  register: 'etcdctl get, put or txn',
+  'snapshot list': 'look in member/snap of the data directory',
+  'snapshot trigger': 'etcd --snapshot-count sets how often. For a backup: raftctl snapshot save FILE',
+  watch: 'for keys: etcdctl watch; for members: raftctl status --watch',
 };

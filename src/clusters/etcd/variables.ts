@@ -1,6 +1,17 @@
 /** The variables of etcdctl. Each of its global flags has one. Those for its output have no meaning here. */
-import { normalizeEndpoint, splitAddresses } from '../../base/address.js';
-import { messageOf, usageError } from '../../base/errors.js';
+import { isSecureUrl, normalizeAddress, normalizeEndpoint, splitAddresses } from '../../base/address.js';
+import { parseDuration, parseWholeNumber } from '../../base/amounts.js';
+import { usageError } from '../../base/errors.js';
+import {
+  type Access,
+  addressesOf,
+  type ChosenCluster,
+  type Credentials,
+  firstOf,
+  type SharedVariables,
+  type Variables,
+} from '../choice.js';
+import { parseBoolean, parseLogin, parseTimeout, parseToken, readVariable } from '../variables.js';
 
 type Env = NodeJS.ProcessEnv;
 
@@ -10,22 +21,71 @@ const credentialVariables = ['CACERT', 'CERT', 'KEY', 'USER', 'PASSWORD', 'AUTH_
 /** The endpoint of etcdctl if nothing names one. */
 const defaultEndpoint = '127.0.0.1:2379';
 
+export function etcdctlVariables(env: Env, settle: SharedVariables['settle']): Variables {
+  return {
+    names: exportedForEtcd(env),
+    cluster: async (typed) => etcdctlCluster(typed, await etcdctlEndpoints(env), env),
+    timeouts: () => ({
+      timeout: read('COMMAND_TIMEOUT', env, parseTimeout),
+      'dial-timeout': read('DIAL_TIMEOUT', env, parseTimeout),
+    }),
+    shared: {
+      claim: (typed, endpoints) => claim(typed, endpoints, env),
+      settle: async (access) => (applies(access) ? settle(access) : access.chosen),
+    },
+  };
+}
+
+/** Whether they have named the endpoints, or have certificates for typed ones with TLS. */
+function applies({ flags, chosen, env }: Access): boolean {
+  const isTypedTls = chosen.context === undefined && flags.endpoints?.every(isSecureUrl) === true;
+  return chosen.secrets !== undefined || (isTypedTls && Object.values(etcdctlFiles(env)).some(Boolean));
+}
+
+async function claim(typed: Credentials, endpoints: readonly string[] | undefined, env: Env) {
+  const isNamed = endpointVariable(env) !== undefined;
+  if (endpoints === undefined) return isNamed ? etcdctlCluster(typed, await etcdctlEndpoints(env), env) : undefined;
+  if (!isNamed && exportedForEtcd(env).length === 0) return undefined;
+  // Faulty variables must not stop a command that names another cluster.
+  const known = await etcdctlEndpoints(env).catch((): string[] => []);
+  const urls = endpoints.flatMap((endpoint) => {
+    // Typing `http://` for a URL that was exported with `https://` must not send its password in plain text.
+    const exported = known.find((url) => url === endpoint || normalizeAddress(url) === endpoint);
+    return exported ?? (isSecureUrl(endpoint) && known.includes(normalizeAddress(endpoint)) ? endpoint : []);
+  });
+  if (urls.length < endpoints.length) return undefined;
+  return { ...etcdctlCluster(typed, urls, env), source: '--endpoints', isDefault: false };
+}
+
+/** Only typed flags override the variables. No credentials come from `RAFTCTL_*` or a context. */
+function etcdctlCluster(typed: Credentials, urls: string[], env: Env): ChosenCluster {
+  const { files, asksForTls, secrets } = readEtcdctlCredentials(env);
+  const variable = endpointVariable(env);
+  return {
+    endpoints: addressesOf(urls),
+    urls,
+    source: variable ?? 'the default of etcdctl',
+    isDefault: variable === undefined,
+    kind: 'etcd',
+    context: undefined,
+    credentials: firstOf([typed, files]),
+    given: firstOf([typed]),
+    secrets,
+    asksForTls,
+    unused: [],
+  };
+}
+
+function read<Value>(name: string, env: Env, parse: (text: string) => Value): Value | undefined {
+  return readVariable(prefix + name, env, parse);
+}
+
 function exportedOf(names: readonly string[], env: Env): string[] {
   return names.map((name) => prefix + name).filter((name) => env[name]);
 }
 
-/** Parses a variable; undefined if it is empty. @throws RaftctlError E_USAGE naming the variable */
-export function readEtcdctlVariable<Value>(name: string, env: Env, parse: (text: string) => Value): Value | undefined {
-  const text = env[prefix + name];
-  try {
-    return text ? parse(text) : undefined;
-  } catch (thrown) {
-    throw usageError(`${prefix}${name}: ${messageOf(thrown)}`);
-  }
-}
-
 /** The names of etcdctl's credential variables that are set. */
-export function exportedForEtcd(env: Env): string[] {
+function exportedForEtcd(env: Env): string[] {
   return exportedOf(credentialVariables, env);
 }
 
@@ -38,14 +98,14 @@ export function endpointVariable(env: Env): string | undefined {
  * The endpoints that etcdctl would use.
  * @throws RaftctlError E_USAGE naming the variable; E_DNS if the discovery finds none
  */
-export async function etcdctlEndpoints(env: Env): Promise<string[]> {
-  const domain = readEtcdctlVariable('DISCOVERY_SRV', env, String);
+async function etcdctlEndpoints(env: Env): Promise<string[]> {
+  const domain = read('DISCOVERY_SRV', env, String);
   if (domain !== undefined) {
     const { discoverEndpoints } = await import('./discovery.js');
-    const name = readEtcdctlVariable('DISCOVERY_SRV_NAME', env, String);
+    const name = read('DISCOVERY_SRV_NAME', env, String);
     return discoverEndpoints({ domain, name, allowsPlainText: !isSecureDiscovery(env) });
   }
-  const listed = readEtcdctlVariable('ENDPOINTS', env, parseUrls);
+  const listed = read('ENDPOINTS', env, parseUrls);
   if (listed !== undefined) return listed;
   // With one of these, the user means another cluster than the local one. The last two are from etcdctl 2.
   const [stray] = exportedOf(['DISCOVERY_SRV_NAME', 'ENDPOINT', 'PEERS'], env);
@@ -60,25 +120,25 @@ function parseUrls(text: string): string[] {
 }
 
 function isSecureDiscovery(env: Env): boolean {
-  return readEtcdctlVariable('INSECURE_DISCOVERY', env, parseBoolean) === false;
+  return read('INSECURE_DISCOVERY', env, parseBoolean) === false;
 }
 
 /** The files of `ETCDCTL_CACERT`, `_CERT` and `_KEY`. */
 export function etcdctlFiles(env: Env) {
-  const [cacert, cert, key] = ['CACERT', 'CERT', 'KEY'].map((name) => readEtcdctlVariable(name, env, String));
+  const [cacert, cert, key] = ['CACERT', 'CERT', 'KEY'].map((name) => read(name, env, String));
   return { cacert, cert, key };
 }
 
 /** Reads the credentials as etcdctl does. @throws RaftctlError E_USAGE naming the variable */
-export function readEtcdctlCredentials(env: Env) {
-  const skipVerify = readEtcdctlVariable('INSECURE_SKIP_TLS_VERIFY', env, parseBoolean) === true;
-  const token = readEtcdctlVariable('AUTH_JWT_TOKEN', env, parseToken);
+function readEtcdctlCredentials(env: Env) {
+  const skipVerify = read('INSECURE_SKIP_TLS_VERIFY', env, parseBoolean) === true;
+  const token = read('AUTH_JWT_TOKEN', env, parseToken);
   // DNS may be forged, so with secure discovery each member must prove that it belongs to the domain.
-  const serverName = isSecureDiscovery(env) ? readEtcdctlVariable('DISCOVERY_SRV', env, String) : undefined;
+  const serverName = isSecureDiscovery(env) ? read('DISCOVERY_SRV', env, String) : undefined;
   return {
     files: { ...etcdctlFiles(env), 'tls-server-name': serverName },
-    asksForTls: skipVerify || readEtcdctlVariable('INSECURE_TRANSPORT', env, parseBoolean) === false,
-    etcd: { login: token === undefined ? readLogin(env) : undefined, token, skipVerify },
+    asksForTls: skipVerify || read('INSECURE_TRANSPORT', env, parseBoolean) === false,
+    secrets: { login: token === undefined ? readLogin(env) : undefined, token, skipVerify },
   };
 }
 
@@ -86,26 +146,23 @@ export function readEtcdctlCredentials(env: Env) {
 export function refuseEtcdOnlyVariables(env: Env, hasAuthority: boolean): void {
   const [limit] = exportedOf(['KEEPALIVE_TIME', 'KEEPALIVE_TIMEOUT', 'MAX_REQUEST_BYTES', 'MAX_RECV_BYTES'], env);
   if (limit !== undefined) throw usageError(`${limit} does not apply to raftctl's own nodes`, `unset ${limit}`);
-  if (hasAuthority || !readEtcdctlVariable('INSECURE_SKIP_TLS_VERIFY', env, parseBoolean)) return;
+  if (hasAuthority || !read('INSECURE_SKIP_TLS_VERIFY', env, parseBoolean)) return;
   const message = "ETCDCTL_INSECURE_SKIP_TLS_VERIFY does not apply to raftctl's own nodes";
   throw usageError(message, 'name their authority: ETCDCTL_CACERT=FILE');
 }
 
-function parseBoolean(text: string): boolean {
-  if (!/^(?:[01tf]|true|false)$/i.test(text)) throw usageError(`"${text}" is neither true nor false`);
-  return /^[1t]/i.test(text);
-}
-
-/** The error must not show the token. */
-function parseToken(text: string): string {
-  if (!/^[!-~]+$/.test(text.trim())) throw usageError('it is not a token');
-  return text.trim();
-}
-
 function readLogin({ ETCDCTL_USER: user, ETCDCTL_PASSWORD: password }: Env) {
   if (!user) return undefined;
-  if (password) return { name: user, password };
-  const colon = user.indexOf(':');
-  if (colon < 0) return { name: user, password: undefined };
-  return { name: user.slice(0, colon), password: user.slice(colon + 1) };
+  return password ? { name: user, password } : parseLogin(user);
+}
+
+/** The settings of gRPC. 0 means the default. */
+export function readEtcdctlLimits(env: Env) {
+  const parseBytes = (text: string) => parseWholeNumber(text, { min: 0, max: undefined });
+  return {
+    keepaliveMs: read('KEEPALIVE_TIME', env, parseDuration) || undefined,
+    keepaliveTimeoutMs: read('KEEPALIVE_TIMEOUT', env, parseDuration) || undefined,
+    requestBytesMax: read('MAX_REQUEST_BYTES', env, parseBytes) || undefined,
+    responseBytesMax: read('MAX_RECV_BYTES', env, parseBytes) || undefined,
+  };
 }

@@ -148,7 +148,8 @@ export class Api {
   }
 
   async #open(first: string, call: Call, isDownload: boolean): Promise<Download> {
-    const { token } = this.target;
+    const { isTokenFor } = this.target;
+    const token = isTokenFor === undefined || (await isTokenFor([...this.#marks])) ? this.target.token : undefined;
     const headers = { ...(token && { [this.product.tokenHeader]: token }), ...this.#login };
     for (let url = first, redirects = 0; ; redirects++) {
       if (!this.#own.has(url)) {

@@ -3,6 +3,7 @@ import { type IncomingHttpHeaders, type IncomingMessage, request as requestPlain
 import { request as requestSecure } from 'node:https';
 import { checkServerIdentity, type PeerCertificate, type SecureContext, TLSSocket } from 'node:tls';
 import { isSecureUrl, normalizeAddress, parseAddress, serverNameFor, socketPathOf } from '../../base/address.js';
+import { claimsIdentity } from '../../base/certificate-identity.js';
 import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 import { connectError, disconnectError, startHint, timeoutError } from '../../client/routing/status-error.js';
@@ -141,7 +142,11 @@ function securityOf(target: Target, address: string) {
   return {
     secureContext: contextOf(target),
     servername: serverNameFor(name),
-    checkServerIdentity: (_: string, certificate: PeerCertificate) => checkServerIdentity(name, certificate),
+    // A removed node of raftctl keeps its certificate, and must not get a token by posing as another product.
+    checkServerIdentity: (_: string, certificate: PeerCertificate) =>
+      claimsIdentity(certificate.subjectaltname)
+        ? new Error('its certificate belongs to a cluster of raftctl')
+        : checkServerIdentity(name, certificate),
     rejectUnauthorized: !target.skipVerify,
   };
 }

@@ -3,9 +3,16 @@ import type { Identity } from './api.js';
 import { listAt, serversMax, textAt } from './fields.js';
 import type { Answer } from './http.js';
 
-/** Nomad and Consul tell no id of their cluster without a token. They do tell the Raft addresses of its voters. */
-export async function identifyByPeers(get: (path: string) => Promise<Answer>): Promise<Identity | undefined> {
-  const answer = await get('/v1/status/peers?stale');
+/**
+ * Nomad and Consul tell no id of their cluster without a token. They do tell the Raft addresses of its voters.
+ * @param ownPath a list that only this product has, and that needs neither a token nor a leader
+ */
+export async function identifyByPeers(
+  ownPath: string,
+  get: (path: string) => Promise<Answer>,
+): Promise<Identity | undefined> {
+  const [answer, own] = await Promise.all([get('/v1/status/peers?stale'), get(ownPath)]);
+  if (own.status !== 500 && !Array.isArray(own.json)) return undefined;
   const { url, status, json, text } = answer;
   if (status === 500 && /no (known \w+ )?servers|rpc error/i.test(text)) {
     const hint = 'give the addresses of the servers with -e';

@@ -9,7 +9,7 @@ export const nomad: Product = {
   tokenHeader: 'X-Nomad-Token',
   tokenVariable: 'NOMAD_TOKEN',
   async identify(get, { settings }) {
-    const identity = await identifyByPeers(get);
+    const identity = await identifyByPeers('/v1/regions', get);
     const region = settings?.['region'];
     if (!region || !identity?.marks.length) return identity;
     // A server forwards calls to another region, but not the questions about itself. So it must be in that region.

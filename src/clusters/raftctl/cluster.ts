@@ -8,6 +8,9 @@ export function openCluster({ nodes }: Target): Cluster {
   assert(nodes !== undefined, 'the client of the nodes is missing');
   return {
     ...observing(nodes),
+    leadership: {
+      transfer: (to, maxLag) => nodes.transferLeader(to === undefined ? to : Number(to), maxLag),
+    },
     membership: { engine: 'joint', nodes },
     snapshots: ownSnapshots(nodes),
     [Symbol.dispose]: () => {},

@@ -1,4 +1,4 @@
-import type { Kind } from '../model.js';
+import type { Kind } from '../choice.js';
 
 export const raftctl: Kind = {
   name: 'raftctl',

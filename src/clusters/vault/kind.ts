@@ -1,8 +1,49 @@
-import type { Kind } from '../model.js';
+import { RaftctlError } from '../../base/errors.js';
+import type { OtherKind } from '../choice.js';
+import { hashicorpKind } from '../hashicorp/kind.js';
+import { baoVariables, isOpenBaoOnly, vaultVariables } from './variables.js';
 
-export const vault: Kind = {
+const shared = (tool: string) => ({
+  tool,
+  product: async () => (await import('./product.js')).vault,
+  open: (async (target) => (await import('./cluster.js')).openCluster(target)) satisfies OtherKind['open'],
+  otherTools: {
+    auth: `${tool} token lookup`,
+    kv: `${tool} kv -help`,
+    'leader prefer': 'raftctl leader step-down',
+    'leader transfer': 'the servers choose the next leader themselves: raftctl leader step-down',
+    'node drain': 'before you stop the leader: raftctl leader step-down',
+  },
+});
+
+const ofVault = hashicorpKind({
+  ...shared('vault'),
   name: 'vault',
   title: 'a Vault cluster',
-  otherTool: () => 'vault operator raft --help',
-  open: async (target) => (await import('./cluster.js')).openCluster(target),
+  variables: vaultVariables,
+});
+const ofBao = hashicorpKind({
+  ...shared('bao'),
+  name: 'openbao',
+  title: 'an OpenBao cluster',
+  variables: baoVariables,
+});
+
+/** Both answer alike, so the variables that are set tell which one is meant. */
+export const vault: OtherKind = {
+  ...ofVault,
+  fromEnvironment: (env) => ({ ...ofVault.fromEnvironment(env), ...(isOpenBaoOnly(env) && { names: [] }) }),
+  async recognises(access) {
+    const [own = [], other = []] = [vault, openbao].map((kind) => kind.fromEnvironment(access.env).names);
+    if ((own.length === 0 && other.length > 0) || !(await ofVault.recognises(access))) return false;
+    if (other.length === 0) return true;
+    throw new RaftctlError('E_USAGE', 'the endpoints may be Vault or OpenBao, and the variables of both are set', {
+      hint: 'choose one: add --kind vault or --kind openbao',
+    });
+  },
+};
+
+export const openbao: OtherKind = {
+  ...ofBao,
+  recognises: async (access) => ofBao.fromEnvironment(access.env).names.length > 0 && ofBao.recognises(access),
 };

@@ -1,17 +1,19 @@
 import { type Stats, statSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { RaftctlError, usageError } from '../../base/errors.js';
-import { isOpenSecret, refuseOpenFile } from '../../base/file-access.js';
-import { strayFacts } from '../../base/pasted-text.js';
-import type { TlsOptions } from '../../client/index.js';
-import { certificatesIn, checkCertifiedKey } from '../../credentials/index.js';
-import { CREDENTIAL_BYTES_MAX as bytesMax, inputName, readInputFile, STANDARD_INPUT } from '../../input/read-input.js';
-import { decodeText } from '../files/read-file.js';
-import { type credentialFlags, tlsFlags } from './flags.js';
-
-/** Settings that secure a connection and identify the caller. */
-export type Credentials = { readonly [Name in (typeof credentialFlags)[number]]?: string | undefined };
+import { RaftctlError, usageError } from '../base/errors.js';
+import { isOpenSecret, refuseOpenFile } from '../base/file-access.js';
+import { strayFacts } from '../base/pasted-text.js';
+import type { TlsOptions } from '../client/index.js';
+import { certificatesIn, checkCertifiedKey } from '../credentials/index.js';
+import {
+  CREDENTIAL_BYTES_MAX as bytesMax,
+  decodeText,
+  inputName,
+  readInputFile,
+  STANDARD_INPUT,
+} from '../input/read-input.js';
+import { type Credentials, tlsFlags } from './choice.js';
 
 /** A command may connect several times, but a pipe can be read only once. */
 const piped = new Map<string, Promise<Buffer>>();
@@ -75,7 +77,7 @@ export async function readTls(
   };
 }
 
-async function readAuthorities(file: string): Promise<Buffer> {
+export async function readAuthorities(file: string): Promise<Buffer> {
   const bytes = await readCredential(file);
   certificatesIn({ name: file, bytes });
   return bytes;
@@ -114,12 +116,4 @@ export function watchTlsFiles(
   };
   const timer = setInterval(() => poll().catch(() => {}), pollMs).unref();
   return () => clearInterval(timer);
-}
-
-/** Asks for the password of ETCDCTL_USER without showing it. @throws RaftctlError E_USAGE without a terminal or an answer */
-export async function askPassword(): Promise<string> {
-  const { promptSecret } = await import('../terminal/confirm.js');
-  const password = await promptSecret('Password: ');
-  if (password !== '') return password;
-  throw usageError('ETCDCTL_USER has no password', 'set ETCDCTL_PASSWORD, or ETCDCTL_USER=NAME:PASSWORD');
 }

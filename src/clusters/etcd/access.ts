@@ -1,0 +1,67 @@
+/** How a command reaches etcd, or raftctl's own nodes through the variables of etcdctl. */
+import { isSecureUrl, socketPathOf, toSecureUrl } from '../../base/address.js';
+import { usageError } from '../../base/errors.js';
+import { type Access, type ChosenCluster, firstOf, hasTlsSettings } from '../choice.js';
+import { commonOptions, refusePlainText } from '../client-options.js';
+import { readOpenSecret, tokenPattern } from '../credential-files.js';
+import { type EtcdOptions, isEtcd, isRaftctl } from './channel.js';
+import { etcdctlFiles, readEtcdctlLimits, refuseEtcdOnlyVariables } from './variables.js';
+
+/** A token of raftctl is not even read. etcdctl accepts a key that other users can read, and installers leave them so. */
+export async function targetOf(access: Access): Promise<EtcdOptions> {
+  const target = await withoutSecrets(access, (message) => access.warn('W_OPEN_KEY', message));
+  const { token, login } = access.chosen.secrets ?? {};
+  const limits = readEtcdctlLimits(access.env);
+  return { ...target, ...limits, token, login: login && { ...login, password: await passwordOf(login, access) } };
+}
+
+export async function recognises(access: Access): Promise<boolean> {
+  return isEtcd(await withoutSecrets(access));
+}
+
+/** An endpoint without a scheme uses TLS if any TLS setting is given, as in etcdctl. */
+async function withoutSecrets({ flags, chosen }: Access, warn = (_message: string) => {}): Promise<EtcdOptions> {
+  const { urls, context, credentials, asksForTls, secrets } = chosen;
+  const { insecure, ...options } = await commonOptions(flags, chosen, (file) => readOpenSecret(file, warn));
+  const isSecure = !insecure && (asksForTls || context?.tls.mode === 'required' || hasTlsSettings(credentials));
+  const endpoints = urls.map((url) => {
+    if (isSecureUrl(url) || url.startsWith('http://')) return url;
+    return isSecure ? toSecureUrl(url) : socketPathOf(url) ? url : `http://${url}`;
+  });
+  refusePlainText(endpoints, chosen);
+  return { ...options, endpoints, skipVerify: secrets?.skipVerify };
+}
+
+/** If the variables name raftctl's own nodes, their URLs decide on TLS, and the password is a token. */
+export async function settle(access: Access): Promise<ChosenCluster> {
+  const { chosen, env } = access;
+  if (chosen.secrets === undefined) return withEtcdctlFiles(access);
+  const target = await withoutSecrets(access);
+  if (!(await isRaftctl(target))) return chosen;
+  refuseEtcdOnlyVariables(env, chosen.credentials.cacert !== undefined);
+  const { login, token = login && (await passwordOf(login, access)) } = chosen.secrets;
+  if (token !== undefined && !tokenPattern.test(token)) throw usageError('the password of ETCDCTL_USER is not a token');
+  return { ...chosen, kind: 'raftctl', asShared: { token, isPlain: !target.endpoints.some(isSecureUrl) } };
+}
+
+/**
+ * A certificate gives no secret away, so those of etcdctl apply to any typed URL with TLS. They are used if there are
+ * no other credentials, or if they lead to etcd.
+ */
+async function withEtcdctlFiles(access: Access): Promise<ChosenCluster> {
+  const { flags, chosen, env } = access;
+  const unused = chosen.unused.filter((name) => !/^ETCDCTL_(?:CACERT|CERT|KEY)$/.test(name));
+  const withFiles = { ...chosen, credentials: firstOf([flags, etcdctlFiles(env)]), unused };
+  const target = withoutSecrets({ ...access, chosen: withFiles });
+  // Unusable files must not stop a command for another cluster that has credentials of its own.
+  if (Object.values(chosen.credentials).some(Boolean))
+    return (await target.then(isEtcd, () => false)) ? { ...withFiles, kind: 'etcd' } : chosen;
+  return (await isRaftctl(await target)) ? { ...withFiles, kind: 'raftctl' } : { ...withFiles, likelyKind: 'etcd' };
+}
+
+async function passwordOf(login: { readonly password: string | undefined }, access: Access): Promise<string> {
+  if (login.password !== undefined) return login.password;
+  const password = await access.askSecret('Password: ');
+  if (password !== '') return password;
+  throw usageError('ETCDCTL_USER has no password', 'set ETCDCTL_PASSWORD, or ETCDCTL_USER=NAME:PASSWORD');
+}

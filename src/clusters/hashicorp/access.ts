@@ -1,0 +1,270 @@
+/** How a command reaches Vault, Nomad or Consul: which schemes and certificates it uses, and whether it sends a secret. */
+import { lookup } from 'node:dns/promises';
+import { existsSync } from 'node:fs';
+import { readdir, stat } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { hostOf, isLocalAddress, isSecureUrl, normalizeAddress } from '../../base/address.js';
+import { messageOf, orError, RaftctlError, usageError } from '../../base/errors.js';
+import { shellWord } from '../../base/shell-word.js';
+import type { TlsOptions } from '../../client/index.js';
+import { certificatesIn } from '../../credentials/index.js';
+import { decodeText, inputName, readInputFile } from '../../input/read-input.js';
+import { type Access, type Credentials, hasTlsSettings } from '../choice.js';
+import { commonOptions, refusePlainText } from '../client-options.js';
+import { readAuthorities, readOpenSecret, readSecret } from '../credential-files.js';
+import type { Target } from '../model.js';
+import { parseBoolean, parseLogin, parseToken, readVariable } from '../variables.js';
+import type { Product } from './api.js';
+import { send } from './http.js';
+import { exportedUrl, urlOf, type VariableNames } from './variables.js';
+
+interface Request extends Access {
+  readonly product: Product;
+  readonly names: VariableNames;
+}
+
+/** A secret from the environment, and the variable or the file that has it. */
+interface Exported {
+  readonly source: string;
+  readonly token: string;
+}
+
+/** How long the client waits before it asks the exported address again whether the endpoints are in its cluster. */
+const askAgainMs = 5000;
+
+/** A faulty variable of one product must not hide another. `targetOf` names it. */
+export async function recognises(request: Request): Promise<boolean> {
+  const quiet = { ...request, warn: () => {} };
+  const target = await withoutSecrets(quiet).catch(() => withoutSecrets({ ...quiet, env: {} }));
+  return (await firstServer(request, target, schemesOf(request))) !== undefined;
+}
+
+export async function targetOf(request: Request): Promise<Target> {
+  const { env, names, chosen } = request;
+  const refused = names.refused?.find((name) => env[name] && !/^(?:0|f|false)$/i.test(env[name]));
+  if (refused !== undefined) throw usageError(`${refused} is not supported`, `unset ${refused}`);
+  if (names.namespace && env[names.namespace])
+    request.warn('W_NAMESPACE', `${names.namespace} does not apply: Raft belongs to the root namespace`);
+  const base = await withoutSecrets(request);
+  const endpoints = await withSchemes(request, base);
+  refusePlainText(endpoints, chosen);
+  const target = { ...base, endpoints, settings: { region: readVariable(names.region, env, String) } };
+  const file = chosen.given['token-file'];
+  const secrets = file === undefined ? await exportedToken(request, target) : await givenToken(request, target, file);
+  return { ...target, ...secrets, login: exportedLogin(request, target) };
+}
+
+/** Flags and the context override the variables. A certificate gives no secret away, so it applies to any endpoint. */
+async function withoutSecrets({ flags, chosen, env, names, warn }: Request): Promise<Target> {
+  const { given } = chosen;
+  const named = (name: string) => env[name] || undefined;
+  const own = (given.cert ?? given.key) ? given : { cert: named(names.cert), key: named(names.key) };
+  if (own !== given && (own.cert === undefined) !== (own.key === undefined))
+    throw usageError(`a client certificate needs both ${names.cert} and ${names.key}`);
+  const credentials: Credentials = {
+    cacert: given.cacert ?? named(names.caFile),
+    cert: own.cert,
+    key: own.key,
+    'tls-server-name': given['tls-server-name'] ?? named(names.serverName),
+  };
+  const readKey = (file: string) => readOpenSecret(file, (message) => warn('W_OPEN_KEY', message));
+  const { insecure: _, ...options } = await commonOptions(flags, { ...chosen, credentials }, readKey);
+  const tls: TlsOptions = {
+    ...(credentials.cacert === undefined && (await otherAuthorities(names, env))),
+    ...options.tls,
+  };
+  const skips =
+    readVariable(names.skipsVerify, env, parseBoolean) || readVariable(names.verifies, env, parseBoolean) === false;
+  // The variable may be meant for another cluster, so it must not expose a token from elsewhere.
+  const isTrusted = given['token-file'] === undefined || chosen.source === names.address;
+  return { ...options, endpoints: chosen.urls, tls, skipVerify: skips && isTrusted && given.cacert === undefined };
+}
+
+async function otherAuthorities({ caText, caFolder }: VariableNames, env: NodeJS.ProcessEnv) {
+  const [text, folder] = [caText && env[caText], env[caFolder]];
+  if (caText && text) {
+    certificatesIn({ name: caText, bytes: Buffer.from(text) });
+    return { ca: text };
+  }
+  if (!folder) return {};
+  const files = await naming(caFolder, async () => {
+    const paths = (await readdir(folder, { recursive: true })).map((name) => join(folder, name));
+    const read = async (path: string) => ((await stat(path)).isFile() ? [await readAuthorities(path)] : []);
+    return (await Promise.all(paths.map(read))).flat();
+  });
+  if (files.length === 0) throw usageError(`${caFolder}: ${folder} has no certificate`);
+  return { ca: files.join('\n') };
+}
+
+async function naming<Value>(variable: string, read: () => Promise<Value>): Promise<Value> {
+  try {
+    return await read();
+  } catch (thrown) {
+    throw usageError(`${variable}: ${messageOf(thrown)}`);
+  }
+}
+
+/** Whether an endpoint without a scheme may use TLS (true) or plain text (false). The first is preferred. */
+function schemesOf({ flags, chosen: { context, given }, names, env }: Request): boolean[] {
+  if (flags.insecure) return [false];
+  if (hasTlsSettings(given) || context?.tls.mode === 'required') return [true];
+  if (context?.tls.mode === 'off') return [false];
+  return /^[1t]/i.test((names.usesTls && env[names.usesTls]) ?? '') ? [true] : [true, false];
+}
+
+const hasScheme = (url: string) => isSecureUrl(url) || url.startsWith('http://');
+
+/** One cluster has one scheme, so the first server that answers decides for all endpoints without one. */
+async function withSchemes(request: Request, target: Target): Promise<string[]> {
+  const schemes = schemesOf(request);
+  const exported = exportedUrl(request.names, request.env);
+  const bare = target.endpoints.filter((url) => !hasScheme(url));
+  const isKnown = schemes.length === 1 || bare.every((url) => url === exported);
+  const found = isKnown ? undefined : await firstServer(request, { ...target, endpoints: bare }, schemes);
+  const guess = isSecureUrl(found ?? exported ?? '') || (!found && !exported && !bare.every(isLocalAddress));
+  return target.endpoints.map((url) => (hasScheme(url) ? url : urlOf(url, schemes.length === 1 ? schemes[0]! : guess)));
+}
+
+/**
+ * The first URL that answers like the product. No secret is sent, so any certificate will do. The calls that follow
+ * verify it, and can then say which variable names the authority.
+ */
+async function firstServer({ product }: Request, target: Target, schemes: readonly boolean[]) {
+  const unverified = { ...target, skipVerify: true };
+  const urls = target.endpoints.flatMap((url) => (hasScheme(url) ? url : schemes.map((one) => urlOf(url, one))));
+  const done = new AbortController();
+  const answers = urls.map(async (url) => {
+    const identity = await orError(
+      product.identify((path) => send(unverified, url, { path, signal: done.signal }), target),
+    );
+    const isProduct = identity instanceof RaftctlError ? identity.code === 'E_NO_LEADER' : identity !== undefined;
+    return isProduct ? url : Promise.reject(identity);
+  });
+  const first = await Promise.any(answers).catch(() => undefined);
+  done.abort();
+  return first;
+}
+
+/** A token of `--token-file` may be meant for raftctl's own nodes. A server must not get it by posing as a product. */
+async function givenToken(request: Request, { endpoints }: Target, file: string) {
+  const { flags, chosen } = request;
+  const isMeant = (url: string) => flags.insecure || (chosen.kind !== undefined && allowsPlainText(request, url));
+  const plain = endpoints.find((url) => !isSecureUrl(url) && !isMeant(url));
+  if (plain !== undefined) {
+    const hint = 'to send it anyway, add --insecure';
+    throw new RaftctlError('E_TLS_REQUIRED', `a token is not sent to ${plain} in plain text`, { hint });
+  }
+  const text = decodeText(await readSecret(file), inputName(file));
+  return { token: await naming(inputName(file), async () => parseToken(text)) };
+}
+
+/** An attacker can make TLS fail. So beyond this machine, only the user can choose plain text for a secret. */
+function allowsPlainText({ flags, chosen, names, env }: Request, url: string): boolean {
+  return (
+    flags.insecure ||
+    chosen.context?.tls.mode === 'off' ||
+    chosen.urls.includes(url) ||
+    isLocalAddress(normalizeAddress(url)) ||
+    exportedUrl(names, env)?.startsWith('http://') === true
+  );
+}
+
+/** Why no secret of the environment may go to these endpoints, whichever cluster they are. */
+function objection(request: Request, { endpoints }: Target): [reason: string, hint: string] | undefined {
+  const { chosen, names, env } = request;
+  if (chosen.context?.isChosenByFolder)
+    return ['.raftctl.yaml has chosen the cluster', `add --context ${shellWord(chosen.context.name)}`];
+  const plain = endpoints.filter((url) => !isSecureUrl(url));
+  if (plain[0] !== undefined && isSecureUrl(exportedUrl(names, env) ?? ''))
+    return [`${names.address} has TLS, and ${plain[0]} has not`, `if it is meant for them: unset ${names.address}`];
+  const unchosen = plain.find((url) => !allowsPlainText(request, url));
+  return unchosen === undefined ? undefined : [`${unchosen} has no TLS`, 'to send it anyway, write http://'];
+}
+
+/** The token applies to the cluster of the exported address. Without one, it applies to any cluster of the product. */
+async function exportedToken(request: Request, target: Target): Promise<Pick<Target, 'token' | 'isTokenFor'>> {
+  const { names, env, withhold } = request;
+  const found = await readExportedToken(request);
+  if (found === undefined) return {};
+  const { source, token } = found;
+  const [reason, hint] = objection(request, target) ?? [];
+  if (reason !== undefined && hint !== undefined) {
+    withhold(`${source} is not sent, because ${reason}`, hint);
+    return {};
+  }
+  const home = exportedUrl(names, env);
+  if (home === undefined || target.endpoints.every((url) => url === home)) return { token };
+
+  let last: { verdict: Promise<boolean>; expiresMs: number } | undefined;
+  const judge = async (marks: readonly string[]) => {
+    const doubt = await doubtAbout(marks, home, request, target);
+    if (doubt === undefined) return true;
+    withhold(`${source} is not sent, because ${doubt}`, `if it is meant for these endpoints: unset ${names.address}`);
+    if (last) last.expiresMs = performance.now() + askAgainMs;
+    return false;
+  };
+  const isTokenFor = (marks: readonly string[]) => {
+    if (last === undefined || performance.now() > last.expiresMs) last = { verdict: judge(marks), expiresMs: Infinity };
+    return last.verdict;
+  };
+  return { token, isTokenFor };
+}
+
+/** Why the servers with these marks are not known to be in the cluster of the exported address. */
+async function doubtAbout(marks: readonly string[], home: string, { product, names }: Request, target: Target) {
+  const identity = await orError(product.identify((path) => send(target, home, { path }), target));
+  const own = identity instanceof RaftctlError ? [] : (identity?.marks ?? []);
+  if (own.some((mark) => marks.includes(mark))) return undefined;
+  if (own.length > 0 || identity === undefined) return `${names.address} leads to another cluster`;
+  // The exported server is down. It still belongs to the others, if the endpoints are just the voters that they list.
+  const [listed, given] = await Promise.all([machinesOf(marks), machinesOf(target.endpoints.map(normalizeAddress))]);
+  if (target.endpoints.includes(home) && listed === given) return undefined;
+  return `the server of ${names.address} does not say which cluster it is in`;
+}
+
+/** The IP addresses of these `HOST:PORT`, in a form that can be compared. A mark that is no address stays as it is. */
+async function machinesOf(addresses: readonly string[]): Promise<string> {
+  const resolve = async (address: string) =>
+    address.includes(':')
+      ? (await lookup(hostOf(address), { order: 'ipv4first' }).catch(() => ({ address }))).address
+      : address;
+  return (await Promise.all(addresses.map(resolve))).sort().join();
+}
+
+async function readExportedToken({ names, env, warn, withhold }: Request): Promise<Exported | undefined> {
+  const fromFile = async (source: string, file: string) => {
+    const text = decodeText(await readOpenSecret(file, (message) => warn('W_OPEN_KEY', message)), file);
+    return text.trim() === '' ? undefined : { source, token: parseToken(text) };
+  };
+  const { tokenFile = '', savedToken } = names;
+  const file = env[tokenFile];
+  const filed = file ? await naming(tokenFile, () => fromFile(tokenFile, file)) : undefined;
+  if (filed !== undefined) return filed;
+  const token = readVariable(names.token, env, parseToken);
+  if (token !== undefined) return { source: names.token, token };
+  if (savedToken === undefined) return undefined;
+  const [saved, config] = [savedToken.file, savedToken.config].map((path) =>
+    path.replace(/^~(?=\/)/, () => env['HOME'] || homedir()),
+  ) as [string, string];
+  if (existsSync(config) && /^\s*"?token_helper\b/m.test(String(await readInputFile(config, { bytesMax: 65_536 })))) {
+    withhold(`the token_helper of ${config} is not run, so no token is sent`, `set ${names.token}`);
+    return undefined;
+  }
+  return existsSync(saved) ? naming(savedToken.file, () => fromFile(savedToken.file, saved)) : undefined;
+}
+
+/** A proxy wants the login before it shows which cluster it leads to. So only the exported address gets it. */
+function exportedLogin(request: Request, target: Target): Target['login'] {
+  const { names, env, chosen, withhold } = request;
+  const login = readVariable(names.login, env, parseLogin);
+  if (login === undefined) return undefined;
+  const home = exportedUrl(names, env);
+  const isHome = chosen.isDefault || target.endpoints.every((url) => url === home);
+  if (isHome && !chosen.context?.isChosenByFolder) return { name: login.name, password: login.password ?? '' };
+  withhold(
+    `${names.login} is not sent, because it applies only to ${names.address}`,
+    `name the server in ${names.address}`,
+  );
+  return undefined;
+}
