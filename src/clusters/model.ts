@@ -4,7 +4,9 @@ import type { TlsOptions } from '../client/index.js';
 import type { Membership } from './membership.js';
 import type { Advice, MemberId, Observation } from './observation.js';
 import type { RaftctlAdapter } from './raftctl/adapter.js';
+import type { Records } from './records.js';
 import type { Snapshots } from './snapshots.js';
+import type { Space, StateHashes } from './upkeep.js';
 
 /** Where a cluster is, and how to talk to it. All files have been read. */
 export interface Target {
@@ -34,15 +36,18 @@ export interface Target {
 }
 
 /** An open cluster. Each optional member is an ability that only some kinds have. */
-export interface Cluster extends Disposable {
+export interface Cluster extends Disposable, Partial<Records> {
   /** Asks every member. Needs no leader and no quorum. @throws RaftctlError if no member answers */
   observe(options?: LookOptions): Promise<Observation>;
   /** Yields an observation now and after each change. Without it, `observe` is polled. */
-  watch?(signal: AbortSignal): AsyncGenerator<Observation | RaftctlError>;
+  watch?(signal: AbortSignal, options?: Pick<LookOptions, 'isFresh'>): AsyncGenerator<Observation | RaftctlError>;
   readonly advice: Advice;
   readonly leadership?: Leadership;
   readonly snapshots?: Snapshots;
   readonly membership?: Membership;
+  readonly stateHashes?: StateHashes;
+  /** `automatic`: the members reclaim space by themselves. */
+  readonly space?: Space | 'automatic';
 }
 
 /** The name of an ability. */
@@ -52,6 +57,8 @@ export interface LookOptions {
   readonly signal?: AbortSignal | undefined;
   /** Also make the checks that take seconds or many requests, as `doctor` does. */
   readonly isThorough?: boolean | undefined;
+  /** Count on no sign of life from before this call. A kind that always asks anew ignores it. */
+  readonly isFresh?: boolean | undefined;
 }
 
 /** Moves the leadership, as far as the product can. Both calls wait for the result. */

@@ -1,5 +1,4 @@
 /** The records of a cluster, which no observation has. Only raftctl's own nodes have these abilities. */
-import type { RaftctlError } from '../base/errors.js';
 import type { WatchOptions } from '../client/events.js';
 import type { GetChangeResponse, HistoryEvent, LeaderSight, ListMembersResponse } from '../client/index.js';
 import type { ListEventsRequest, ListEventsResponse } from '../gen/raftctl/v1/history.js';
@@ -26,13 +25,4 @@ export interface Records {
     /** The settings of a member, and the end of the log of its process. */
     get(id: MemberId): Promise<GetDiagnosticsResponse>;
   };
-}
-
-declare module './model.js' {
-  interface Cluster extends Partial<Records> {
-    watch?(signal: AbortSignal, options?: Pick<LookOptions, 'isFresh'>): AsyncGenerator<Observation | RaftctlError>;
-  }
-  interface LookOptions {
-    readonly isFresh?: boolean | undefined;
-  }
 }

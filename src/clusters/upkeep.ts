@@ -42,11 +42,3 @@ export interface Space {
 export function exactNumber(value: bigint): number | string {
   return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
 }
-
-declare module './model.js' {
-  interface Cluster {
-    readonly stateHashes?: StateHashes;
-    /** `automatic`: the members reclaim space by themselves. */
-    readonly space?: Space | 'automatic';
-  }
-}

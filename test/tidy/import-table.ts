@@ -111,7 +111,7 @@ export const areas: readonly Area[] = [
     path: 'src/clusters/raftctl/snapshot-format.ts',
     imports: 'base input',
     types: 'clusters',
-    onDemand: 'diagnosis offline',
+    onDemand: 'clusters/raftctl/diagnosis diagnosis offline',
   },
   // The rules of raftctl's own nodes need no gRPC, so commands may load them at their start.
   {

@@ -18,7 +18,8 @@ export const ownFormat: SnapshotFormat = {
 
   async describe(input, depth) {
     const { inspectSnapshot } = await import('../../offline/snapshot-files.js');
-    const { configText, toConfigData } = await import('../../diagnosis/configuration.js');
+    const { configText } = await import('../../diagnosis/status-data.js');
+    const { toConfigData } = await import('./diagnosis/configuration.js');
     const { header, info, groups, sha256 } = await inspectSnapshot(input, depth);
     const { clusterId, stateMachine } = header;
     const id = `${info.index}-${info.term}`;
