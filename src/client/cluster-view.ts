@@ -34,18 +34,12 @@ export interface NodeView {
   readonly status: NodeStatus | undefined;
   /** Whether the node is known to run, even if it does not answer this client. */
   readonly isRunning: boolean;
-  /** Whether it has answered this client at `address`, and not only at another one. Absent for etcd. */
+  /** Whether it has answered this client at `address`, and not only at another one. */
   readonly answersAtListedAddress?: boolean;
   readonly rttMs: number | undefined;
   /** How far its wall clock is ahead of this machine's. */
   readonly clockAheadMs: number | undefined;
   readonly error: RaftctlError | undefined;
-  /** etcd only: the URLs that the member advertises. Empty until it has started. */
-  readonly clientUrls?: readonly string[];
-  /** etcd only: the size of the database file, the part that holds data, and the limit. */
-  readonly database?:
-    | { readonly bytes: number; readonly inUseBytes: number; readonly quotaBytes: number | undefined }
-    | undefined;
 }
 
 /** A node that answers at a member's address or at an endpoint, but does not belong to this cluster. */
@@ -55,7 +49,7 @@ export interface Stranger {
   /** Empty on a node that belongs to no cluster. */
   readonly clusterId: string;
   readonly incarnation: number;
-  /** Whether it knows a leader of its own cluster. Not reported for etcd. */
+  /** Whether it knows a leader of its own cluster. */
   readonly hasLeader?: boolean;
   /** Whether it is a voter that an interrupted bootstrap has left without a cluster. */
   readonly hasMissedBootstrap?: boolean;
@@ -82,14 +76,6 @@ export interface ClusterView {
   readonly strangers: readonly Stranger[];
   /** Set if an endpoint leads to a second cluster, so that either cluster may be meant. */
   readonly twoClustersError?: RaftctlError | undefined;
-  /** Facts that only an etcd cluster has. Its `incarnation` and `configIndex` are 0. */
-  readonly etcd?: {
-    /** `NOSPACE` or `CORRUPT`, with the member that caused it. */
-    readonly alarms: readonly { readonly type: string; readonly node: number }[];
-    readonly endpoints: readonly string[];
-    /** Unix milliseconds. */
-    readonly clientCertificateEndsMs: number | undefined;
-  };
 }
 
 /** The view, or the reason why it is unavailable. */

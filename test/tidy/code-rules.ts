@@ -110,7 +110,6 @@ export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/server/etcd/gateway/gateway.ts': 'gRPC gives deadlines by the wall clock',
   'src/clusters/etcd/channel.ts': 'gRPC takes deadlines on the wall clock',
   'src/clusters/etcd/cluster.ts': 'certificates have dates, and etcd reports when it started',
-  'src/clusters/etcd/view.ts': 'etcd reports when it started',
 };
 
 /** Calls of `Date.now()` in other files, and listed files without one. */

@@ -1,7 +1,6 @@
 import type { Interfaces } from '@oclif/core';
 import { Command } from '@oclif/core/command';
 import { type RaftctlError, usageError } from '../../base/errors.js';
-import { withShownIds } from '../../base/wide-ids.js';
 import type { Context } from '../../clusters/choice.js';
 import { writtenFiles } from '../files/write-file.js';
 import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../terminal/style.js';
@@ -141,7 +140,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   }
 
   /** Adds the typed connection flags to the commands in a piece of advice. */
-  protected readonly suggest = (advice: string): string => withConnection(withShownIds(advice), this.raw, this.context);
+  protected readonly suggest = (advice: string): string => withConnection(advice, this.raw, this.context);
 
   /** Prints an intermediate document, if the format is `ndjson`. */
   protected readonly emit = async (document: unknown): Promise<void> => {
@@ -198,7 +197,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     } else if (output.content !== undefined && this.format !== 'name') {
       this.resultStream.write(output.content);
     } else {
-      const text = withShownIds(await this.#textOf(output));
+      const text = await this.#textOf(output);
       if (text !== '') this.resultStream.write(`${text}\n`);
       this.hasShownCommands ||= lacksConnection(text);
     }
@@ -229,7 +228,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     const whole = errorText(this.#withFullHint(error), this.#errorStyle, this.mutating);
     const firstLine = `${this.#errorStyle.red('error:')} ${escapeControl(error.message)}`;
     this.hasShownCommands ||= lacksConnection(whole) && !isDocument(this.format);
-    process.stderr.write(`${withShownIds(isDocument(this.format) ? firstLine : whole)}\n`);
+    process.stderr.write(`${isDocument(this.format) ? firstLine : whole}\n`);
   }
 }
 

@@ -3,7 +3,6 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import { isNodeName } from '../../base/node-names.js';
 import { shellWord } from '../../base/shell-word.js';
 import type { Client, ClientOptions, ClusterView, NodeStatus } from '../../client/index.js';
-import type { Adapter } from '../../clusters/adapter.js';
 import type { ChosenCluster, ConnectionFlags, Context, Kind } from '../../clusters/choice.js';
 import { ownKind } from '../../clusters/kinds.js';
 import type { Ability, Cluster, LookOptions } from '../../clusters/model.js';
@@ -198,23 +197,6 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     }
   }
 
-  #etcd: Adapter | undefined;
-
-  protected async adapter(options: Partial<ClientOptions> = {}): Promise<Adapter> {
-    await this.chosenCluster();
-    const { kind } = await this.#connector.detect(options);
-    if (kind.name !== 'etcd') {
-      if (kind !== ownKind) this.#kind = kind;
-      return this.ownCluster(options);
-    }
-    if (this.#etcd !== undefined) return this.#etcd;
-    await this.open(options);
-    const { EtcdCluster } = await import('../../clusters/etcd/index.js');
-    this.#etcd = new EtcdCluster(await this.#connector.targetOf(kind, options));
-    this.#connector.defer(() => this.#etcd?.close());
-    return this.#etcd;
-  }
-
   /** For `-v`: prints the chosen cluster, and the settings that are ignored. */
   async #explain(kind: Kind): Promise<void> {
     if (!this.verbose) return;
@@ -258,9 +240,9 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     return seen;
   }
 
-  /** Asks all nodes, and records the source and the cluster for the document. */
+  /** Asks all of raftctl's own nodes, and records the source and the cluster for the document. */
   protected async view(): Promise<ClusterView> {
-    const view = await (await this.adapter()).view();
+    const view = await (await this.ownCluster()).view();
     this.#nameOthers(view.clusterId, view.strangers);
     this.#nodeAddresses = view.nodes.map(({ address }) => address);
     this.source = sourceOf(view);

@@ -78,12 +78,12 @@ export class Connector {
   }
 
   async open(kind: Kind, options: Partial<ClientOptions>): Promise<Cluster> {
-    const cluster = await kind.open(await this.targetOf(kind, options));
+    const cluster = await kind.open(await this.#targetOf(kind, options));
     this.defer(() => cluster[Symbol.dispose]());
     return cluster;
   }
 
-  async targetOf(kind: Kind, options: Partial<ClientOptions>): Promise<Target> {
+  async #targetOf(kind: Kind, options: Partial<ClientOptions>): Promise<Target> {
     const other = otherKinds.find((one) => one === kind);
     if (other === undefined) {
       const nodes = await this.host.nodes(options);

@@ -1,5 +1,4 @@
 import { type RaftctlError, usageError } from '../../base/errors.js';
-import { shownId, withShownIds } from '../../base/wide-ids.js';
 import type { ClusterView } from '../../client/index.js';
 import type { MemberId, Observation } from '../../clusters/observation.js';
 import { answers } from '../../diagnosis/members.js';
@@ -179,9 +178,7 @@ type Stringify = (document: unknown, replacer: (key: string, value: unknown) => 
 export function stringifyWithRaw(document: unknown, stringify: Stringify): string {
   let mark = '';
   const lines: string[] = [];
-  const text = stringify(document, (_key, given) => {
-    if (typeof given === 'number') return shownId(given);
-    const value = typeof given === 'string' ? withShownIds(given) : given;
+  const text = stringify(document, (_key, value) => {
     const line = rawLineOf(value);
     if (line === undefined) return value;
     mark ||= `raw-${crypto.randomUUID()}-`;

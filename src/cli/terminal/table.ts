@@ -1,5 +1,4 @@
 import { stripVTControlCharacters } from 'node:util';
-import { withShownIds } from '../../base/wide-ids.js';
 import { escapeControl } from './style.js';
 
 /** How a table is shown. */
@@ -22,7 +21,7 @@ export async function renderTable(
   { headers, width, indent = '' }: TableOptions,
   optional: readonly string[] = [],
 ): Promise<string> {
-  const cells = rows.map((row) => row.map(withShownIds).map(escapeControl));
+  const cells = rows.map((row) => row.map(escapeControl));
   const kept = columnsThatFit(heads, optional, cells, (width ?? Number.POSITIVE_INFINITY) - indent.length);
   const { default: Table } = await import('cli-table3');
   const none = ['top', 'top-mid', 'top-left', 'top-right', 'bottom', 'bottom-mid', 'bottom-left', 'bottom-right'];

@@ -27,7 +27,7 @@ import * as nodes from '../../gen/raftctl/v1/node.js';
 import * as snapshot from '../../gen/raftctl/v1/snapshot.js';
 
 /**
- * The `Adapter` for raftctl's own nodes. The commands for status, diagnosis, members and snapshots show the messages of
+ * The client of raftctl's own nodes. The commands for status, diagnosis, members and snapshots show the messages of
  * the protocol in full, and get them here. All other commands use `client`, which shares the connections.
  */
 export class RaftctlAdapter {
