@@ -10,6 +10,8 @@ export interface PortProbe {
   readonly state: 'open' | 'refused' | 'silent';
   /** The server's certificate first, then its issuers. Not verified. Empty if there was no handshake. */
   readonly certificates: readonly Certificate[];
+  /** Set if the chain ends before a root, because the server does not send it and the context does not have it. */
+  readonly lacksRoot?: true | undefined;
   /** Why the port is not open, or presented no certificate. It follows the address: `refused the connection`. */
   readonly problem?: string | undefined;
 }
@@ -41,12 +43,13 @@ export function probePort(address: Address, options: ProbeOptions): Promise<Port
   const { promise, resolve } = Promise.withResolvers<PortProbe>();
   let state: PortProbe['state'] = 'silent';
   let certificates: Certificate[] = [];
+  let lacksRoot: true | undefined;
   let socket = connect(address);
   const finish = (problem?: string) => {
     clearTimeout(timer);
     signal?.removeEventListener('abort', giveUp);
     socket.destroy();
-    resolve({ state, certificates, problem: certificates.length > 0 ? undefined : problem });
+    resolve({ state, certificates, lacksRoot, problem: certificates.length > 0 ? undefined : problem });
   };
   const giveUp = () => finish(state === 'open' ? 'did not answer a TLS handshake' : 'did not answer');
   const fail = ({ code }: NodeJS.ErrnoException) => {
@@ -71,8 +74,11 @@ export function probePort(address: Address, options: ProbeOptions): Promise<Port
     });
     socket = secure;
     const readChain = () => {
-      const chain = chainOf(secure.getPeerCertificate(true), tls.use ?? 'peer');
-      if (chain.length > 0) certificates = chain;
+      const leaf = secure.getPeerCertificate(true);
+      const last = withIssuers(leaf).at(-1);
+      if (last === undefined) return;
+      certificates = chainOf(leaf, tls.use ?? 'peer');
+      lacksRoot = last.subject === last.issuer ? undefined : true;
     };
     // In TLS 1.2, a server that wants a client certificate fails the handshake. The keys are made before that.
     secure.on('keylog', readChain).on('error', fail);
@@ -87,10 +93,14 @@ export function probePort(address: Address, options: ProbeOptions): Promise<Port
 
 /** The dates of a certificate from `getPeerCertificate(true)` and of its issuers. */
 export function chainOf(leaf: DetailedPeerCertificate | null, use: Certificate['use']): Certificate[] {
+  return withIssuers(leaf).map((certificate, at) => datesOf(certificate, at === 0 ? use : 'authority'));
+}
+
+function withIssuers(leaf: DetailedPeerCertificate | null): X509Certificate[] {
   const chain = new Set<DetailedPeerCertificate>();
   // A root is its own issuer.
   for (let link = leaf; link?.raw !== undefined && !chain.has(link); link = link.issuerCertificate) chain.add(link);
-  return [...chain].map(({ raw }, at) => datesOf(new X509Certificate(raw), at === 0 ? use : 'authority'));
+  return [...chain].map(({ raw }) => new X509Certificate(raw));
 }
 
 /** The dates of all certificates in a PEM file. Those after the first are its issuers. */

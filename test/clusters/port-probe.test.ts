@@ -39,6 +39,14 @@ describe('probing a port', () => {
     },
   );
 
+  it('says so if the root of a chain is missing', async () => {
+    const address = await listen(createTlsServer({ key: leaf.key, cert: leaf.cert }));
+    expect(await probePort(address, { timeoutMs, tls: {} })).toMatchObject({
+      certificates: [chain[0]],
+      lacksRoot: true,
+    });
+  });
+
   it('says that a plain-text port has no certificate', async () => {
     const address = await listen(createServer((socket) => socket.on('error', () => {}).end('HTTP/1.1 400 Bad\r\n')));
     const expected = { state: 'open', certificates: [], problem: 'presented no certificate' };

@@ -156,7 +156,9 @@ function* unchecked({ members, divergence }: Look, { presence }: Judgement): Ite
     const reason = `${ports.length === 1 ? ports[0]?.url : 'each URL'} ${problem}`;
     yield* about(check, reason, ({ peerPorts }) => peerPorts.some((port) => ports.includes(port)));
   }
-  yield* about('peer authority', 'it is neither presented nor in the CA file of this client', ({ peerPorts }) =>
-    peerPorts.some(({ certificates }) => certificates.length === 1),
+  yield* about(
+    'root of the peer certificate',
+    'it is neither presented nor in the CA file of this client',
+    ({ peerPorts }) => peerPorts.some(({ lacksRoot }) => lacksRoot),
   );
 }
