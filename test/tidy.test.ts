@@ -14,6 +14,7 @@ import {
 } from './tidy/document-rules.js';
 import { areas } from './tidy/import-table.js';
 import { importCycles, importViolations, loadedPackages } from './tidy/imports.js';
+import { productNames } from './tidy/product-names.js';
 import { checkout, filesBelow, isHandWritten, readSourceTree, type SourceTree } from './tidy/source-tree.js';
 
 /** Checks the project's rules on this checkout. The second suite shows that each rule finds a violation. */
@@ -56,6 +57,8 @@ describe('the checkout', () => {
       [...message.matchAll(/string (\w+) =/g)].some(([, name]) => message.includes(` ${name}_bytes =`));
     expect(messages.filter(collides)).toEqual([]);
   });
+
+  test('chooses no behaviour by the name of a product', () => expect(productNames(tree)).toEqual([]));
 
   test('has no import cycle', () => expect(importCycles(tree)).toEqual([]));
 
@@ -172,6 +175,21 @@ describe('planted violations', () => {
     expect(wallClockReads(files, { 'src/cli/b.ts': 'nothing' })).toEqual([
       'src/cli/a.ts follows the wall clock',
       'src/cli/b.ts does not read the wall clock',
+    ]);
+  });
+
+  test('the name of a product is found in code for every kind, but not in a sentence or in its own folder', () => {
+    const files = plant({
+      'src/cli/a.ts':
+        "import '../clusters/nomad/kind.js'; if (kind === 'vault' || view.isEtcd) env['CONSUL_HTTP_ADDR'];",
+      'src/diagnosis/b.ts': "const text = 'etcd keeps no history'; // As etcd does.",
+      'src/clusters/etcd/c.ts': "const name = 'etcd';",
+    });
+    expect(productNames(files, { 'src/diagnosis/b.ts': 'nothing' })).toEqual([
+      ...['../clusters/nomad/kind.js', 'vault', 'isEtcd', 'CONSUL_HTTP_ADDR'].map(
+        (name) => `src/cli/a.ts names a product: ${name}`,
+      ),
+      'src/diagnosis/b.ts needs no exception',
     ]);
   });
 
