@@ -42,3 +42,8 @@ test('cluster maintain does not count on a voter that is cut off, but still name
   view.nodes[2]!.status!.applyStalled = true;
   expect(planMaintenance(toObservation(view), 1n, false).refusal?.message).toMatchSnapshot();
 });
+
+test('cluster maintain says so if it would clear NOSPACE without knowing the quota', () => {
+  const { warnings } = planMaintenance(toObservation(steady()), 1n, true);
+  expect(warnings).toContainEqual(expect.stringContaining('the room is not checked'));
+});

@@ -45,6 +45,9 @@ export function planMaintenance(seen: Observation, revision: bigint, isFull: boo
   const warnings = seen.members
     .filter((member) => !serving.includes(member))
     .map((member) => `${memberName(member.id, seen.members)} is skipped: ${whySkipped(member)}`);
+  if (isFull && serving.some(({ figures }) => !figures?.quotaBytes)) {
+    warnings.push('a quota is not known, so the room is not checked; a member that is still full raises NOSPACE again');
+  }
   if (serving.length > majority(voters.length)) return { steps, warnings, refusal: undefined };
   warnings.push('the quorum needs every voter that answers, so requests may wait while one is defragmented');
   // A full cluster takes no writes anyway, and one of one or two voters will never have a better moment.

@@ -2,6 +2,7 @@ import { assert } from '../../base/assert.js';
 import type { Cluster, Target } from '../model.js';
 import { observing } from './observing.js';
 import { ownSnapshots } from './snapshots.js';
+import { stateHashesOf } from './state-hashes.js';
 
 /** raftctl's own nodes. The owner of `target.nodes` closes that client. */
 export function openCluster({ nodes }: Target): Cluster {
@@ -13,6 +14,8 @@ export function openCluster({ nodes }: Target): Cluster {
     },
     membership: { engine: 'joint', nodes },
     snapshots: ownSnapshots(nodes),
+    stateHashes: stateHashesOf(nodes),
+    space: 'automatic',
     [Symbol.dispose]: () => {},
   };
 }

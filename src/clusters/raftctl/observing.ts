@@ -11,7 +11,6 @@ import { statusesOf, toStatusData } from './diagnosis/cluster-data.js';
 import { situationOf } from './diagnosis/configuration.js';
 import { votes } from './diagnosis/facts.js';
 import { type NodesObservation, observationsOf, toObservation } from './diagnosis/observation.js';
-import { stateHashesOf } from './state-hashes.js';
 
 const pollMs = 100;
 /** The time that a lagging node gets to show progress. */
@@ -19,13 +18,9 @@ const progressMs = 1500;
 const eventsMax = 200;
 
 /** The abilities of raftctl's own nodes that only read. */
-export function observing(
-  client: RaftctlAdapter,
-): Pick<Cluster, 'observe' | 'watch' | 'advice' | 'stateHashes' | 'space'> & Records {
+export function observing(client: RaftctlAdapter): Pick<Cluster, 'observe' | 'watch' | 'advice'> & Records {
   return {
     advice: nodesAdvice,
-    stateHashes: stateHashesOf(client),
-    space: 'automatic',
     async observe({ isThorough, isFresh } = {}) {
       return isThorough ? examine(client) : toObservation(await (isFresh ? confirmedView(client) : client.view()));
     },

@@ -6,6 +6,7 @@ import { parseMetrics } from '../../../src/clusters/etcd/metrics.js';
 import { toObservation } from '../../../src/clusters/etcd/observe.js';
 import { type Status, toStatus } from '../../../src/clusters/etcd/status.js';
 import type { Certificate, Observation } from '../../../src/clusters/observation.js';
+import { assess } from '../../../src/diagnosis/assess.js';
 import { StatusResponse } from '../../../src/gen/wide/etcdserverpb/etcd.js';
 
 const nowMs = Date.parse('2030-01-01');
@@ -66,7 +67,8 @@ function observe(faults: Record<number, Fault>, others: Partial<Look> & { endpoi
 }
 
 function textsOf(seen: Observation): string[] {
-  return seen.findings.map(({ what, next }) => `${what} -> ${next?.[0]}`);
+  const { causes } = assess(seen, advice, { now: new Date(nowMs) });
+  return causes.flatMap(({ severity, what, next }) => (severity === 'note' ? [] : `${what} -> ${next?.[0]}`));
 }
 
 const flushes = (fast: number) => ({
@@ -93,6 +95,10 @@ describe('the findings about etcd', () => {
     ['infra3 is mostly free space -> raftctl cluster maintain', { status: { dbBytes: 600, dbInUseBytes: 100 } }],
     ['infra3 has no leader in term 9, but infra1 leads in term 2', { status: { leader: undefined, term: 9 } }],
     ['CORRUPT for infra2', { status: { applied: 5001, alarms: [{ type: 'CORRUPT', member: idOf(2) }] } }],
+    ['infra3 lags 4990 entries', { isLearner: true, status: { applied: 10 } }],
+    ['different versions: 3.5.9, 3.6.1', { status: { version: '3.5.9' } }],
+    ['the certificate of infra3 expires', { chain: [{ use: 'server', endsMs: nowMs + dayMs }] }],
+    ['infra2 and infra3 do not hear each other', { metrics: linksTo(1) }],
     ['the disk of infra3 is slow', { metrics: flushes(900) }],
     ['raftctl member update infra3 --address http://h3:2380', { peerUrls: ['http://h3:2379'] }],
     ['the client URL of infra3 has a peer port', { clientUrls: ['http://h3:2380'] }],
@@ -154,6 +160,9 @@ describe('the quorum of etcd', () => {
     const seen = observe({ 1: timedOut, 2: timedOut, 3: follower }, { hasQuorum: false });
     expect(seen).toMatchObject({ quorum: 'unknown', leader: undefined });
     expect(seen.members.map(({ liveness }) => liveness)).toEqual(['down', 'unknown', 'live']);
+    const steps = assess(seen, advice).findings.flatMap(({ next = [] }) => next);
+    expect(steps[0]).toMatch(/^the network may be cut/);
+    expect(steps.join()).not.toMatch(/member remove|advertise|restore/);
   });
 
   test.each([
