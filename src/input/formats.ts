@@ -20,7 +20,7 @@ export const ownSnapshot = signed(/^0000.{12}0a20/, 'a snapshot', 'raftctl snaps
 export const etcdSnapshot = signed(/^.{32}(?:edda0ced|ed0cdaed)/, 'a snapshot of etcd', 'raftctl snapshot inspect %');
 export const gzip = signed(/^1f8b08/, 'a gzip file', 'gzip -dc % > FILE');
 export const tar = signed(/^.{514}7573746172(?:00|202000)/, 'a tar archive', 'tar -xf %');
-/** It is a tar archive in gzip, and its first entry is `meta.json`. */
+/** A tar archive in gzip whose first entry is `meta.json`. */
 export const raftArchive: Format = {
   name: 'a snapshot of Vault, Nomad or Consul',
   command: 'raftctl snapshot inspect %',

@@ -17,7 +17,7 @@ export function saveSnapshotFile(path: string, download: Download) {
   });
 }
 
-/** It is more than a hash at the end of a file, so that the rest is never a whole database. */
+/** More than the hash at the end of a file, so that the bytes that are written are never a whole database. */
 const WITHHELD_BYTES = 64;
 
 /** Streams a snapshot. Its end is written only after all of it is verified, so a damaged one arrives cut short. */

@@ -57,7 +57,7 @@ export async function describeArchive(input: SnapshotInput): Promise<SnapshotDes
   };
 }
 
-/** It never unpacks much more than `meta.json` announces. */
+/** Checks the entries. The reader never unpacks much more than `meta.json` announces. */
 async function readArchive(tar: AsyncIterable<Buffer>): Promise<{ meta: Meta; isSealed: boolean }> {
   const hashes = new Map<string, string>();
   let meta: Meta | undefined;

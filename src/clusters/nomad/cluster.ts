@@ -55,7 +55,10 @@ export function openCluster(target: Target): Cluster {
       stepDown: () => moveLeadership(handover),
     },
     membership: nomadMembership(api, handover),
-    snapshots: agentSnapshots(api, observe, { path: '/v1/operator/snapshot', needs: management }),
+    snapshots: agentSnapshots(api, observe, {
+      path: '/v1/operator/snapshot',
+      needs: 'operator { capabilities = ["snapshot-save"] }',
+    }),
     [Symbol.dispose]() {},
   };
 }

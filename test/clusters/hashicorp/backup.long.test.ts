@@ -48,14 +48,14 @@ describeWith('vault', 'a backup of Vault', () => {
   });
 });
 
-for (const [program, start, inspect] of [
-  ['nomad', startNomad, 'nomad operator snapshot inspect'],
-  ['consul', startConsul, 'consul snapshot inspect'],
+for (const [program, start, inspect, rule] of [
+  ['nomad', startNomad, 'nomad operator snapshot inspect', 'operator { capabilities = ["snapshot-save"] }'],
+  ['consul', startConsul, 'consul snapshot inspect', 'acl = "write"'],
 ] as const) {
   describeWith(program, `a backup of ${program}`, () => {
     test('comes from the leader, or with --stale from any server, also without a quorum', async () => {
-      const servers = await start();
-      await expectBackups(servers, inspect);
+      const servers = await start({ acl: true });
+      await expectBackups(servers, inspect, await servers.tokenWith(rule));
       const [survivor = '', other = ''] = await servers.followers();
       const stale = async (...flags: string[]) => {
         const args = ['snapshot', 'save', 'last.snap', '--overwrite', '--stale', '--json', '-e', servers.endpoints];

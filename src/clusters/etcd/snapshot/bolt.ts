@@ -124,7 +124,7 @@ export class BoltWalk {
     const node = this.#node(id);
     const { loaded } = node;
     if (loaded.u16(header.type) !== PageType.freeList) throw new Damage(`${node.name} is not a free list`);
-    // A count that needs more than 16 bits stands before the ids.
+    // A count that needs more than 16 bits precedes the ids.
     const isLong = loaded.u16(header.count) === 0xffff;
     const count = isLong ? Number(loaded.u64(header.bytes)) : loaded.u16(header.count);
     const start = header.bytes + (isLong ? 8 : 0);
@@ -255,7 +255,7 @@ export class BoltWalk {
     throw new RaftctlError('E_TOO_LARGE', `${name} has a record of more than ${formatBytes(RECORD_BYTES_MAX)}`);
   }
 
-  /** It reads synchronously, because a trip to the thread pool for each page would take longer than the read. */
+  /** Reads are synchronous, because a trip to the thread pool for each page would take longer than the read. */
   #read(position: number, length: number): Buffer {
     const bytes = Buffer.allocUnsafe(length);
     if (readSync(this.fd, bytes, 0, length, position) < length) throw new Damage('it is cut short');

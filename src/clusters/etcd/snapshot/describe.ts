@@ -57,7 +57,7 @@ async function checkHash(file: FileHandle, databaseBytes: number, hasHash: boole
   return hash.update(stored).digest('hex');
 }
 
-/** What the records of a database add up to. */
+/** The totals of a database's records. */
 class Contents {
   /** The buckets that every etcd has, until they are found. */
   readonly missing = new Set(['key', 'meta']);
@@ -179,7 +179,7 @@ function description(contents: Contents, file: FileFacts): SnapshotDescription {
 
 function notChecked({ unknown, keys }: Contents, { hasHash }: FileFacts): NotChecked[] {
   return [
-    ...(hasHash ? [] : [{ check: 'the SHA-256', reason: 'there is none; restore with --skip-hash-check' }]),
+    ...(hasHash ? [] : [{ check: 'the SHA-256', reason: 'it is absent; restore with --skip-hash-check' }]),
     ...(unknown === 0 ? [] : [{ check: counted(unknown, 'record'), reason: 'their type is not known' }]),
     ...(keys.size === undefined ? [{ check: 'the number of keys', reason: 'there are too many to count' }] : []),
     { check: 'the bytes of keys and values', reason: 'etcd stores no checksums for them' },

@@ -12,7 +12,7 @@ export class KeySet {
   #slots = new Int32Array(2 * 1024);
   #taken = 0;
   #size = 0;
-  /** It is random, so that no file can be made to fill one run of slots. */
+  /** A random seed keeps a crafted file from filling one run of slots. */
   readonly #seed = randomInt(2 ** 32) | 0;
 
   /** Undefined if the history has more than `COUNTED_KEYS_MAX` different keys. */
