@@ -212,6 +212,17 @@ describe.each(products)('the exported token of %s', (product) => {
     await status('-e', `${dead},${pair.url}`);
     expect(pair.secrets()).toEqual(product === 'vault' ? [] : ['secret']);
   });
+
+  test('goes to a majority of the endpoints that agree, if the dead server is named among them', async () => {
+    const dead = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+    const servers = [await serve(product), await serve(product)];
+    const urls = servers.map(({ url }) => url).join();
+    exportAll({ [address]: dead });
+    await status('-e', urls);
+    expect(servers.flatMap((server) => server.secrets())).toEqual([]);
+    await status('-e', `${dead},${urls}`);
+    expect(servers.flatMap((server) => server.secrets())).toContain('secret');
+  });
 });
 
 describe('a token of raftctl', () => {

@@ -6,6 +6,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { hostOf, isLocalAddress, isSecureUrl, normalizeAddress } from '../../base/address.js';
 import { messageOf, orError, RaftctlError, usageError } from '../../base/errors.js';
+import { majority } from '../../base/majority.js';
 import { shellWord } from '../../base/shell-word.js';
 import type { TlsOptions } from '../../client/index.js';
 import { certificatesIn } from '../../credentials/index.js';
@@ -15,7 +16,7 @@ import { commonOptions, refusePlainText } from '../client-options.js';
 import { readAuthorities, readOpenSecret, readSecret } from '../credential-files.js';
 import type { Target } from '../model.js';
 import { parseBoolean, parseLogin, parseToken, readVariable } from '../variables.js';
-import type { Product } from './api.js';
+import type { Identity, Product } from './api.js';
 import { send } from './http.js';
 import { exportedUrl, urlOf, type VariableNames } from './variables.js';
 
@@ -213,13 +214,21 @@ async function exportedToken(request: Request, target: Target): Promise<Pick<Tar
 
 /** Why the servers with these marks are not known to be in the cluster of the exported address. */
 async function doubtAbout(marks: readonly string[], home: string, { product, names }: Request, target: Target) {
-  const identity = await orError(product.identify((path) => send(target, home, { path }), target));
-  const own = identity instanceof RaftctlError ? [] : (identity?.marks ?? []);
-  if (own.some((mark) => marks.includes(mark))) return undefined;
-  if (own.length > 0 || identity === undefined) return `${names.address} leads to another cluster`;
-  // The exported server is down. It still belongs to the others, if the endpoints are just the voters that they list.
-  const [listed, given] = await Promise.all([machinesOf(marks), machinesOf(target.endpoints.map(normalizeAddress))]);
-  if (target.endpoints.includes(home) && listed === given) return undefined;
+  const identify = (url: string) => orError(product.identify((path) => send(target, url, { path }), target));
+  const marksOf = (said: Identity | RaftctlError | undefined) =>
+    said instanceof RaftctlError ? [] : (said?.marks ?? []);
+  const agrees = (said: Identity | RaftctlError | undefined) => marksOf(said).some((mark) => marks.includes(mark));
+  const others = target.endpoints.includes(home) ? target.endpoints.filter((url) => url !== home).map(identify) : [];
+  const identity = await identify(home);
+  if (agrees(identity)) return undefined;
+  if (marksOf(identity).length > 0 || identity === undefined) return `${names.address} leads to another cluster`;
+  // The exported server is down or sealed. If the user lists it among the endpoints, it is taken for one of them
+  // if they are just the voters that they list, or if most of them are in one cluster.
+  if (others.length > 0) {
+    const [listed, given] = await Promise.all([machinesOf(marks), machinesOf(target.endpoints.map(normalizeAddress))]);
+    if (listed === given) return undefined;
+    if ((await Promise.all(others)).filter(agrees).length >= majority(target.endpoints.length)) return undefined;
+  }
   return `the server of ${names.address} does not say which cluster it is in`;
 }
 
