@@ -23,13 +23,13 @@ export interface StepMembership {
   readonly lacks: Readonly<Partial<Record<Verb, string>>>;
   /** @throws RaftctlError as `rosterOf` */
   roster(): Promise<Roster>;
-  /** @returns what the operator still has to do, if anything */
+  /** @returns a task that is left for the operator, if any */
   remove(member: RosterMember, roster: Roster): Promise<string | undefined>;
   /** @param to the best successor. It is only a proposal unless `successorBy` is `command`. */
   handOver(to: RosterMember): Promise<unknown>;
   /** How the operator starts a new member. @param joiner without an id if it joins by itself */
   start(joiner: { readonly id: string | null; readonly name: string; readonly peerUrl: string }, roster: Roster): Start;
-  /** What the operator does to rename a member. Absent if it must be replaced. */
+  /** The advice for renaming a member. Absent if it must be replaced. */
   rename?(from: string, to: string): string;
   /** Absent if new members join by themselves. */
   readonly learners?: Learners;
@@ -39,14 +39,16 @@ export interface StepMembership {
 
 export type Verb = MemberRequest['verb'] | 'update';
 
-/** What a new member must be started with. */
+/** The instructions for the start of a new member. */
 export interface Start {
   /** Flags of its process, without their dashes. */
   readonly flags?: Readonly<Record<string, string>>;
   /** Lines of its configuration file. */
   readonly configuration?: readonly string[];
-  /** What the operator does after the start. */
+  /** The operator's task after the start. */
   readonly afterwards?: string;
+  /** A command that `afterwards` leads up to. */
+  readonly command?: string;
 }
 
 interface Learners {

@@ -44,8 +44,6 @@ interface Named {
   readonly name: string;
 }
 
-export { findMember };
-
 /**
  * The id that a word means, for any kind of cluster. The number of one of raftctl's own nodes need not be a member.
  * @throws RaftctlError E_NOT_FOUND for an unknown member; E_USAGE for an ambiguous word or an invalid id

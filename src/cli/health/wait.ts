@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import { memberWord } from '../../base/member-id.js';
+import { findMember, memberWord } from '../../base/member-id.js';
 import { isNodeName } from '../../base/node-names.js';
 import { formatDuration } from '../../base/words.js';
 import { phaseNames, resultNames } from '../../client/wire-names.js';
@@ -9,7 +9,6 @@ import { type Assessment, assess, degrades } from '../../diagnosis/assess.js';
 import { answers, commitOf, leaderOf, namesOf, termText } from '../../diagnosis/members.js';
 import { phaseText } from '../../diagnosis/status-data.js';
 import { parseId } from '../command/flag-values.js';
-import { findMember } from '../command/node-names.js';
 import type { Follow } from '../status/observations.js';
 import { escapeControl } from '../terminal/style.js';
 

@@ -34,7 +34,7 @@ export interface PlanFile {
 }
 
 export interface Plan {
-  /** What the plan is for: a configuration, or a cluster. */
+  /** The subject of the plan: a configuration, or a cluster. */
   readonly heading: string;
   /** The cluster and the source of its endpoints, if the question must name them. */
   readonly cluster?: string | undefined;
@@ -90,7 +90,7 @@ export interface Check {
 /** `given`: by `--yes`. `asked`: the operator has seen the plan and its advice. `none`: a warning must stop the change. */
 export type Consent = 'given' | 'asked' | 'none';
 
-/** What an engine needs of its command. The reporting members are those of `BaseCommand`. */
+/** The part of a command that an engine uses. The reporting members are those of `BaseCommand`. */
 export interface Dialogue {
   readonly quiet: boolean;
   readonly verbose: boolean;

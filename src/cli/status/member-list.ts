@@ -1,5 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { mayBeOutdated } from '../../base/lost-quorum.js';
+import { findMember } from '../../base/member-id.js';
 import { isoTime } from '../../base/units.js';
 import { nameOrDefault } from '../../base/words.js';
 import type { ListMembersResponse, Member, Tombstone } from '../../client/index.js';
@@ -9,7 +10,7 @@ import { toConfigData } from '../../clusters/raftctl/diagnosis/configuration.js'
 import { membersOf, ofOneCluster } from '../../diagnosis/members.js';
 import { type MemberRow, type SetName, setOf, toStatusData } from '../../diagnosis/status-data.js';
 import type { Output } from '../command/base-command.js';
-import { findMember, resolveMember } from '../command/node-names.js';
+import { resolveMember } from '../command/node-names.js';
 import { factsText } from '../terminal/style.js';
 import { type Columns, renderColumns, renderTable, type TableOptions } from '../terminal/table.js';
 import { identityColumns, livenessText } from './member-columns.js';

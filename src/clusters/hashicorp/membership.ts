@@ -6,7 +6,7 @@ import { rosterOf, type StepMembership } from '../membership.js';
 import type { Observation } from '../observation.js';
 import type { Api, Call } from './api.js';
 
-/** What differs between the products. */
+/** The parts that differ between the products. */
 interface Servers extends Pick<StepMembership, 'remove' | 'handOver' | 'start'> {
   observe(): Promise<Observation>;
   /** @param version of the leader, if it is known */
@@ -37,18 +37,20 @@ export function isBefore(version: string | undefined, other: string): boolean {
 /**
  * Removes a stopped server of Nomad or Consul from Raft, and then from gossip. Gossip may take a dead server for alive
  * for a minute, and the leader adds every such server again.
- * @returns what is left to do, if gossip could not be told
+ * @returns a task for the operator, if gossip could not be told
  */
 export async function removeAgent(api: Api, id: string, name: string, needs: string, forceLeave: Call) {
   const path = `/v1/operator/raft/peer?id=${encodeURIComponent(id)}`;
   const removal = await orError(api.call({ method: 'DELETE', path, needs }));
   // Autopilot may have been faster.
-  if (removal instanceof RaftctlError && !removal.message.includes('not found in the Raft configuration'))
-    throw removal;
+  const hasFailed = removal instanceof RaftctlError && !removal.message.includes('not found in the Raft configuration');
+  if (hasFailed && removal.changed === 'no') throw removal;
+  // A removal with an unknown outcome is not repeated if it has worked, so gossip is told now.
   const leave = await orError(api.call(forceLeave));
+  if (hasFailed) throw removal;
   if (!(leave instanceof RaftctlError)) return undefined;
   return `gossip may bring ${shellWord(name)} back as a learner, until you force-leave it: ${leave.message}`;
 }
 
-/** What a new server of Nomad or Consul needs besides its name and address. */
+/** The advice for a new server of Nomad or Consul, besides its name and address. */
 export const joinAdvice = 'Its retry_join must name a running server. Autopilot then makes it a voter.';

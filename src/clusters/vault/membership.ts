@@ -18,10 +18,10 @@ export function vaultMembership(api: Api, handover: Handover): StepMembership {
     handOver: () => moveLeadership(handover),
     start({ name, peerUrl }, { members, leader }) {
       const [active] = members.find(({ id }) => id === leader)?.clientUrls ?? [];
-      const join = `vault operator raft join ${active === undefined ? 'ACTIVE_URL' : shellWord(active)}`;
       return {
         configuration: [`cluster_addr = "https://${peerUrl}"`, `storage "raft" { node_id = "${name}" }`],
-        afterwards: `Unless it has retry_join, run "${join}" with its own VAULT_ADDR. Then unseal it. Autopilot makes it a voter.`,
+        afterwards: 'Then let it join, and unseal it. If it has no retry_join, run this with its own VAULT_ADDR:',
+        command: `vault operator raft join ${active === undefined ? 'ACTIVE_URL' : shellWord(active)}`,
       };
     },
   });

@@ -1,8 +1,11 @@
 import { beforeAll, expect, it } from 'vitest';
 import { afterThisFile } from '../../clean-up.js';
 import { expectRefusalWithOneDown, expectVoters, memberCommands } from '../hashicorp/changes.js';
-import { describeWith } from '../hashicorp/servers.js';
+import { describeWith, poll } from '../hashicorp/servers.js';
 import { type ConsulServers, startConsul } from './cluster.js';
+
+/** The status of a member in gossip. */
+const left = 3;
 
 describeWith('consul', 'changes of the servers of Consul', () => {
   let consul: ConsulServers;
@@ -17,6 +20,9 @@ describeWith('consul', 'changes of the servers of Consul', () => {
       `replace ${id} --with ${dead}=${consul.member(dead).raftAddress} --yes`,
     );
     await change.says(`${dead} has not joined`);
+    // Otherwise gossip sees no new server, and the leader finds it only after a minute.
+    const gossip = () => consul.api<{ Name: string; Status: number }[]>('GET', 'agent/members');
+    await poll(async () => (await gossip()).some(({ Name, Status }) => Name === dead && Status === left));
     await consul.join(dead);
     await change.succeeds();
     await expectVoters(consul, all);

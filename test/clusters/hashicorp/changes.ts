@@ -1,4 +1,4 @@
-/** What the tests of member changes on Vault, Nomad and Consul share. */
+/** Helpers for the tests of member changes on Vault, Nomad and Consul. */
 import { once } from 'node:events';
 import { expect } from 'vitest';
 import { poll, type Servers } from './servers.js';

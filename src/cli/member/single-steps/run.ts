@@ -136,7 +136,7 @@ export class StepRun {
     });
   }
 
-  /** What the command waits for before it can take a step, or until another actor has taken it. */
+  /** The reason to wait: the command cannot take the step yet, or another actor has not taken it. */
   #obstacleTo({ action, actor, member }: Step, roster: Roster): string | undefined {
     const listed = roster.members.find(({ id }) => id === member.id);
     if (action === 'remove' || (action === 'add' && actor === 'command')) return undefined;

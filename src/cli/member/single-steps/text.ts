@@ -31,7 +31,9 @@ export function outlineOf(plan: StepPlan): Pick<Plan, 'members' | 'steps' | 'saf
 export function stepText({ action, actor, member: { name, peerUrl } }: Step): string {
   switch (action) {
     case 'add':
-      return actor === 'command' ? `add ${name} at ${peerUrl} as a learner` : `start ${name} at ${peerUrl}, to join`;
+      return actor === 'command'
+        ? `add ${name} at ${peerUrl} as a learner`
+        : `start ${name} at ${peerUrl}, and let it join`;
     case 'promote':
       return actor === 'command'
         ? `promote ${name} when the operator has started it, and it has caught up`
@@ -44,7 +46,8 @@ export function stepText({ action, actor, member: { name, peerUrl } }: Step): st
 }
 
 /** How to start a new member. Flags and lines are ready to be pasted. */
-export function startText({ name, flags = {}, configuration = [], afterwards }: Start & { name: string }): string {
+export function startText(start: Start & { readonly name: string }): string {
+  const { name, flags = {}, configuration = [], afterwards, command } = start;
   const sentence = (text: string) => fitSentence(escapeControl(`  ${text}`), usualWidth, '  ');
   const words = Object.entries(flags).map(([flag, value]) => escapeControl(`    --${flag} ${shellWord(value)}`));
   const usual = words.length > 0 ? 'flags' : 'configuration';
@@ -53,6 +56,7 @@ export function startText({ name, flags = {}, configuration = [], afterwards }: 
     words.join(' \\\n'),
     ...configuration.map((line) => escapeControl(`    ${line}`)),
     afterwards && sentence(afterwards),
+    command && escapeControl(`    ${command}`),
   ]
     .filter(Boolean)
     .join('\n');

@@ -101,7 +101,7 @@ function* leaderChecks({ steps, goal, roster }: Draft): Iterable<StepCheck> {
   }
 }
 
-/** What keeps a new member from starting. It connects to every member, at the listed address. */
+/** Obstacles to the start of a new member. It connects to every member, at the listed address. */
 function* joinChecks({ steps, goal, roster }: Draft): Iterable<StepCheck> {
   const isStarted = ({ id }: GoalMember) => roster.members.some((member) => member.id === id && member.name !== '');
   if (steps.every(({ member }) => member.after === null || isStarted(member))) return;
@@ -127,7 +127,7 @@ function* shapeChecks({ facts: { now, target }, goal }: Draft): Iterable<StepChe
   if (even !== undefined && target.voters.length !== now.voters.length) yield warn('even-voters', even);
 }
 
-/** What `--accept-risk` may name. `lag-unknown` is not a check, because it shows only after a learner has started. */
+/** The values of `--accept-risk`. `lag-unknown` is not a check, because it shows only after a learner has started. */
 export function risksOf({ risks, joinsItself }: StepRules): string[] {
   return [...Object.keys(risks), 'successor-live', ...(joinsItself ? [] : ['leader-data', 'lag-unknown'])];
 }
@@ -143,6 +143,8 @@ export function stepRefusal(checks: readonly StepCheck[], accepted: readonly str
     facts: failed.map(({ message }) => message),
     hint: ids.every((id) => risks.includes(id))
       ? `fix the cause, or ${cases ? `if ${cases}` : 'accept the risk'}: --accept-risk ${ids.join()}`
-      : 'raftctl doctor',
+      : ids.includes('quorum-live')
+        ? 'raftctl doctor'
+        : 'fix the cause, and run the command again',
   });
 }

@@ -10,7 +10,7 @@ import { counts, type Roster, type RosterMember, type StepRules } from './roster
 export type StepPlan = ReturnType<typeof planSteps>;
 export type Step = StepPlan['steps'][number];
 
-/** Who takes a step. The command waits for the steps of the others. */
+/** The one that takes a step. The command waits for the steps of the others. */
 export type Actor = 'command' | 'operator' | 'cluster';
 
 /**

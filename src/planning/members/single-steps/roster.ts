@@ -43,7 +43,7 @@ export interface StepRules {
   readonly rejoins: boolean;
   /** The cluster may remove a dead member at any time. */
   readonly removesDead: boolean;
-  /** Who chooses the next leader in a hand-over. With `nobody`, the leader cannot hand over. */
+  /** The one that chooses the next leader in a hand-over. With `nobody`, the leader cannot hand over. */
   readonly successorBy: 'command' | 'cluster' | 'nobody';
   /** The voters that must be live for an addition: all, or a majority of the enlarged cluster. */
   readonly additionNeeds?: 'all' | 'majority' | undefined;
