@@ -1,5 +1,6 @@
 import { parseAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
+import { timeoutError } from '../client/routing/status-error.js';
 import { probePort } from './port-probe.js';
 
 /**
@@ -19,4 +20,17 @@ export async function withPortAdvice(error: RaftctlError, endpoints: readonly st
     hint: 'give the port for clients, by default 2379 for etcd, 8200 for Vault, 4646 for Nomad and 8500 for Consul',
     retryable: error.retryable,
   });
+}
+
+/** A server that answers nothing does not show its kind either, and only its kind can explain the silence. */
+export async function withSilenceAdvice(error: RaftctlError, endpoints: readonly string[]): Promise<RaftctlError> {
+  const texts = [error.message, ...error.facts];
+  const isOpen = async (endpoint: string) => {
+    const address = parseAddress(endpoint);
+    if (address === undefined || !texts.includes(timeoutError(endpoint, 'no').message)) return false;
+    return (await probePort(address, { timeoutMs: 200 })).state === 'open';
+  };
+  if (!(await Promise.all(endpoints.map(isOpen))).includes(true)) return error;
+  const fact = 'the port is open; if it is etcd, it may be waiting for a quorum: add --kind etcd for advice';
+  return error.with({ facts: [...error.facts, fact] });
 }

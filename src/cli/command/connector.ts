@@ -144,7 +144,9 @@ export class Connector {
     if (other !== undefined) return { kind: other };
     // A proxy before the nodes need not pass health checks on.
     if (hasPlainToken && strangers.length > 0) return { kind: ownKind };
-    return { kind: kindNamed(chosen.likelyKind) ?? ownKind, absence: await this.withPortAdvice(error) };
+    const { withSilenceAdvice } = await import('../../clusters/port-advice.js');
+    const absence = await withSilenceAdvice(await this.withPortAdvice(error), chosen.endpoints);
+    return { kind: kindNamed(chosen.likelyKind) ?? ownKind, absence };
   }
 
   /** Asks only the endpoints at which something runs, so that a silent one costs no second timeout. */

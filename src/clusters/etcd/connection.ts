@@ -223,8 +223,9 @@ function receiverIn({ members, leader }: Survey, to: Receiver): SurveyedMember |
 }
 
 /** The error for a member that does not answer this client. */
-function unreachable({ id, name, error }: SurveyedMember): RaftctlError {
-  return new RaftctlError(error?.code ?? 'E_CONN_REFUSED', `${name || id} does not answer this client`, {
+function unreachable({ id, name, status, error }: SurveyedMember): RaftctlError {
+  const problem = status ? 'answers only through a load balancer' : 'does not answer this client';
+  return new RaftctlError(error?.code ?? 'E_CONN_REFUSED', `${name || id} ${problem}`, {
     facts: error === undefined ? [] : [error.message],
     retryable: true,
     hint: 'if it runs, add a URL that reaches it to the endpoints',

@@ -130,6 +130,10 @@ describeWithEtcd('the verdict on etcd', () => {
     for (const args of [['doctor'], ['snapshot', 'save', 'last.db', '--stale']]) {
       expect((await etcd.raftctl([...args, '--dial-timeout=500ms'])).stderr).toMatch(/quorum.*member\/snap\/db/s);
     }
+    const typed = ['doctor', '--dial-timeout=500ms', '-e', etcd.member('infra1').clientUrl];
+    const noVariables = { ETCDCTL_ENDPOINTS: undefined };
+    expect((await etcd.raftctl(typed, noVariables)).stderr).toContain('add --kind etcd');
+    expect((await etcd.raftctl([...typed, '--kind', 'etcd'], noVariables)).stderr).toContain('member/snap/db');
   });
 });
 
