@@ -30,7 +30,7 @@ import { type MonitoringServer, monitoringServer } from './monitoring/http-serve
 import { addKvMetrics } from './monitoring/kv-metrics.js';
 import { PrometheusMetrics } from './monitoring/metrics.js';
 import { Announcer, dialLeases, forwardAudit, peerTls } from './peers.js';
-import { distantSuccessors, ForwardChannels } from './relay/forward-channels.js';
+import { ForwardChannels, possibleLeaders } from './relay/forward-channels.js';
 import { ForwardStream } from './relay/forward-stream.js';
 import { Relay, routeOfCalls } from './relay/relay.js';
 import type { TlsMaterial } from './tls-files.js';
@@ -208,7 +208,7 @@ class RunningDaemon implements Daemon {
           this.#transport.retestDial(leader.id);
           onLost();
         }),
-      () => channels.keep(distantSuccessors(node.status())),
+      () => channels.keep(possibleLeaders(node.status())),
     );
     return this.#relay;
   }

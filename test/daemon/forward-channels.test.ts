@@ -3,7 +3,7 @@ import { createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { connectivityState } from '@grpc/grpc-js';
 import { expect, onTestFinished, test } from 'vitest';
-import { distantSuccessors, ForwardChannels } from '../../src/daemon/relay/forward-channels.js';
+import { ForwardChannels, possibleLeaders } from '../../src/daemon/relay/forward-channels.js';
 import { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
 
 test('the channel to a new leader is already connected if it was a spare', async () => {
@@ -23,7 +23,7 @@ test('the channel to a new leader is already connected if it was a spare', async
   expect(client.getChannel().getConnectivityState(false)).toBe(connectivityState.READY);
 });
 
-test('the leader, learners, and near or unreachable voters get no spare', () => {
+test('the leader, learners, and unreachable voters get no spare', () => {
   const [leader, learner, near, unreachable, distant] = [2, 3, 4, 5, 6];
   const ids = [leader, learner, near, unreachable, distant];
   const status = NodeStatus.create({
@@ -32,5 +32,5 @@ test('the leader, learners, and near or unreachable voters get no spare', () => 
     confState: { voters: ids.filter((id) => id !== learner) },
     links: ids.map((id) => ({ id, connected: id !== unreachable, baseRttMs: id === near ? 1 : 240 })),
   });
-  expect(distantSuccessors(status)).toMatchObject([{ id: distant }]);
+  expect(possibleLeaders(status)).toMatchObject([{ id: near }, { id: distant }]);
 });

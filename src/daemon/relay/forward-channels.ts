@@ -1,5 +1,4 @@
 import { connectivityState } from '@grpc/grpc-js';
-import { DISTANT_RTT_MS } from '../../base/limits.js';
 import type { NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import { ProposalServiceClient } from '../../gen/raftctl/v1/proposal.js';
 import { channelTo, type PeerTls } from '../../transport/index.js';
@@ -24,8 +23,8 @@ interface Peer {
 }
 
 /**
- * The relay's channels to other nodes. Connecting takes three round trips, so spare channels to possible leaders are
- * opened before an election.
+ * The relay's channels to other nodes. Connecting takes three round trips, or as long as the election itself on a
+ * local network. So spare channels to possible leaders are opened before an election.
  */
 export class ForwardChannels {
   readonly #spares = new Map<string, ProposalServiceClient>();
@@ -53,11 +52,11 @@ export class ForwardChannels {
   }
 }
 
-/** The connected voters that could lead next, and are far from this node. */
-export function distantSuccessors({ members, links, leader, confState }: NodeStatus): Peer[] {
-  const distant = links.filter(({ connected, baseRttMs = 0 }) => connected && baseRttMs >= DISTANT_RTT_MS);
+/** The connected voters that could lead next. */
+export function possibleLeaders({ members, links, leader, confState }: NodeStatus): Peer[] {
   return members.filter(
-    ({ id }) => id !== leader && confState?.voters.includes(id) && distant.some((link) => link.id === id),
+    ({ id }) =>
+      id !== leader && confState?.voters.includes(id) && links.some((link) => link.id === id && link.connected),
   );
 }
 

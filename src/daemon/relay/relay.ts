@@ -16,8 +16,9 @@ const retryMs = 50;
 const spaceRetriesMax = 20;
 /** Payload bytes in flight. Further proposals wait. */
 const sentBytesMax = 8 * 1024 * 1024;
-/** How often the spare connections are renewed while there are proposals. */
+/** How often the spare connections are renewed while there are proposals, and how soon after the first one. */
 const sparesMs = 3000;
+const firstSparesMs = 100;
 
 type Route = Pick<ForwardStream, 'proposeMany' | 'close'>;
 
@@ -55,6 +56,8 @@ export class Relay {
   #pause: { readonly timer: NodeJS.Timeout; readonly reason: RaftctlError } | undefined;
   #isScheduled = false;
   #sparesTimer: NodeJS.Timeout | undefined;
+  /** The term in which the spares were last renewed. */
+  #sparesTerm: number | undefined;
 
   constructor(
     private readonly node: Pick<RaftNode, 'id' | 'absence' | 'leader' | 'onStatusChange' | 'proposeMany' | 'query'>,
@@ -158,6 +161,8 @@ export class Relay {
     const [before, leader] = [this.#leader, this.node.leader()];
     if (leader?.term === before?.term && leader?.address === before?.address) return;
     this.#leader = leader;
+    clearTimeout(this.#sparesTimer);
+    this.#sparesTimer = undefined;
     this.#reroute('the leader changed');
     for (const listener of this.#leaderListeners) listener(leader);
   }
@@ -206,16 +211,23 @@ export class Relay {
       payload,
       session: slot?.session,
     }));
-    this.#sparesTimer ??= setTimeout(() => {
-      this.#sparesTimer = undefined;
-      // An election needs the spares that exist. A stopped node has no leader either.
-      if (this.leader !== undefined) this.renewSpares();
-    }, sparesMs).unref();
+    this.#scheduleSpares();
     const target = this.#target();
     target.proposeMany(proposals, (outcome, at) => {
       if ('result' in outcome) this.#provenRoute = target;
       this.#onOutcome(batch[at] as Pending, outcome, target === this.node);
     });
+  }
+
+  #scheduleSpares(): void {
+    if (this.#sparesTimer !== undefined) return;
+    const renew = () => {
+      this.#sparesTimer = undefined;
+      this.#sparesTerm = this.leader?.term;
+      // An election needs the spares that exist. A stopped node has no leader either.
+      if (this.leader !== undefined) this.renewSpares();
+    };
+    this.#sparesTimer = setTimeout(renew, this.#sparesTerm === this.leader?.term ? sparesMs : firstSparesMs).unref();
   }
 
   /** Without a leader, this node refuses the proposals and gives the reason. */
