@@ -50,6 +50,7 @@ const testConfig: Partial<TransportConfig> = { pingIntervalMs: 200, backOffMinMs
 export class TestNode {
   readonly received: Message[] = [];
   readonly unreachable: number[] = [];
+  readonly gone: number[] = [];
   readonly staged: Message[] = [];
   /** Reports of later incarnations, with their senders. */
   readonly superseded: ({ readonly by: number; readonly incarnation: number } & PeerSighting)[] = [];
@@ -162,6 +163,10 @@ export class TestNode {
       },
       onUnreachable: (id) => {
         this.unreachable.push(id);
+        changed();
+      },
+      onGone: (id) => {
+        this.gone.push(id);
         changed();
       },
       onSnapshotOffered: this.setup.onSnapshotOffered ?? (() => Promise.reject(new Error('no snapshot is wanted'))),
