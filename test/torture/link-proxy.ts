@@ -54,5 +54,11 @@ export class LinkProxy {
     const { id } = this.node;
     new Flow(incoming, outgoing, from === undefined ? undefined : this.links.between(from, id));
     new Flow(outgoing, incoming, from === undefined ? undefined : this.links.between(id, from));
+    if (from === undefined) return;
+    const reset = () => {
+      incoming.resetAndDestroy();
+      outgoing.destroy();
+    };
+    incoming.once('close', this.links.between(from, id).onRefusal(reset));
   }
 }

@@ -11,7 +11,9 @@ export interface LinkProfile {
 /** All traffic from one node to another, regardless of which one opened the connection. */
 export class Link {
   #isCut = false;
+  #isRefusing = false;
   #profile: LinkProfile | undefined;
+  readonly #resets = new Set<() => void>();
   readonly #waiting = new Set<() => void>();
 
   constructor(private readonly random: Random) {}
@@ -25,6 +27,19 @@ export class Link {
     this.#isCut = true;
   }
 
+  /** Resets the connections that were dialled in this direction, and new ones until `heal`. */
+  refuse(): void {
+    this.#isRefusing = true;
+    for (const reset of this.#resets) reset();
+  }
+
+  /** Registers how to reset a connection. Returns a function that removes it. */
+  onRefusal(reset: () => void): () => void {
+    if (this.#isRefusing) reset();
+    else this.#resets.add(reset);
+    return () => this.#resets.delete(reset);
+  }
+
   /** Delays each chunk by a random time. */
   slow(profile: LinkProfile): void {
     this.#profile = profile;
@@ -32,6 +47,7 @@ export class Link {
 
   heal(): void {
     this.#isCut = false;
+    this.#isRefusing = false;
     this.#profile = undefined;
     for (const go of this.#waiting) go();
   }
@@ -75,6 +91,14 @@ export class Links {
   /** Cuts the links from the other nodes to the group. */
   cutTo(group: readonly number[]): void {
     this.#acrossBorder(group, (inside, outside) => this.between(outside, inside).cut());
+  }
+
+  /** Acts like a firewall around the group that rejects connections. */
+  refuse(group: readonly number[]): void {
+    this.#acrossBorder(group, (inside, outside) => {
+      this.between(inside, outside).refuse();
+      this.between(outside, inside).refuse();
+    });
   }
 
   heal(): void {

@@ -13,6 +13,7 @@ export const faultKinds = [
   'restart',
   'partition',
   'one-way',
+  'refuse',
   'stale-leader',
   'slow',
   'disk-full',
@@ -29,6 +30,7 @@ const weights: Readonly<Record<FaultKind, number>> = {
   restart: 1,
   partition: 4,
   'one-way': 2,
+  refuse: 3,
   'stale-leader': 2,
   slow: 2,
   'disk-full': 3,
@@ -74,7 +76,7 @@ export class Nemesis {
     const impossible: readonly FaultKind[] = [
       ...(cluster.disks.size === 0 ? (['disk-full'] as const) : []),
       ...(cluster.clocks === undefined ? (['clock'] as const) : []),
-      ...(canTellOwners ? [] : (['partition', 'one-way', 'stale-leader', 'slow'] as const)),
+      ...(canTellOwners ? [] : (['partition', 'one-way', 'refuse', 'stale-leader', 'slow'] as const)),
     ];
     const possible = kinds.filter((kind) => !impossible.includes(kind));
     this.#kinds = possible.flatMap((kind) => Array.from({ length: weights[kind] }, () => kind));
@@ -139,6 +141,8 @@ export class Nemesis {
         return this.#makeLeaderStale();
       case 'one-way':
         return this.#cutOneWay();
+      case 'refuse':
+        return this.#refuse(await this.#group());
       case 'slow':
         return this.#slow();
       case 'disk-full':
@@ -152,6 +156,11 @@ export class Nemesis {
     this.#note(`partition ${group} from the others`);
     this.cluster.links.cutFrom(group);
     this.cluster.links.cutTo(group);
+  }
+
+  #refuse(group: readonly number[]): void {
+    this.#note(`${group} and the others refuse each other`);
+    this.cluster.links.refuse(group);
   }
 
   /**
