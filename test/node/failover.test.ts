@@ -114,13 +114,13 @@ it('a follower that wrongly takes its leader for gone deposes nobody, and follow
 });
 
 describe('a lease', () => {
-  const leaseRead = (signal?: AbortSignal) => get(cluster.at(1), 'key', Consistency.LEASE, { signal });
+  const leaseRead = (caller?: AbortController) => get(cluster.at(1), 'key', Consistency.LEASE, caller);
 
   /** Whether node 1 answers a lease read without its peers. */
   async function hasLease(): Promise<boolean> {
     for (const id of followers()) cluster.network.silence(id, 1);
     const caller = new AbortController();
-    const read = leaseRead(caller.signal).then(
+    const read = leaseRead(caller).then(
       () => true,
       () => false,
     );
