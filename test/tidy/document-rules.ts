@@ -63,6 +63,9 @@ export function unknownCommands(text: string, commandFiles: readonly string[]): 
 const etcdFlags = [
   '--peer-urls',
   '--advertise-client-urls',
+  '--cert-file',
+  '--listen-peer-urls',
+  '--peer-cert-file',
   '--cluster',
   '--detail',
   '--bump-revision',

@@ -7,7 +7,7 @@ import { fetchMetrics, type Metrics } from './metrics.js';
 import type { PeerPort, PeerPorts } from './peer-ports.js';
 import type { Survey, SurveyedMember } from './survey.js';
 
-/** All that was asked of a cluster, and not judged yet. */
+/** The answers of a cluster, before they are judged. */
 export interface Look extends Omit<Survey, 'members'> {
   readonly members: readonly SeenMember[];
   /** Whether some linearizable read has completed. */
@@ -19,7 +19,7 @@ export interface SeenMember extends SurveyedMember {
   readonly metrics?: Metrics | undefined;
   /** Whether a voter has completed a linearizable read, or a learner has caught up. Undefined if it was not tried. */
   readonly keepsUp?: boolean | undefined;
-  /** It sends no Raft messages, though its peers list it as connected. */
+  /** The member sends no Raft messages, though its peers list it as connected. */
   readonly isFrozen?: boolean | undefined;
   readonly peerPorts: readonly PeerPort[];
   /** The certificates of its client port. */

@@ -1,4 +1,4 @@
-/** What one member says about itself. Ids are hexadecimal here, as etcdctl prints them, and decimal on the wire. */
+/** A member's own status. Ids are hexadecimal here, as etcdctl prints them, and decimal on the wire. */
 import type { StatusResponse } from '../../gen/wide/etcdserverpb/etcd.js';
 
 export type Status = Readonly<ReturnType<typeof toStatus>>;
@@ -25,7 +25,7 @@ export function toStatus(response: StatusResponse) {
     quotaBytes: Number(response.dbSizeQuota) || undefined,
     /** The target of `etcdctl downgrade enable`. */
     downgradesTo: downgradeInfo?.enabled ? downgradeInfo.targetVersion : undefined,
-    /** Those of all members. Unlike the call `Alarm`, this needs no quorum. `member` is `0` if etcd names none. */
+    /** The alarms of all members. Unlike the call `Alarm`, this needs no quorum. `member` is `0` if etcd names none. */
     alarms: response.errors.flatMap((text) => {
       const type = /alarm:\s*(\w+)/.exec(text)?.[1];
       return type === undefined ? [] : { type, member: hexId(/memberID:\s*(\d{1,20})/.exec(text)?.[1]) };

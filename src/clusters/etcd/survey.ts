@@ -32,7 +32,7 @@ export interface Survey {
   readonly leader: SurveyedMember | undefined;
   /** The URLs that several members advertise or have answered at. They are no member's address. */
   readonly sharedUrls: readonly string[];
-  /** Those of them at which each call may reach another member, even on one connection. */
+  /** The shared URLs at which each call may reach another member, even on one connection. */
   readonly balancedUrls: readonly string[];
   /** Endpoints that belong to another cluster, or to a copy with the same id. */
   readonly strangers: readonly { readonly address: string; readonly id: string; readonly clusterId: string }[];
