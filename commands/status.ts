@@ -17,6 +17,8 @@ export default class Status extends WatchCommand<typeof Status> {
 
   async execute() {
     if (this.flags.watch) return this.watchStatus();
+    // Other products have a status too, so they must refuse only the flag.
+    await this.open();
     const node = await this.askedNode();
     if (node !== undefined) {
       this.kind = 'Node';

@@ -1,4 +1,4 @@
-/** Which cluster a command means, and with which credentials. No file of credentials has been read yet. */
+/** The cluster that a command means, and its credentials. No file of credentials has been read yet. */
 import { normalizeAddress } from '../base/address.js';
 import type { Cluster, Target } from './model.js';
 
@@ -6,9 +6,9 @@ import type { Cluster, Target } from './model.js';
 export interface Kind {
   /** The value of `--kind`, and of `kind` in a context. */
   readonly name: string;
-  /** How a sentence names its cluster: `an etcd cluster`. */
+  /** The words for its cluster in a sentence: `an etcd cluster`. */
   readonly title: string;
-  /** What to use instead of a command that this kind has no ability for. @param command such as `kv get` */
+  /** The alternative to a command that this kind has no ability for. @param command such as `kv get` */
   otherTool(command: string): string;
   /** It does not connect yet. */
   open(target: Target): Promise<Cluster>;
@@ -25,7 +25,7 @@ export interface OtherKind extends Kind {
 
 /** The variables of a product's own tool. Each call throws E_USAGE with the name of a faulty one. */
 export interface Variables {
-  /** Those that are set, and show that the user means this product. */
+  /** The variables that are set, and show that the user means this product. */
   readonly names: readonly string[];
   /** The cluster that the tool would use, which may be its default. */
   cluster(typed: Credentials): Promise<ChosenCluster>;
@@ -50,7 +50,7 @@ export interface Access {
   warn(code: `W_${string}`, message: string): void;
   /** Tells the user that a secret is not sent. @param hint how to give it */
   withhold(message: string, hint: string): void;
-  /** Reads a secret from the terminal. Empty if there is none. */
+  /** Reads a secret from the terminal. Empty without a terminal. */
   askSecret(question: string): Promise<string>;
 }
 

@@ -9,7 +9,8 @@ import { probePort } from './port-probe.js';
  */
 export async function withPortAdvice(error: RaftctlError, endpoints: readonly string[]): Promise<RaftctlError> {
   const texts = [error.message, ...error.facts];
-  const closes = / (?:closes plain-text|closed the connection during|cannot be secured: .*alert internal error)/;
+  const closes =
+    / (?:closes plain-text|closed the connection (?:during|at once)|cannot be secured: .*alert internal error)/;
   const endpoint = endpoints.find((one) => texts.some((text) => text.includes(`${one} `) && closes.test(text)));
   const address = parseAddress(endpoint ?? '');
   if (address === undefined) return error;

@@ -176,7 +176,8 @@ describe('bad input: endpoints', () => {
     const run = await runCommand(Status, 'status', ['-e', `127.0.0.1:1,${at},http://${at}/`, '--json']);
     for (const node of nodes) node.stop();
     expect(run.exitCode).toBe(0);
-    expect(nodes[0].requests('getStatus')).toHaveLength(1);
+    // One call shows the kind of the cluster, and one is for the command.
+    expect(nodes[0].requests('getStatus')).toHaveLength(2);
   });
 
   test('of two clusters are never mixed', async () => {

@@ -150,6 +150,11 @@ describe('the cluster', () => {
     }
   });
 
+  test('of another product refuses --node by name', async () => {
+    const { stderr } = await status('-e', (await serve('nomad')).url, '--node', 'n1');
+    expect(stderr).toContain('status --node has no meaning for a Nomad cluster');
+  });
+
   test('of Vault takes no successor', async () => {
     const { stderr } = await runCommand(LeaderTransfer, 'leader:transfer', ['v2', '-e', (await serve('vault')).url]);
     expect(stderr).toMatch(/leader transfer ID has no meaning for a Vault cluster.*raftctl leader step-down/s);

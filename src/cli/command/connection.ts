@@ -144,7 +144,7 @@ function exportedCredentials(env: NodeJS.ProcessEnv): Credentials {
   return Object.fromEntries(credentialFlags.map((name) => [name, env[clusterVariables[name]] || undefined]));
 }
 
-/** The credential variables of raftctl that are set. */
+/** The names of the credentials that are set in `RAFTCTL_*`. */
 export function exportedNames(env: NodeJS.ProcessEnv): string[] {
   return credentialFlags.map((name) => clusterVariables[name]).filter((name) => env[name]);
 }

@@ -9,7 +9,7 @@ import type { Cluster, Target } from '../../clusters/model.js';
 import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { chooseCluster } from './connection.js';
 
-/** What a connector needs from its command. */
+/** The parts of a command that its connector uses. */
 interface Host extends Pick<Access, 'warn' | 'withhold'> {
   flags(): ConnectionFlags;
   isTyped(flag: string): boolean;

@@ -229,7 +229,8 @@ async function doubtAbout(marks: readonly string[], home: string, { product, nam
     if (listed === given) return undefined;
     if ((await Promise.all(others)).filter(agrees).length >= majority(target.endpoints.length)) return undefined;
   }
-  return `the server of ${names.address} does not say which cluster it is in`;
+  const cause = identity instanceof RaftctlError ? identity.message : `${home} is not in service`;
+  return `${names.address} cannot confirm the cluster: ${cause}`;
 }
 
 /** The IP addresses of these `HOST:PORT`, in a form that can be compared. A mark that is no address stays as it is. */

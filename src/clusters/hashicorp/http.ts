@@ -142,7 +142,7 @@ function securityOf(target: Target, address: string) {
   return {
     secureContext: contextOf(target),
     servername: serverNameFor(name),
-    // A removed node of raftctl keeps its certificate, and must not get a token by posing as another product.
+    // One of raftctl's own nodes keeps its certificate after a removal. It must not get a token by posing as this product.
     checkServerIdentity: (_: string, certificate: PeerCertificate) =>
       claimsIdentity(certificate.subjectaltname)
         ? new Error('its certificate belongs to a cluster of raftctl')
