@@ -3,6 +3,8 @@ import type { Event, KeyValue } from '../../gen/etcdserverpb/etcd.js';
 import type { StateView } from '../../node/ports.js';
 import { readEvents, type StoredEvent } from '../machine/index.js';
 
+/** A response takes no further revision after this many bytes. It is also the size of a fragment. */
+export const RESPONSE_BYTES = 1024 * 1024;
 /** More than the numbers and tags of an encoded pair take. */
 const pairOverheadBytes = 64;
 
@@ -41,13 +43,15 @@ export interface Batch {
   readonly events: readonly SharedEvent[];
 }
 
-/** Reads whole revisions, and stops early after `bytesMax`. */
-export function readBatch(view: StateView, from: number, to: number, bytesMax: number): Batch {
+/** Reads whole revisions, and stops early after `bytesMax`, or before a revision with more than `eventsMax` events. */
+export function readBatch(view: StateView, from: number, to: number, bytesMax: number, eventsMax: number): Batch {
   const events: SharedEvent[] = [];
   let bytes = 0;
   let last = from;
   for (const stored of readEvents(view, from, to)) {
     if (bytes >= bytesMax && stored.revision > last) return { to: last, events };
+    if (stored.sub === eventsMax)
+      return { to: stored.revision - 1, events: events.filter((one) => one.stored.revision < stored.revision) };
     events.push(new SharedEvent(stored));
     bytes += eventBytes(stored.event);
     last = stored.revision;

@@ -1,9 +1,11 @@
 import type { RaftctlError } from '../../base/errors.js';
 import { overloaded } from '../../base/errors.js';
 import type { NodeApi } from '../../node/api.js';
+import type { StateView } from '../../node/ports.js';
 import { readRevisions } from '../machine/index.js';
 import { type Batch, readBatch, type SharedEvent } from './events.js';
-import { type KeySpan, WatchIndex } from './watch-index.js';
+import { type EncodedEvents, LargeRevision, type Selection } from './large-revision.js';
+import { WatchIndex } from './watch-index.js';
 
 export const defaultWatchLimits = {
   /** A caller is one name at one host. */
@@ -16,12 +18,14 @@ export const defaultWatchLimits = {
   /** Bytes of events in one read, for the watches that are up to date and for those that lag. */
   liveReadBytes: 8 * 1024 * 1024,
   laggingReadBytes: 256 * 1024,
+  /** A revision with more events is a `LargeRevision`, and is read in steps of this many. */
+  revisionEventsMax: 4096,
   /** Time for sending, after which the node's loop runs again. */
   sliceMs: 10,
 };
 
 /** A watch is a position in the history. It holds no events. */
-export interface Watch extends KeySpan {
+export interface Watch extends Selection {
   readonly stream: Subscriber;
   /** The watch needs no revision below this one. A live watch has also had all up to the hub's revision. */
   next: number;
@@ -30,6 +34,8 @@ export interface Watch extends KeySpan {
    * @param upTo the last revision that was read for them
    */
   send(events: readonly SharedEvent[], upTo: number): number | undefined;
+  /** Sends its events of a large revision. */
+  sendEncoded(events: EncodedEvents, revision: number): void;
   /** Must remove the watch. */
   onCompacted(compacted: number): void;
 }
@@ -61,6 +67,8 @@ export class WatchHub {
   readonly #live = new WatchIndex<Watch>();
   readonly #lagging = new WatchIndex<Watch>();
   readonly #laggingByStream = new Map<Subscriber, Set<Watch>>();
+  /** One at a time, which bounds the memory. It is kept for blocked streams until another one is needed. */
+  #large: LargeRevision | undefined;
   #isTurnOfOldest = false;
   #unsentBytes = 0;
   #isScheduled = false;
@@ -116,6 +124,7 @@ export class WatchHub {
   close(stream: Subscriber): void {
     this.streams.add(stream, -1);
     this.#laggingByStream.delete(stream);
+    if (this.#lagging.isEmpty) this.#large = undefined;
   }
 
   /** @param bytes negative after they have left */
@@ -136,7 +145,7 @@ export class WatchHub {
       this.#demoteAll(from);
       return;
     }
-    const batch = readBatch(view, from, revision, this.limits.liveReadBytes);
+    const batch = readBatch(view, from, revision, this.limits.liveReadBytes, this.limits.revisionEventsMax);
     for (const [watch, next] of this.#deliver(this.#live, batch)) this.#demote(watch, next);
     if (batch.to < revision) this.#demoteAll(batch.to + 1);
   }
@@ -173,6 +182,7 @@ export class WatchHub {
     const untilMs = performance.now() + this.limits.sliceMs;
     do {
       const ready = [...this.#laggingByStream].filter(([stream]) => !stream.isBlocked);
+      if (this.#lagging.isEmpty) this.#large = undefined;
       if (ready.length === 0) return;
       this.#catchUp(ready.map(([, watches]) => watches));
       for (const [stream, watches] of ready) {
@@ -201,16 +211,44 @@ export class WatchHub {
       }
     }
     if (from === undefined) return;
-    const batch = readBatch(view, from, this.revision, this.limits.laggingReadBytes);
-    const unserved = this.#deliver(this.#lagging, batch, from);
+    if (this.#large !== undefined && this.#large.revision < compacted) this.#large = undefined;
+    const { laggingReadBytes, revisionEventsMax } = this.limits;
+    const batch =
+      from === this.#large?.revision
+        ? undefined
+        : readBatch(view, from, this.revision, laggingReadBytes, revisionEventsMax);
+    const isLarge = batch === undefined || (batch.to < from && from <= this.revision);
+    if (isLarge) this.#serveLarge(view, from, groups);
+    const unserved = isLarge ? undefined : this.#deliver(this.#lagging, batch, from);
     for (const watches of groups) {
       for (const watch of watches) {
-        if (watch.next >= from) watch.next = Math.max(watch.next, unserved.get(watch) ?? batch.to + 1);
+        if (!isLarge && watch.next >= from) watch.next = Math.max(watch.next, unserved?.get(watch) ?? batch.to + 1);
         if (watch.next <= this.revision) continue;
         watches.delete(watch);
         this.#lagging.delete(watch);
         this.#live.add(watch);
       }
+    }
+  }
+
+  /** Takes one step for the watches that wait at a large revision. One that is being read is finished first. */
+  #serveLarge(view: StateView, wanted: number, groups: readonly Set<Watch>[]): void {
+    const waitingAt = (revision: number) =>
+      groups.flatMap((watches) => [...watches].filter(({ next }) => next === revision));
+    let large = this.#large;
+    if (large === undefined || (large.isRead && !waitingAt(large.revision).some((watch) => large?.eventsOf(watch)))) {
+      large = new LargeRevision(
+        wanted,
+        this.#lagging.all().filter(({ next }) => next === wanted),
+      );
+      this.#large = large;
+    }
+    if (!large.isRead) large.step(view, this.limits.revisionEventsMax);
+    for (const watch of waitingAt(large.revision)) {
+      const events = large.eventsOf(watch);
+      if (events === undefined || watch.stream.isBlocked) continue;
+      watch.next++;
+      watch.sendEncoded(events, large.revision);
     }
   }
 

@@ -11,7 +11,8 @@ import {
   WatchResponse,
   WatchService,
 } from '../../gen/etcdserverpb/etcd.js';
-import { eventBytes, fragmentsOf, keyText, type SharedEvent } from '../../kv/watches/events.js';
+import { eventBytes, fragmentsOf, keyText, RESPONSE_BYTES, type SharedEvent } from '../../kv/watches/events.js';
+import type { EncodedEvents } from '../../kv/watches/large-revision.js';
 import type { Subscriber, Watch, WatchHub } from '../../kv/watches/watch-hub.js';
 import { contains, type KeySpan } from '../../kv/watches/watch-index.js';
 import type { Call } from '../calls/call.js';
@@ -21,8 +22,6 @@ import { serveRequests } from '../calls/request-stream.js';
 import { serverCodecs } from '../raftctl/kv-service.js';
 import type { EtcdContext } from './context.js';
 
-/** A response takes no further revision after this many bytes. It is also the size of a fragment. */
-const responseBytes = 1024 * 1024;
 /** The memory of a waiting response, without its events. */
 const responseOverheadBytes = 512;
 /** Interval of the progress notices for idle watches, and of the check for a stalled client. */
@@ -36,8 +35,20 @@ type Context = Pick<EtcdContext, 'header' | 'logger'> & {
   readonly store: Pick<EtcdContext['store'], 'catchUp'>;
 };
 
+/** A response whose events may be encoded already. */
+type Response = WatchResponse & { readonly parts?: EncodedEvents['parts'] };
+
+const codecs = serverCodecs(WatchRequest, WatchResponse);
+
 export const watchDefinition: WatchService = {
-  watch: { ...WatchService.watch, ...serverCodecs(WatchRequest, WatchResponse) },
+  watch: {
+    ...WatchService.watch,
+    ...codecs,
+    responseSerialize: (response: Response) => {
+      const bytes = codecs.responseSerialize(response);
+      return response.parts === undefined ? bytes : Buffer.concat([bytes, ...response.parts]);
+    },
+  },
 };
 
 /** etcd's Watch service. Each node serves it from its own store. It needs a leader only once after its start. */
@@ -97,9 +108,10 @@ class WatchStream implements Subscriber {
   }
 
   /** Resolves when the response has left, or the call has ended. */
-  respond(fields: Partial<WatchResponse>, revision = this.hub.revision): Promise<void> {
+  respond(fields: Partial<Response>, revision = this.hub.revision): Promise<void> {
     const response = { ...emptyResponse, header: this.context.header(revision), ...fields };
-    const bytes = response.events.reduce((sum, event) => sum + eventBytes(event), responseOverheadBytes);
+    let bytes = response.events.reduce((sum, event) => sum + eventBytes(event), responseOverheadBytes);
+    for (const part of response.parts ?? []) bytes += part.length;
     const release = () => {
       this.#isStalled = false;
       this.#addUnsent(-bytes);
@@ -221,24 +233,44 @@ class KeyWatch implements Watch {
     const events: Event[] = [];
     let bytes = 0;
     for (const candidate of candidates) {
-      if (!this.#accepts(candidate)) continue;
-      const { revision, event: plain } = candidate.stored;
-      if (bytes >= responseBytes && revision !== events.at(-1)?.kv?.modRevision) {
+      const { revision } = candidate.stored;
+      if (revision < this.next || !this.#accepts(candidate)) continue;
+      if (bytes >= RESPONSE_BYTES && revision !== events.at(-1)?.kv?.modRevision) {
         this.#respond(events, revision - 1);
         return revision;
       }
-      const event = this.#wants.prevKv ? candidate.withPrev : plain;
+      const event = this.#eventOf(candidate);
       events.push(event);
       bytes += eventBytes(event);
       if (bytes <= KV_ANSWER_BYTES_MAX) continue;
       const earlier = events.filter(({ kv }) => kv?.modRevision !== revision);
       this.#respond(earlier, revision - 1);
-      const cancelReason = `raftctl: the events of revision ${revision} are too large (hint: watch without prev_kv)`;
-      void this.stream.cancel(this.watchId, { cancelReason });
+      this.#cancelAt(revision);
       return undefined;
     }
     this.#respond(events, upTo);
     return undefined;
+  }
+
+  get selectionId(): string {
+    const { puts, deletes, prevKv } = this.#wants;
+    return JSON.stringify([this.start, this.end, puts, deletes, prevKv]);
+  }
+
+  select(candidate: SharedEvent): Event | undefined {
+    return this.#accepts(candidate) ? this.#eventOf(candidate) : undefined;
+  }
+
+  sendEncoded({ parts, count, bytes }: EncodedEvents, revision: number): void {
+    if (bytes > KV_ANSWER_BYTES_MAX) this.#cancelAt(revision);
+    else if (count > 0) {
+      this.#isIdle = false;
+      this.stream.hub.counts.events += count;
+      const responses = this.#wants.fragment ? parts.map((part) => [part]) : [parts];
+      for (const one of responses) {
+        void this.stream.respond({ watchId: this.watchId, parts: one, fragment: one !== responses.at(-1) }, revision);
+      }
+    }
   }
 
   onCompacted(compactRevision: number): void {
@@ -253,16 +285,26 @@ class KeyWatch implements Watch {
     this.#isIdle = true;
   }
 
-  #accepts({ key, stored: { revision, event } }: SharedEvent): boolean {
+  #cancelAt(revision: number): void {
+    const hint = this.#wants.prevKv ? 'watch without prev_kv' : 'list the keys, and watch from there';
+    const cancelReason = `raftctl: the events of revision ${revision} are too large (hint: ${hint})`;
+    void this.stream.cancel(this.watchId, { cancelReason });
+  }
+
+  #eventOf(candidate: SharedEvent): Event {
+    return this.#wants.prevKv ? candidate.withPrev : candidate.stored.event;
+  }
+
+  #accepts({ key, stored: { event } }: SharedEvent): boolean {
     const { puts, deletes } = this.#wants;
-    return revision >= this.next && contains(this, key) && (event.type === Event_EventType.PUT ? puts : deletes);
+    return contains(this, key) && (event.type === Event_EventType.PUT ? puts : deletes);
   }
 
   /** The header names the revision up to which the watch is complete, because some clients resume after that one. */
   #respond(all: Event[], upTo: number): void {
     if (all.length === 0) return;
     this.#isIdle = false;
-    const parts = this.#wants.fragment ? fragmentsOf(all, responseBytes) : [all];
+    const parts = this.#wants.fragment ? fragmentsOf(all, RESPONSE_BYTES) : [all];
     for (const events of parts) {
       void this.stream.respond({ watchId: this.watchId, events, fragment: events !== parts.at(-1) }, upTo);
     }

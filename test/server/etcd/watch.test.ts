@@ -11,18 +11,19 @@ import {
   ResponseHeader,
   WatchCreateRequest,
   WatchRequest,
-  type WatchResponse,
+  WatchResponse,
 } from '../../../src/gen/etcdserverpb/etcd.js';
 import { KvCommand } from '../../../src/gen/raftctl/v1/kv.js';
 import { inRange } from '../../../src/kv/machine/history.js';
 import { readEvents } from '../../../src/kv/machine/index.js';
+import { LargeRevision } from '../../../src/kv/watches/large-revision.js';
 import { defaultWatchLimits, WatchHub } from '../../../src/kv/watches/watch-hub.js';
 import { WatchIndex } from '../../../src/kv/watches/watch-index.js';
 import type { Caller } from '../../../src/server/callers/callers.js';
 import { Call, type CallStream } from '../../../src/server/calls/call.js';
 import { callerError } from '../../../src/server/calls/error-status.js';
 import { toEtcdStatus } from '../../../src/server/etcd/errors.js';
-import { watchService } from '../../../src/server/etcd/watch-service.js';
+import { watchDefinition, watchService } from '../../../src/server/etcd/watch-service.js';
 import { afterThisTest } from '../../clean-up.js';
 import { bytes, put, Replica, remove, text, txnCommand } from '../../kv/machine/kv-requests.js';
 
@@ -69,7 +70,7 @@ class Client {
     objectMode: true,
     read() {},
     write: (response, _, done) => {
-      this.responses.push(response);
+      this.responses.push(WatchResponse.decode(watchDefinition.watch.responseSerialize(response)));
       done();
     },
   });
@@ -249,6 +250,26 @@ test('a large revision is one response, unless the watch takes fragments', async
   expect(lines.filter((line) => line.startsWith('1'))).toEqual(['1: a@2 b@2 …', '1: c@2', '1: d@3']);
 });
 
+test('a revision of many events is read in steps, once for all watches, and arrives whole', async () => {
+  const [store, client] = open({ revisionEventsMax: 2 });
+  for (const key of 'abcde') store.write(put(key, key));
+  await client.watch('a', 'z');
+  await client.watch('a', 'z', { fragment: true });
+  await client.watch('d', 'z', { prevKv: true });
+  await client.watch('a', 'z', { filters: [Filter.NODELETE] });
+  await client.read();
+  store.write(remove('a', 'z'));
+  store.write(put('d'));
+  const steps = vi.spyOn(LargeRevision.prototype, 'step');
+  afterThisTest(() => steps.mockRestore());
+  expect((await client.read()).toSorted((a, b) => Number(a[0]) - Number(b[0]))).toEqual([
+    ...['0: -a@7 -b@7 -c@7 -d@7 -e@7', '0: d@8'],
+    ...['1: -a@7 -b@7 …', '1: -c@7 -d@7 …', '1: -e@7', '1: d@8'],
+    ...['2: -d@7 was d -e@7 was e', '2: d@8', '3: d@8'],
+  ]);
+  expect(steps).toHaveBeenCalledTimes(3);
+});
+
 test('one caller cannot take all watches or streams, and its share is free when it leaves', async () => {
   const [store, ann] = open({ watches: { nodeMax: 3, callerMax: 2 }, streams: { nodeMax: 9, callerMax: 1 } });
   const bob = new Client(store, 'bob');
@@ -312,7 +333,7 @@ test('streams that lag share their reads, and a short lag does not wait for a lo
   expect(reads).toHaveBeenCalledTimes(11);
 });
 
-test.each([1, 2, 3, 4, 5, 6])(
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])(
   'random watches get exactly their history, and headers never go back (seed %i)',
   async (seed) => {
     const random = seededRandom(seed);
@@ -322,6 +343,7 @@ test.each([1, 2, 3, 4, 5, 6])(
       streamUnsentBytesMax: 3000,
       liveReadBytes: 200,
       laggingReadBytes: 900,
+      revisionEventsMax: seed > 6 ? 1 + (seed % 3) : Infinity,
       sliceMs: seed % 2 ? 0 : Infinity,
     });
     const { replica } = store;
