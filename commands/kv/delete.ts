@@ -8,13 +8,10 @@ import { kvWriteOutput, noSuchKey, prefixDeletedOutput } from '../../src/cli/kv/
 import { confirm } from '../../src/cli/terminal/confirm.js';
 import { escapeControl } from '../../src/cli/terminal/style.js';
 
-/** A deletion is one step on every node. With more keys, it can outlast the default election timeout. */
-const quickKeysMax = 10_000;
-
 export default class KvDelete extends ClusterCommand<typeof KvDelete> {
   static override summary = 'delete a key, or all keys with a prefix';
   static override description =
-    'Exits with 1 if the key does not exist. --prefix asks first, deletes up to 100,000 keys in one revision, and succeeds even if no key matches.';
+    'Exits with 1 if the key does not exist. --prefix asks first, deletes up to 1,000,000 keys in one revision, and succeeds even if no key matches.';
   static override examples = [
     'raftctl kv delete greeting',
     'raftctl kv delete --prefix ships/ --yes',
@@ -45,15 +42,10 @@ export default class KvDelete extends ClusterCommand<typeof KvDelete> {
     const client = await this.session();
     const count = await client.kv.count({ prefix });
     const keys = `${counted(count, 'key')} with the prefix "${prefix}"`;
-    // The cluster would refuse too, but only after every node has stalled on it.
+    // The cluster would refuse too, but only after other writes have waited for its count.
     if (count > KV_COMMAND_KEYS_MAX) {
       const hint = `one command deletes at most ${KV_COMMAND_KEYS_MAX} keys: use longer prefixes`;
       throw new RaftctlError('E_TOO_LARGE', `there are ${keys}`, { hint });
-    }
-    if (count > quickKeysMax) {
-      const risk = `deleting ${count} keys at once can pause the cluster for seconds and cause an election`;
-      const message = `${risk}; longer prefixes, with up to ${quickKeysMax} keys each, avoid that`;
-      this.caution({ code: 'W_LARGE_DELETION', message });
     }
     if (!this.flags.yes) await confirm(escapeControl(`Delete ${keys} from ${this.context?.name ?? 'this cluster'}?`));
     return prefixDeletedOutput(prefix, await client.kv.deletePrefix(prefix), client.clientId);

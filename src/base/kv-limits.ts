@@ -7,7 +7,9 @@ export const KV_LIST_LIMIT_MAX = 1000;
 /** A page ends when its keys and values reach this size. It always has at least one pair. */
 export const KV_LIST_BYTES_MAX = 1024 * 1024;
 /** Keys that one command may compare or delete, and that one lease may have. Must be the same on all nodes. */
-export const KV_COMMAND_KEYS_MAX = 100_000;
+export const KV_COMMAND_KEYS_MAX = 1_000_000;
+/** The same limit for an entry without the feature `large-commands`. */
+export const KV_COMMAND_KEYS_BASIC_MAX = 100_000;
 /** etcd's limit for each list of a transaction. A nested transaction gets what the longest list leaves. */
 export const KV_TXN_OPS_MAX = 128;
 /** Maximum size of the pairs in the response to a range or a transaction. */

@@ -57,6 +57,8 @@ export const features = [
   'forgotten-instances',
   /** A change record says which change it reverts. */
   'revert-marks',
+  /** An entry says that its commands may cover `KV_COMMAND_KEYS_MAX` keys. */
+  'large-commands',
 ] as const;
 
 export type Feature = (typeof features)[number];

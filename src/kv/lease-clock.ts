@@ -1,14 +1,14 @@
 import { messageOf, RaftctlError } from '../base/errors.js';
 import { CONGESTED_SILENCE_MS_MAX } from '../base/limits.js';
 import type { Logger } from '../base/logger.js';
-import { KvCommand, KvQuery } from '../gen/raftctl/v1/kv.js';
+import { KvCommand } from '../gen/raftctl/v1/kv.js';
 import type { LeaseCheck, LeaseTime } from '../gen/raftctl/v1/lease.js';
-import { CommandKind, Consistency } from '../gen/raftctl/v1/proposal.js';
+import { CommandKind } from '../gen/raftctl/v1/proposal.js';
 import type { KvLease } from '../gen/raftctl/v1/store.js';
 import type { CallOptions } from '../node/api.js';
 import type { MonotonicClock, StateView } from '../node/ports.js';
 import type { RaftNode } from '../node/raft-node.js';
-import { isOrphaned, readLease, readLeases, readRevisions } from './machine/index.js';
+import { isOrphaned, readLease, readLeases, readRevisions, revokedLease } from './machine/index.js';
 
 /** A lease expires up to two ticks late. */
 const tickMs = 100;
@@ -25,8 +25,6 @@ const extensionMsMax = 2 * CONGESTED_SILENCE_MS_MAX;
 /** Election timeouts that leases have left after a stuck check, so that the waiting renewals can arrive. */
 const graceElections = 3;
 
-const barrier = KvQuery.encode({ op: { $case: 'barrier', value: true } }).finish();
-
 interface Countdown {
   readonly id: string;
   readonly serial: number;
@@ -41,7 +39,15 @@ interface Countdown {
 
 type LeaseNode = Pick<
   RaftNode,
-  'isLeader' | 'isReadyLeader' | 'awaitsQuorum' | 'term' | 'machineView' | 'propose' | 'query'
+  | 'isLeader'
+  | 'isReadyLeader'
+  | 'awaitsQuorum'
+  | 'term'
+  | 'machineView'
+  | 'propose'
+  | 'readIndex'
+  | 'appliedIndex'
+  | 'commandsAt'
 >;
 
 /**
@@ -50,14 +56,19 @@ type LeaseNode = Pick<
  * Invariant: a lease does not expire within its TTL after a client has sent a renewal that was acknowledged. Renewals
  * are not in the log. So a new leader gives every lease its full time, and a leader acknowledges a renewal only after a
  * quorum has confirmed that it still leads.
+ *
+ * A check does not wait while a long command is applied. It takes the lease from the state before that command, unless a
+ * committed entry may have changed it.
  */
 export class LeaseClock {
   /** Applied expiries that this node has proposed. */
   expired = 0;
   #current: Countdowns | undefined;
   readonly #inFlight = { expiries: 0, keys: 0 };
-  /** The checks that wait for their barrier, oldest first. */
+  /** The checks that wait for their quorum, oldest first. */
   readonly #waiting = new Set<{ readonly sinceMs: number }>();
+  /** The leases that unapplied entries revoke, each with the last such index, and up to which entry they are known. */
+  readonly #revocations = { indexes: new Map<string, number>(), readTo: 0 };
   /** Whether a full disk has refused an expiry since the last tick. */
   #lacksSpace = false;
   #timer: NodeJS.Timeout | undefined;
@@ -96,12 +107,15 @@ export class LeaseClock {
     for (const { id, renew } of checks) if (renew) before?.find(node.machineView(), id, true);
     const wait = { sinceMs: this.clock() };
     this.#waiting.add(wait);
-    await node.query(barrier, Consistency.LINEARIZABLE, call).finally(() => this.#waiting.delete(wait));
+    const index = await node.readIndex(call).finally(() => this.#waiting.delete(wait));
     const countdowns = this.#countdowns();
     if (countdowns?.term !== term) throw notLeader();
+    const revoked = this.#revokedUpTo(index);
     return checks.map(({ id, renew }) => {
       const found = countdowns.find(node.machineView(), id, renew);
-      const expiring = renew && found !== undefined && found.expiry !== 'none';
+      // An unapplied entry may also grant the lease.
+      const isUndecided = index > node.appliedIndex() && (found === undefined || revoked.has(id));
+      const expiring = isUndecided || (renew && found !== undefined && found.expiry !== 'none');
       if (found === undefined || expiring) return { ttlSeconds: 0, remainingMs: 0, expiring };
       const remainingMs = Math.max(0, Math.floor(found.endMs - this.clock()));
       return { ttlSeconds: found.ttlSeconds, remainingMs, expiring };
@@ -129,6 +143,18 @@ export class LeaseClock {
     for (const orphan of countdowns.orphans(view, checksMax)) void this.#revoke(orphan, 0, 'orphaned');
   }
 
+  /** The leases that the unapplied entries up to a committed index revoke. Each entry is read once. */
+  #revokedUpTo(last: number): ReadonlyMap<string, number> {
+    const { indexes, readTo } = this.#revocations;
+    const applied = this.node.appliedIndex();
+    for (const [id, index] of indexes) if (index <= applied) indexes.delete(id);
+    for (let index = Math.max(applied, readTo) + 1; index <= last; index++) {
+      for (const id of this.node.commandsAt(index).map(revokedLease)) if (id !== undefined) indexes.set(id, index);
+      this.#revocations.readTo = index;
+    }
+    return indexes;
+  }
+
   /** Whether a check is an election timeout old, as with a hung disk. `LeaseRouter` then holds later renewals back. */
   #isStuck(): boolean {
     const [oldest] = this.#waiting;
@@ -141,8 +167,9 @@ export class LeaseClock {
    */
   #countdowns(): Countdowns | undefined {
     const term = this.node.term();
-    if (!this.node.isReadyLeader()) this.#current = undefined;
-    else if (this.#current?.term !== term) this.#current = new Countdowns(term, this.clock);
+    if (!this.node.isLeader() || this.#current?.term !== term) {
+      this.#current = this.node.isReadyLeader() ? new Countdowns(term, this.clock) : undefined;
+    }
     return this.#current;
   }
 

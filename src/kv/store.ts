@@ -151,6 +151,7 @@ export class KvStore {
 
   /** A hash of this node's pairs at a revision; 0 for the current one. */
   async hash(revision: number, call?: StoreCall) {
+    await this.route.query(barrier, Consistency.LOCAL, call);
     return this.#read((view) => hashPairs(view, revision), call);
   }
 

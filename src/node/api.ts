@@ -142,7 +142,10 @@ export interface NodeApi {
   query(query: Uint8Array, consistency: Consistency, options?: CallOptions): Promise<QueryResult>;
   /** Name of the state machine. */
   readonly stateMachine: string;
-  /** The state machine's applied records. The view is live: no iteration may span an `await`. Throws E_STOPPED. */
+  /**
+   * The state machine's applied records. The view is live: no iteration may span an `await`. Throws E_STOPPED.
+   * It shows no part of a command once any `query` has returned. Until then, a restart may have left one unfinished.
+   */
   machineView(): StateView;
   /** Calls `listener` inside the loop, after the applied state changed. It must not throw. Returns its unsubscriber. */
   onApplied(listener: (cause: 'entries' | 'snapshot') => void): () => void;

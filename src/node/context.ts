@@ -1,7 +1,7 @@
 import { isDialable } from '../base/address.js';
 import { likeliestClocks, steadiestClock, ZERO_CLOCK } from '../base/clock-skew.js';
 import { RaftctlError } from '../base/errors.js';
-import { describeLoss, foundClusterHint, lossHint } from '../base/peer-facts.js';
+import { describeLoss, type Feature, foundClusterHint, lossHint } from '../base/peer-facts.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import type { LostEntries } from '../gen/raftctl/v1/cluster.js';
 import type { LeaderPreference } from '../gen/raftctl/v1/control.js';
@@ -36,6 +36,8 @@ export class NodeContext {
   core: RawNode;
   /** The last applied entry, flushed or not. */
   applied: AppliedMark;
+  /** Whether committed entries wait for later turns, because earlier ones take long. As of the last turn. */
+  hasBacklog = false;
   /** Members of the applied configuration, ascending by id. */
   members: readonly Member[] = [];
   /** Addresses of the members of a cluster that `--join` has led to, or that has found this node wiped. Most recent first. */
@@ -202,6 +204,12 @@ export class NodeContext {
 
   linkTo(id: number): LinkStatus | undefined {
     return this.options.transport.links().find((link) => link.id === id);
+  }
+
+  /** Whether every other member has shown that it can apply a feature. */
+  allSupport(feature: Feature): boolean {
+    const peers = this.members.filter((member) => member.id !== this.options.id);
+    return peers.every((peer) => this.linkTo(peer.id)?.abilities?.features.includes(feature));
   }
 
   /** Starts a timer of `count` election timeouts. The returned function says whether it has expired. */

@@ -68,7 +68,7 @@ export class NodeParts {
     const { workload, batcher } = context;
     this.driver = new Driver(context.core, { ...options, workload, batcher, hooks: this.driverHooks() });
     this.proposing = new Proposing(context, this.driver.inbox);
-    this.reading = new Reading(context);
+    this.reading = new Reading(context, () => this.applier.wholeView);
     this.stateHashes = new StateHashing(context, this.proposing);
     this.applier = new Applier(context, this.proposing.pending, (view) => this.loadRecords(view), this.stateHashes);
     this.candidacy = new Candidacy(context);
@@ -167,11 +167,13 @@ export class NodeParts {
       hasWaiters: () => this.context.conditions.hasWaiters,
       apply: (entries) => {
         const mark = this.applier.apply(entries);
+        this.context.stalls.onSlice();
         for (const listener of this.appliedListeners) listener('entries');
         return mark;
       },
       onSnapshotInstalled: () => {
         metrics.snapshotInstalled();
+        this.applier.endEntry();
         this.context.applied = store.applied;
         this.loadRecords(store.beginApply());
         for (const listener of this.appliedListeners) listener('snapshot');
@@ -266,6 +268,7 @@ export class NodeParts {
   }
 
   private afterTurn(): void {
+    this.context.hasBacklog = this.driver.hasBacklog;
     this.recording.afterTurn();
     this.changes.executor.onTurn();
     this.context.conditions.check();

@@ -46,6 +46,8 @@ export interface NodeOptions {
   readonly memoryBytes?: () => number;
   /** The size to which the send buffer of a TCP connection can grow, if known. An operator may change it at any time. */
   readonly sendBufferBytes?: () => number | undefined;
+  /** The work that the applier does in one turn, in the units of `Slice`. It does not affect the result. */
+  readonly sliceWork?: number | undefined;
   /** Receives the core's events, for trace validation. */
   readonly trace?: Tracer | undefined;
 }

@@ -65,6 +65,27 @@ export interface AppliedCommand<Payload = Uint8Array> {
   readonly resultBytesMax: number;
 }
 
+/** The work that is left for this turn of the loop, in records to read. Commands subtract what their size does not bound. */
+export interface Slice {
+  workLeft: number;
+}
+
+/** What a command that may pause needs in addition. */
+export interface Slicing {
+  /** The applier refills it during each pause. */
+  readonly slice: Slice;
+  /** Whether the entry has the limits of the feature `large-commands`. */
+  readonly mayBeLarge: boolean;
+  /** What the command yielded before the state was stored, if an earlier process has begun to write it. */
+  readonly progress?: Uint8Array | undefined;
+}
+
+/**
+ * A command that pauses when its slice is used up. It yields undefined if it has written nothing, and must do so before
+ * any other pause. Later it yields its progress, from which another process can continue.
+ */
+export type Steps<Result> = Generator<Uint8Array | undefined, Result>;
+
 /**
  * The replicated application, on bytes. It must be deterministic: no clock, randomness or I/O. It keeps all state in the given
  * keyspace, so it needs no code for snapshots, restores or hashes.
@@ -80,6 +101,8 @@ export interface StateMachine {
   freesSpace?(payload: Uint8Array): boolean;
   /** Applies a command and returns its result. Report an invalid command in the result: throwing stops the node. */
   apply(txn: StateTxn, command: AppliedCommand): Uint8Array;
+  /** Replaces `apply` if a command may take long. Neither the result nor the state may depend on the pauses. */
+  applyInSlices?(txn: StateTxn, command: AppliedCommand, slicing: Slicing): Steps<Uint8Array>;
   /** Replaces `apply` for an entry of an older data format (src/offline/upgrade). */
   applyOld?(txn: StateTxn, command: AppliedCommand, oldFormat: number): Uint8Array;
   /** Shortens a result of over 1 KiB before a session stores it. The short form should say what it omits. */
@@ -141,6 +164,8 @@ export interface AppliedMark {
   readonly confState: ConfState;
   /** Index of the last configuration change. */
   readonly configIndex: number;
+  /** Set if the state also has a part of the next entry: how far that has come. No snapshot has such a state. */
+  readonly progress?: Uint8Array | undefined;
 }
 
 /** The writes of one turn of the loop, stored atomically. */

@@ -1,4 +1,5 @@
 import { type LeaderHint, messageOf } from '../base/errors.js';
+import { EntryType } from '../gen/raft/v1/raft.js';
 import { EventType, HistoryEvent } from '../gen/raftctl/v1/history.js';
 import type { AnnounceResponse } from '../gen/raftctl/v1/member.js';
 import type { Absence, CallOptions, NodeApi } from './api.js';
@@ -113,9 +114,31 @@ export class RaftNode implements NodeApi {
     return this.context.core.raft.term;
   }
 
-  /** Whether this node leads, and has applied an entry of its term. Until then it can answer no linearizable read. */
+  /** Whether this node leads, and `readIndex` waits only for a quorum. That needs a committed entry of its term. */
   isReadyLeader(): boolean {
-    return this.context.isLeader && this.context.hasAppliedOwnTerm;
+    const { isLeader, hasAppliedOwnTerm, hasBacklog, core } = this.context;
+    return isLeader && (hasAppliedOwnTerm || (hasBacklog && core.raft.commitToCurrentTerm));
+  }
+
+  /**
+   * Waits as a linearizable read does, but not while a long command is applied. Returns the index that the read would
+   * need. If that is above `appliedIndex`, the caller must consider the commands in between.
+   */
+  readIndex(call?: CallOptions): Promise<number> {
+    return this.parts.reading.readIndex(call);
+  }
+
+  /** The last entry that is applied whole. */
+  appliedIndex(): number {
+    return this.context.applied.index;
+  }
+
+  /** The state machine's commands in one committed entry that is not applied yet. */
+  commandsAt(index: number): readonly Uint8Array[] {
+    const entries = this.options.store.entries(index, index + 1, 0, { kind: 'empty', canAsync: false });
+    return entries.flatMap(({ entryType, data }) =>
+      entryType === EntryType.NORMAL ? this.context.state.commandsOf(data) : [],
+    );
   }
 
   /** Whether this leader has lately heard no quorum, and stays in office only because its line may be slow. */

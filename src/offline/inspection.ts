@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { RaftctlError } from '../base/errors.js';
 import { loadStateMachine } from '../daemon/load-state-machine.js';
 import { Entry } from '../gen/raft/v1/raft.js';
 import type { DescribedEntry } from '../node/api.js';
@@ -85,6 +86,10 @@ export function offlineHash(dataDir: string) {
   return inspect(dataDir, hint, async (reading) => {
     const { applied } = reading.stored;
     if (applied.index === 0) return { state: null };
+    if (applied.progress !== undefined) {
+      const hint = 'start the node: it finishes the entry';
+      throw new RaftctlError('E_REFUSED', `the node has stopped in the middle of entry ${applied.index + 1}`, { hint });
+    }
     const hash = new StateHash(applied);
     await reading.eachRecord((record) => hash.add(record));
     return { state: { index: applied.index, hash: hash.digest(), records: hash.records, bytes: hash.bytes } };

@@ -23,6 +23,7 @@ import { storeClosed } from './damage.js';
 import { type DatabaseStats, idleKeyspace, type KeyspaceNumber, type WriteBatch } from './database/environment.js';
 import {
   appliedRecord,
+  appliedState,
   bootstrapRecord,
   boundsRecord,
   hardStateRecord,
@@ -287,6 +288,7 @@ export class LmdbStore implements LogStore {
   #restartAt(batch: WriteBatch, applied: AppliedMark, spec: BootstrapSpec | undefined): Leftover {
     const { environment } = this.parts;
     this.applied = applied;
+    this.snapshots.onApplied();
     appliedRecord.write(batch, environment, { ...applied, keyspace: this.keyspace });
     if (this.bootstrapSpec === undefined && spec !== undefined) {
       this.bootstrapSpec = spec;
@@ -317,6 +319,7 @@ export class LmdbStore implements LogStore {
     assert(applied.index >= this.applied.index, `applied goes back from ${this.applied.index} to ${applied.index}`);
     this.applied = applied;
     this.parts.space.onQueued(this.#overlay.mark());
+    this.snapshots.onApplied();
   }
 
   /** Writes the applied state to the database. It skips the journal, because it can be rebuilt from the log. */
@@ -328,7 +331,7 @@ export class LmdbStore implements LogStore {
       if (value === undefined) batch.remove(this.#liveTable, key);
       else batch.putSealed(this.#liveTable, key, value);
     }
-    appliedRecord.write(batch, environment, { keyspace: this.keyspace, ...this.applied });
+    appliedRecord.write(batch, environment, appliedState(this.applied, this.keyspace));
     return () => {
       this.#overlay.onSettled();
       this.#settledApplied = index;

@@ -45,7 +45,7 @@ const topics: Record<string, Record<string, string>> = {
     'a write, or any proposal': `${size(node.proposalBytesMax)} by default, at most ${size(PROPOSAL_BYTES_LIMIT)}`,
     'each list of a transaction': `${count(kv.KV_TXN_OPS_MAX)} items`,
     'a transaction with its nested ones': `${count(TOTAL_OPS_MAX)} items`,
-    'keys that one write deletes or compares, or that one lease has': count(kv.KV_COMMAND_KEYS_MAX),
+    'keys that one write deletes or compares, or that one lease has': `${count(kv.KV_COMMAND_KEYS_MAX)}; [at times](#large-operations) ${count(kv.KV_COMMAND_KEYS_BASIC_MAX)}`,
     'values that the writes in flight on a node copy with `ignore_value`': size(COPIED_BYTES_MAX),
     "a page of a list, in raftctl's own API": `${count(kv.KV_LIST_LIMIT_MAX)} keys, and about ${size(kv.KV_LIST_BYTES_MAX)}`,
     "a response, in etcd's API": size(kv.KV_ANSWER_BYTES_MAX),

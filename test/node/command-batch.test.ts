@@ -17,6 +17,7 @@ import { everything } from '../kv/machine/kv-requests.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 import { tickMs } from './cluster-clock.js';
 import { MemoryCluster, type TestNode } from './memory-cluster.js';
+import { applyWhole } from './whole-entry.js';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (data: Uint8Array) => new TextDecoder().decode(data);
@@ -55,7 +56,7 @@ class Log {
 
   apply(data: Uint8Array): readonly SessionOutcome[] {
     const at = { index: ++this.#index, term: 1, configIndex: 1, confState: ConfState.create() };
-    return this.#state.apply(this.keyspace, at, data).outcomes;
+    return applyWhole(this.#state, this.keyspace, at, data).outcomes;
   }
 
   describe(proposals: readonly Proposal[]): string {
@@ -355,10 +356,15 @@ describe('a cluster', () => {
 
   it('stores nothing of an entry during which the state machine threw', async () => {
     cluster = await MemoryCluster.bootstrapped([1]);
-    const { apply } = KvMachine.prototype;
-    const broken = vi.spyOn(KvMachine.prototype, 'apply').mockImplementation(function (this: KvMachine, txn, command) {
+    const { applyInSlices } = KvMachine.prototype;
+    const broken = vi.spyOn(KvMachine.prototype, 'applyInSlices').mockImplementation(function (
+      this: KvMachine,
+      txn,
+      command,
+      slicing,
+    ) {
       if (text(command.payload).includes('k3')) throw new Error('no more');
-      return apply.call(this, txn, command);
+      return applyInSlices.call(this, txn, command, slicing);
     });
     const { fatal } = cluster.at(1);
     const proposals = [1, 2, 3, 4].map((sequence) => put(sequence, 1));

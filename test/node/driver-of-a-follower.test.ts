@@ -66,6 +66,8 @@ class Follower {
         },
       },
       store: {
+        entries: (...range) => this.storage.entries(...range),
+        settled: async () => {},
         write: ({ entries, snapshot }) => {
           if (snapshot !== undefined) {
             this.done.push(`took over the state up to ${snapshot.index}`);

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { KV_COMMAND_KEYS_MAX } from '../../src/base/kv-limits.js';
+import { KV_COMMAND_KEYS_BASIC_MAX } from '../../src/base/kv-limits.js';
 import { silentLogger } from '../../src/base/logger.js';
 import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { ConfChangeTransition, ConfChangeType, ConfChangeV2, Entry, EntryType } from '../../src/gen/raft/v1/raft.js';
@@ -54,7 +54,7 @@ test('the golden logs have the effect that is recorded for this data format', as
     trimming: await digestOf(trimmingLog()),
     stamps: await digestOf(stampLog(), stampMachine),
     // A log that reaches these would take too long.
-    limits: [SESSIONS_MAX, TOMBSTONES_MAX, KV_COMMAND_KEYS_MAX],
+    limits: [SESSIONS_MAX, TOMBSTONES_MAX, KV_COMMAND_KEYS_BASIC_MAX],
   };
   expect(effects, 'entries are applied differently: undo that, or raise DATA_FORMAT').toEqual(golden[DATA_FORMAT]);
 });

@@ -8,6 +8,7 @@ import { KeyspacePrefix } from '../../src/node/state/keyspace.js';
 import { ReplicatedState } from '../../src/node/state/replicated-state.js';
 import { SESSION_RESULTS_MAX, type SessionOutcome } from '../../src/node/state/sessions.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
+import { applyWhole } from './whole-entry.js';
 
 const large = JSON.stringify('x'.repeat(400 * 1024));
 let keyspace: MemoryKeyspace;
@@ -40,7 +41,7 @@ function propose(payloads: readonly Uint8Array[], first?: number): readonly Sess
     })),
   );
   const at = { index: ++index, term: 1, configIndex: 1, confState: ConfState.create() };
-  return new ReplicatedState(new KvMachine(), 10).apply(keyspace, at, data).outcomes;
+  return applyWhole(new ReplicatedState(new KvMachine(), 10), keyspace, at, data).outcomes;
 }
 
 const resultOf = (outcome: SessionOutcome | undefined) =>

@@ -38,6 +38,8 @@ export class MemoryCluster {
   readonly configs = new Map<number, Partial<NodeConfig>>();
   /** The limit of a TCP send buffer on all hosts; unknown by default. */
   sendBufferBytes: number | undefined;
+  /** The work of a slice, for nodes that start later. */
+  sliceWork: number | undefined;
   private readonly dir = mkdtempSync(join(tmpdir(), 'raftctl-node-'));
   readonly clock = new ClusterClock();
   private readonly startedAtMs = Date.now();
@@ -59,9 +61,14 @@ export class MemoryCluster {
   static async bootstrapped(
     voters: readonly number[],
     config: Partial<NodeConfig> = {},
-    { withInstances = true, newMachine }: { withInstances?: boolean; newMachine?: () => KvMachine } = {},
+    {
+      withInstances = true,
+      newMachine,
+      sliceWork,
+    }: { withInstances?: boolean; newMachine?: () => KvMachine; sliceWork?: number } = {},
   ): Promise<MemoryCluster> {
     const cluster = new MemoryCluster(config, newMachine);
+    cluster.sliceWork = sliceWork;
     for (const id of voters) await cluster.start(id);
     const instanceOf = (id: number) => (withInstances ? cluster.at(id).store.identity.instance : undefined);
     const spec: BootstrapSpec = {
@@ -122,6 +129,7 @@ export class MemoryCluster {
       // A new seed for each start, because a node tells its proposals from those of earlier runs by a random number.
       random: seededRandom(id + 1000 * ++this.starts),
       sendBufferBytes: () => this.sendBufferBytes,
+      sliceWork: this.sliceWork,
       certificate: this.certificates.get(id),
       logger: silentLogger,
       metrics: noMetrics,

@@ -10,6 +10,7 @@ import { KeyspacePrefix } from '../../src/node/state/keyspace.js';
 import { memberRecords, readMembers } from '../../src/node/state/member-records.js';
 import { ReplicatedState } from '../../src/node/state/replicated-state.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
+import { applyWhole } from './whole-entry.js';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (data: Uint8Array) => new TextDecoder().decode(data);
@@ -49,9 +50,9 @@ describe('replicated state', () => {
 
   it('gives a command to the state machine, in its own keyspace', () => {
     const keyspace = new MemoryKeyspace(memberRecords([Member.create({ id: 1, address: 'a:1' })], [1]));
-    const outcome = state.apply(keyspace, at(7, 2), command(CommandKind.MACHINE, 'x')).outcomes[0];
+    const outcome = applyWhole(state, keyspace, at(7, 2), command(CommandKind.MACHINE, 'x')).outcomes[0];
     expect(outcome).toEqual({ index: 7, term: 2, result: bytes('machine 7'), duplicate: false });
-    expect(state.apply(keyspace, at(8, 2), command(CommandKind.RAW, 'y')).outcomes[0]).toMatchObject({
+    expect(applyWhole(state, keyspace, at(8, 2), command(CommandKind.RAW, 'y')).outcomes[0]).toMatchObject({
       result: bytes('raw 8'),
     });
     expect(keyspace.get(Uint8Array.of(KeyspacePrefix.machine, ...bytes('last')))).toEqual(bytes('y'));
@@ -63,12 +64,12 @@ describe('replicated state', () => {
     const keyspace = new MemoryKeyspace();
     const session = { clientId: 'c', sequence: 1, lowestPending: 1 };
     const data = command(CommandKind.MACHINE, 'x', session);
-    const first = state.apply(keyspace, at(7, 2), data).outcomes[0];
-    state.apply(keyspace, at(8, 2), command(CommandKind.MACHINE, 'y'));
-    expect(state.apply(keyspace, at(9, 3), data).outcomes[0]).toEqual({ ...first, duplicate: true });
+    const first = applyWhole(state, keyspace, at(7, 2), data).outcomes[0];
+    applyWhole(state, keyspace, at(8, 2), command(CommandKind.MACHINE, 'y'));
+    expect(applyWhole(state, keyspace, at(9, 3), data).outcomes[0]).toEqual({ ...first, duplicate: true });
     expect(text(state.read(keyspace, new Uint8Array()))).toBe('last=y');
     const late = command(CommandKind.MACHINE, 'z', { clientId: 'gone', sequence: 5, lowestPending: 5 });
-    expect(state.apply(keyspace, at(10, 3), late).outcomes[0]).toHaveProperty('expired');
+    expect(applyWhole(state, keyspace, at(10, 3), late).outcomes[0]).toHaveProperty('expired');
   });
 
   it.each([
@@ -77,13 +78,13 @@ describe('replicated state', () => {
     ['bytes that are not a command', Uint8Array.of(0x0a, 0xff)],
   ])('skips %s without effect', (_, data) => {
     const keyspace = new MemoryKeyspace();
-    const outcome = state.apply(keyspace, at(7, 2), data).outcomes[0];
+    const outcome = applyWhole(state, keyspace, at(7, 2), data).outcomes[0];
     expect(outcome).toEqual({ index: 7, term: 2, result: new Uint8Array(), duplicate: false });
     expect(keyspace.size).toBe(0);
   });
 
   it('passes on what the state machine throws: the node has to stop', () => {
-    expect(() => state.apply(new MemoryKeyspace(), at(7, 2), command(CommandKind.MACHINE, 'boom'))).toThrow(
+    expect(() => applyWhole(state, new MemoryKeyspace(), at(7, 2), command(CommandKind.MACHINE, 'boom'))).toThrow(
       'cannot apply 7',
     );
   });
@@ -95,7 +96,7 @@ describe('replicated state', () => {
   ])('stops at %s that only a newer version knows, and changes nothing', (what, data) => {
     const keyspace = new MemoryKeyspace();
     const message = `entry 7 of the log is ${what} that this version does not know: a newer one wrote it`;
-    expect(() => state.apply(keyspace, at(7, 2), data)).toThrow(
+    expect(() => applyWhole(state, keyspace, at(7, 2), data)).toThrow(
       expect.objectContaining({ code: 'E_VERSION_SKEW', message, hint: expect.stringContaining('the version') }),
     );
     expect(keyspace.size).toBe(0);
@@ -106,7 +107,7 @@ describe('replicated state', () => {
     await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (data) => {
         try {
-          const outcome = state.apply(new MemoryKeyspace(), at(5, 1), data).outcomes[0];
+          const outcome = applyWhole(state, new MemoryKeyspace(), at(5, 1), data).outcomes[0];
           expect(!(outcome && 'result' in outcome) || outcome.index === 5).toBe(true);
         } catch (thrown) {
           expect(thrown).toMatchObject({ code: 'E_VERSION_SKEW' });

@@ -9,6 +9,7 @@ import {
   SESSION_USE_GRAIN_ENTRIES,
 } from '../../src/node/state/sessions.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
+import { runToEnd } from './whole-entry.js';
 
 /** Results are not shortened. */
 const rules = (sessionsMax: number) => ({ sessionsMax, shorten: (result: Uint8Array) => result });
@@ -33,11 +34,14 @@ class Log {
   proposeIn(session: Session, digest = 7) {
     this.#index += 1;
     const entry = { index: this.#index, term: 3 };
-    const execute = () => {
-      this.applied.push(`${session.clientId}#${session.sequence}`);
-      return Uint8Array.of(this.applied.length);
-    };
-    return applyOnce(this.keyspace, session, rules(this.sessionsMax), entry, { digest: () => digest, execute });
+    const { applied } = this;
+    function* execute() {
+      yield;
+      return Uint8Array.of(applied.push(`${session.clientId}#${session.sequence}`));
+    }
+    return runToEnd(
+      applyOnce(this.keyspace, session, rules(this.sessionsMax), entry, { digest: () => digest, execute }),
+    );
   }
 }
 

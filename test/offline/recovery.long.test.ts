@@ -15,6 +15,7 @@ import { SESSIONS_MAX } from '../../src/node/state/sessions.js';
 import { applyRecovery, collectNode, type RecoveryStep } from '../../src/offline/index.js';
 import { planRecovery, type RecoveryPlan } from '../../src/planning/recovery/index.js';
 import { openStore } from '../../src/storage/index.js';
+import { applyWhole } from '../node/whole-entry.js';
 import { crashed, put, removeNode, stoppedNode, temporaryFolder } from './offline-fixture.js';
 
 const planId = 'c0ffee'.padEnd(64, '0');
@@ -98,8 +99,12 @@ describe('a plan that is applied to both survivors', () => {
     const store = await openStore({ dataDir: base, nodeId: 1, stateMachine: 'kv', logger: silentLogger });
     const state = new ReplicatedState(new KvMachine(), SESSIONS_MAX);
     const [txn, at] = [store.beginApply(), { ...store.applied, index: store.applied.index + 1, term: 8 }];
-    expect(state.apply(txn, at, put(7, 2).data).outcomes[0]).toMatchObject({ index: 7, term: 2, duplicate: true });
-    const next = state.apply(txn, at, put(8, 2).data).outcomes[0];
+    expect(applyWhole(state, txn, at, put(7, 2).data).outcomes[0]).toMatchObject({
+      index: 7,
+      term: 2,
+      duplicate: true,
+    });
+    const next = applyWhole(state, txn, at, put(8, 2).data).outcomes[0];
     expect(KvResult.decode(next && 'result' in next ? next.result : new Uint8Array())).toMatchObject({
       version: plan.start.index + 1,
     });

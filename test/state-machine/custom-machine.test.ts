@@ -7,6 +7,7 @@ import { ReplicatedState } from '../../src/node/state/replicated-state.js';
 import { skipRevisions } from '../../src/node/state/revision.js';
 import { CustomMachine } from '../../src/state-machine/index.js';
 import { txnWithTables } from '../../src/state-machine/tables.js';
+import { applyWhole } from '../node/whole-entry.js';
 import { MemoryKeyspace } from './memory-keyspace.js';
 
 function recorder() {
@@ -21,7 +22,7 @@ function recorder() {
   const at = { index: 2, term: 1, configIndex: 1, confState: ConfState.create() };
   const apply = (text: string, timeMs: number) => {
     const data = encodeCommands([{ kind: CommandKind.RAW, payload: Buffer.from(text) }], timeMs);
-    new ReplicatedState(machine, 10).apply(keyspace, at, data);
+    applyWhole(new ReplicatedState(machine, 10), keyspace, at, data);
   };
   return { seen, machine, keyspace, apply };
 }

@@ -77,7 +77,7 @@ export class Kv {
     });
   }
 
-  /** Deletes all keys with a prefix, in one revision. @throws RaftctlError E_TOO_LARGE above 100,000 keys */
+  /** Deletes all keys with a prefix, in one revision. @throws RaftctlError E_TOO_LARGE above 1,000,000 keys */
   deletePrefix(prefix: string, options: CallOptions = {}): Promise<DeletePrefixResult> {
     return this.#runner.call(options, {}, async (context) => {
       check.text(prefix, 'prefix');

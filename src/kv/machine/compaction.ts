@@ -44,11 +44,14 @@ export function isSwept({ swept, sweepNext }: KvRevisions, revision: number): bo
   return swept >= revision && sweepNext === undefined;
 }
 
-/** Removes some of the records that only revisions below `wanted` need. An unfinished sweep keeps its own goal. */
-export function sweep(txn: StateTxn, wanted: number): void {
+/**
+ * Removes some of the records that only revisions below `wanted` need. An unfinished sweep keeps its own goal.
+ * @returns the number of changes that it has visited
+ */
+export function sweep(txn: StateTxn, wanted: number): number {
   const before = readRevisions(txn);
   const swept = before.sweepNext === undefined ? Math.min(wanted, before.compacted) : before.swept;
-  if (isSwept(before, swept)) return;
+  if (isSwept(before, swept)) return 0;
   // The last sweep has left the deletions of its last revision, so that revision is visited again.
   const start = changeKey(before.sweepNext ?? { revision: before.swept, sub: 0 });
   const changes: Change[] = [];
@@ -65,6 +68,7 @@ export function sweep(txn: StateTxn, wanted: number): void {
   }
   for (const change of changes) removeReplaced(txn, change, swept);
   writeRevisions(txn, { ...before, swept, sweepNext });
+  return changes.length;
 }
 
 function removeReplaced(txn: StateTxn, { key, at, prev }: Change, swept: number): void {

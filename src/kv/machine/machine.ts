@@ -1,8 +1,17 @@
-import { keyProblem } from '../../base/kv-limits.js';
+import { assert } from '../../base/assert.js';
+import { KV_COMMAND_KEYS_BASIC_MAX, KV_COMMAND_KEYS_MAX, keyProblem } from '../../base/kv-limits.js';
 import { type RequestOp, TxnRequest } from '../../gen/etcdserverpb/etcd.js';
-import { KvAnswer, KvCommand, type KvExpectation, KvRefusal, KvResult } from '../../gen/raftctl/v1/kv.js';
+import {
+  KvAnswer,
+  KvCommand,
+  type KvExpectation,
+  KvRefusal,
+  KvResult,
+  type KvRevoke,
+  KvTxnOutcome,
+} from '../../gen/raftctl/v1/kv.js';
 import type { KvVersion } from '../../gen/raftctl/v1/store.js';
-import type { AppliedCommand, StateMachine, StateTxn, StateView } from '../../node/ports.js';
+import type { AppliedCommand, Slice, Slicing, StateMachine, StateTxn, StateView, Steps } from '../../node/ports.js';
 import { describeBytes, oneLine, quoted } from '../../state-machine/describe-bytes.js';
 import { decode, encode, SharingReader, tryDecode } from '../../wire/index.js';
 import { compact, sweep } from './compaction.js';
@@ -11,6 +20,7 @@ import { NO_BYTES, NO_LEASE, readChange, readVersion } from './records.js';
 import { KvError } from './refusals.js';
 import { checkTxn, hasOperation } from './requests.js';
 import { retain } from './retention.js';
+import { type Paused, Work } from './slices.js';
 import { TxnPlan } from './txn.js';
 import { Writer } from './writer.js';
 
@@ -26,11 +36,21 @@ type KeyOperation = Extract<Operation, { $case: 'put' | 'delete' | 'compareAndSe
 export class KvMachine implements StateMachine {
   readonly name = 'kv';
 
-  apply(txn: StateTxn, { kind, payload, index, resultBytesMax }: AppliedCommand): Uint8Array {
-    if (kind === 'raw') return NO_BYTES;
-    const writer = new Writer(txn, index);
+  apply(txn: StateTxn, command: AppliedCommand): Uint8Array {
+    const step = this.applyInSlices(txn, command, { slice: { workLeft: Infinity }, mayBeLarge: false }).next();
+    assert(step.done === true, 'an endless slice needs no pause');
+    return step.value;
+  }
+
+  *applyInSlices(txn: StateTxn, command: AppliedCommand, { slice, mayBeLarge, progress }: Slicing): Steps<Uint8Array> {
+    if (command.kind === 'raw') return NO_BYTES;
+    const begun = progress && decode(KvTxnOutcome, progress);
+    if (begun === undefined && slice.workLeft <= 0) yield;
+    const changes = begun?.changes.reduce((sum, count) => sum + count, 0);
+    const writer = new Writer(txn, command.index, changes);
+    const keysMax = mayBeLarge ? KV_COMMAND_KEYS_MAX : KV_COMMAND_KEYS_BASIC_MAX;
     try {
-      const result = run(writer, new SharingReader(payload), resultBytesMax);
+      const result = yield* run({ writer, slice, keysMax, begun }, command);
       writer.finish();
       return encode(KvResult, result);
     } catch (thrown) {
@@ -61,17 +81,28 @@ export class KvMachine implements StateMachine {
   }
 }
 
-function run(writer: Writer, command: SharingReader, resultBytesMax: number): KvResult {
+/** What one command works with. */
+interface Job {
+  readonly writer: Writer;
+  readonly slice: Slice;
+  readonly keysMax: number;
+  /** What an earlier process has written for the command. */
+  readonly begun: KvTxnOutcome | undefined;
+}
+
+function* run(job: Job, { payload, resultBytesMax }: AppliedCommand): Steps<KvResult> {
+  const { writer, slice } = job;
+  const command = new SharingReader(payload);
   const op = tryDecode(KvCommand, command)?.op;
   if (op === undefined) throw new KvError(KvRefusal.MALFORMED);
   switch (op.$case) {
     case 'txn':
-      return runTxn(writer, op.value);
+      return yield* runTxn(job, op.value);
     case 'grant':
       writer.grant(op.value);
       break;
     case 'revoke':
-      writer.revoke(op.value);
+      yield* runRevoke(job, op.value);
       break;
     case 'compact':
       compact(writer.txn, op.value);
@@ -80,7 +111,7 @@ function run(writer: Writer, command: SharingReader, resultBytesMax: number): Kv
       retain(writer.txn, op.value);
       break;
     case 'sweep':
-      sweep(writer.txn, op.value);
+      slice.workLeft -= sweep(writer.txn, op.value) * Work.write;
       break;
     default:
       return runOnKey(writer, op, command, resultBytesMax);
@@ -88,12 +119,30 @@ function run(writer: Writer, command: SharingReader, resultBytesMax: number): Kv
   return { applied: true, version: 0, revision: writer.revision };
 }
 
-function runTxn(writer: Writer, bytes: Uint8Array): KvResult {
+function* runTxn(job: Job, bytes: Uint8Array): Steps<KvResult> {
+  const { writer, slice, keysMax, begun } = job;
   const request = validTxn(bytes);
   if (request === undefined) throw new KvError(KvRefusal.MALFORMED);
-  const plan = new TxnPlan(writer.txn, writer.before, request);
-  plan.run(writer);
+  const plan = new TxnPlan(writer, slice, keysMax);
+  if (begun === undefined) yield* plan.decide(request);
+  else plan.resume(request, begun);
+  yield* write(job, plan.work, plan.write(), plan.outcome);
   return { applied: true, version: 0, revision: writer.revision, txn: plan.outcome };
+}
+
+function runRevoke(job: Job, revoke: KvRevoke): Steps<void> {
+  const { writer, slice, begun: outcome = { succeeded: [], changes: [0] } } = job;
+  const lease = writer.leaseOf(revoke);
+  return write(job, lease.keys * Work.write, writer.revoke(lease, slice, outcome.changes), outcome);
+}
+
+/**
+ * Runs the writes of a command. If they may not fit the slice, it pauses first, so that the node can hold the state
+ * before them. At each later pause, the outcome so far is all that another process needs to continue.
+ */
+function* write({ slice, begun }: Job, work: number, writes: Paused, outcome: KvTxnOutcome): Steps<void> {
+  if (begun === undefined && work > 0 && work > slice.workLeft) yield;
+  for (const _ of writes) yield encode(KvTxnOutcome, outcome);
 }
 
 /** All faults count alike, because a very deep request may overflow the decoder's stack on only some replicas. */
@@ -139,6 +188,12 @@ function matches(view: StateView, expect: KvExpectation | undefined, at: KvVersi
     case undefined:
       return false;
   }
+}
+
+/** The id of the lease that a command revokes, if any. */
+export function revokedLease(payload: Uint8Array): string | undefined {
+  const op = tryDecode(KvCommand, payload)?.op;
+  return op?.$case === 'revoke' ? op.value.id : undefined;
 }
 
 function describeCommand(op: Operation): string | undefined {

@@ -1,6 +1,11 @@
 import { type ErrorCode, Subcode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
-import { KV_ANSWER_BYTES_MAX, KV_COMMAND_KEYS_MAX, KV_KEY_BYTES_MAX } from '../../base/kv-limits.js';
+import {
+  KV_ANSWER_BYTES_MAX,
+  KV_COMMAND_KEYS_BASIC_MAX,
+  KV_COMMAND_KEYS_MAX,
+  KV_KEY_BYTES_MAX,
+} from '../../base/kv-limits.js';
 import { KvRefusal } from '../../gen/raftctl/v1/kv.js';
 
 /** If etcd has the same error, the text is etcd's: its clients recognize errors by their text. */
@@ -26,7 +31,7 @@ const refusals: Record<KvRefusal, readonly [code: ErrorCode, message: string, su
   [KvRefusal.KEY_TOO_LONG]: ['E_USAGE', `the key has more than ${KV_KEY_BYTES_MAX} bytes`],
   [KvRefusal.TOO_MANY_KEYS]: [
     'E_TOO_LARGE',
-    `a request or a lease covers more than ${KV_COMMAND_KEYS_MAX} keys: use smaller ranges, or more leases`,
+    `a request or a lease covers more than ${KV_COMMAND_KEYS_MAX} keys (${KV_COMMAND_KEYS_BASIC_MAX} if a disk is low, or a member's release is older or unknown): use smaller ranges, or more leases`,
   ],
   [KvRefusal.ANSWER_TOO_LARGE]: [
     'E_TOO_LARGE',

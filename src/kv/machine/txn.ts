@@ -1,4 +1,3 @@
-import { KV_COMMAND_KEYS_MAX } from '../../base/kv-limits.js';
 import {
   type Compare,
   Compare_CompareResult,
@@ -10,101 +9,154 @@ import {
 } from '../../gen/etcdserverpb/etcd.js';
 import { KvRefusal, type KvTxnOutcome } from '../../gen/raftctl/v1/kv.js';
 import { type KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
-import type { StateView } from '../../node/ports.js';
+import type { Slice, StateView } from '../../node/ports.js';
 import { checkRevision, type KeyRange, liveKeys } from './history.js';
 import { NO_BYTES, NO_LEASE, readChange, readLease, readVersion } from './records.js';
 import { KvError } from './refusals.js';
+import { type Paused, visitKeys, Work } from './slices.js';
 import type { Writer } from './writer.js';
 
 /** A stored value that a command reads counts as one more key for each of these. */
 const BYTES_PER_KEY = 4096;
 const missing = KvVersion.create();
 
+/** A put with the key's current version, or a deletion. */
+type Write = { readonly put: PutRequest; readonly prev: KvVersion | undefined } | { readonly range: KeyRange };
+
 /**
  * Decides a transaction before its first write, so that a refusal changes nothing. The state before it is enough:
  * comparisons see that state, and `checkTxn` lets no other operation touch a key that is put. Ranges are not read here.
+ * The request must have passed `checkTxn`.
  */
 export class TxnPlan {
+  /** `write` keeps `changes` up to date, so this also says how far it has come. */
   readonly outcome: KvTxnOutcome = { succeeded: [], changes: [] };
-  readonly #writes: ((writer: Writer) => void)[] = [];
-  #deleted: Set<string> | undefined;
+  /** The most that `write` charges its slices. */
+  work = 0;
+  readonly #writes: Write[] = [];
   /** The number of keys of each lease, with those that this transaction adds. */
   #leaseKeys: Map<string, number> | undefined;
   #keys = 0;
 
-  /** The request must have passed `checkTxn`. @throws KvError */
   constructor(
-    private readonly view: StateView,
-    private readonly revisions: KvRevisions,
-    request: TxnRequest,
-  ) {
-    this.#txn(request);
-  }
+    private readonly writer: Writer,
+    private readonly slice: Slice,
+    private readonly keysMax: number,
+  ) {}
 
-  run(writer: Writer): void {
-    for (const write of this.#writes) write(writer);
-  }
-
-  #txn({ compare, success, failure }: TxnRequest): void {
-    const succeeded = compare.every((comparison) => this.#holds(comparison));
+  /** Chooses the branches, and checks their operations. It writes nothing. @throws KvError */
+  *decide({ compare, success, failure }: TxnRequest): Paused {
+    let succeeded = true;
+    for (const comparison of compare) succeeded &&= yield* this.#holds(comparison);
     this.outcome.succeeded.push(succeeded);
     for (const { request } of succeeded ? success : failure) {
-      if (request?.$case === 'requestTxn') this.#txn(request.value);
-      else if (request?.$case === 'requestRange') checkTxnRevision(this.revisions, request.value);
+      if (request?.$case === 'requestTxn') yield* this.decide(request.value);
+      else if (request?.$case === 'requestRange') checkTxnRevision(this.writer.before, request.value);
       else if (request?.$case === 'requestPut') this.#put(request.value);
-      else if (request?.$case === 'requestDeleteRange') this.#delete(request.value);
+      else if (request?.$case === 'requestDeleteRange') yield* this.#delete(request.value);
     }
   }
 
-  #put({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): void {
-    const prev = readVersion(this.view, key);
+  /** Replaces `decide` if an earlier process has begun to write, and has left this outcome. */
+  resume(request: TxnRequest, begun: KvTxnOutcome): void {
+    const path = begun.succeeded.values();
+    const follow = ({ success, failure }: TxnRequest) => {
+      for (const { request } of path.next().value ? success : failure) {
+        if (request?.$case === 'requestTxn') follow(request.value);
+        else if (request?.$case === 'requestDeleteRange') this.#writes.push({ range: request.value });
+        else if (request?.$case === 'requestPut') {
+          this.#writes.push({ put: request.value, prev: readVersion(this.writer.txn, request.value.key) });
+        }
+      }
+    };
+    follow(request);
+    Object.assign(this.outcome, begun);
+  }
+
+  /** Continues with the last write that has begun. A deletion takes the keys that are left, so ranges may overlap. */
+  *write(): Paused {
+    const { writer, slice } = this;
+    const { changes } = this.outcome;
+    const first = Math.max(0, changes.length - 1);
+    for (const [at, write] of this.#writes.entries()) {
+      if (at < first) continue;
+      changes[at] ??= 0;
+      if ('range' in write) {
+        yield* writer.deleteAll(this.#keysOf(write.range), write.range.key, slice, changes);
+        continue;
+      }
+      const { put, prev } = write;
+      const work = copiedKeys(put, prev);
+      if (work > 0 && slice.workLeft <= 0) yield;
+      slice.workLeft -= work;
+      const value = prev && put.ignoreValue ? readChange(writer.txn, prev).value : put.value;
+      writer.put(put.key, value, prev && put.ignoreLease ? prev.lease : put.lease, prev);
+      changes[at] = 1;
+    }
+  }
+
+  #put(put: PutRequest): void {
+    const { key, lease, ignoreValue, ignoreLease } = put;
+    const prev = readVersion(this.writer.txn, key);
     if (lease !== NO_LEASE && lease !== prev?.lease) {
       this.#leaseKeys ??= new Map();
-      const keys = this.#leaseKeys.get(lease) ?? readLease(this.view, lease)?.keys;
+      const keys = this.#leaseKeys.get(lease) ?? readLease(this.writer.txn, lease)?.keys;
       if (keys === undefined) throw new KvError(KvRefusal.LEASE_NOT_FOUND);
       // One command deletes all keys of a lease, and that command cannot be refused.
-      if (keys >= KV_COMMAND_KEYS_MAX) throw new KvError(KvRefusal.TOO_MANY_KEYS);
+      if (keys >= this.keysMax) throw new KvError(KvRefusal.TOO_MANY_KEYS);
       this.#leaseKeys.set(lease, keys + 1);
     }
     if (prev === undefined && (ignoreValue || ignoreLease)) throw new KvError(KvRefusal.KEY_NOT_FOUND);
-    const stored = prev && ignoreValue ? this.#valueOf(prev) : value;
-    this.#writes.push((writer) => writer.put(key, stored, prev && ignoreLease ? prev.lease : lease, prev));
-    this.outcome.changes.push(1);
+    this.#count(copiedKeys(put, prev));
+    this.work += copiedKeys(put, prev);
+    this.#writes.push({ put, prev });
   }
 
-  #delete(range: KeyRange): void {
-    const before = this.#writes.length;
-    this.#deleted ??= new Set();
-    for (const { key, at } of liveKeys(this.view, range)) {
-      this.#count(1);
-      // The ranges of two deletions may overlap.
-      const position = `${at.revision}.${at.sub}`;
-      if (!this.#deleted.has(position)) this.#writes.push((writer) => writer.delete(key, at));
-      this.#deleted.add(position);
-    }
-    this.outcome.changes.push(this.#writes.length - before);
+  *#delete(range: KeyRange): Paused {
+    yield* visitKeys(this.#keysOf(range), range.key, this.slice, () => {
+      this.#read(1);
+      this.work += Work.write;
+      return true;
+    });
+    this.#writes.push({ range });
   }
 
   /** A comparison must hold for every key of its range. */
-  #holds(compare: Compare): boolean {
-    let isEmpty = true;
-    for (const { at } of liveKeys(this.view, compare)) {
-      this.#count(1);
-      if (!holdsFor(compare, at, () => this.#valueOf(at))) return false;
-      isEmpty = false;
-    }
-    return !isEmpty || holdsForNoKey(compare);
+  *#holds(compare: Compare): Paused<boolean> {
+    let holds: boolean | undefined;
+    yield* visitKeys(this.#keysOf(compare), compare.key, this.slice, ({ at }) => {
+      this.#read(1);
+      holds = holdsFor(compare, at, () => {
+        this.#read(keysOfValue(at));
+        return readChange(this.writer.txn, at).value;
+      });
+      return holds;
+    });
+    return holds ?? holdsForNoKey(compare);
   }
 
-  #valueOf(at: KvVersion): Uint8Array {
-    this.#count(Math.floor(at.valueBytes / BYTES_PER_KEY));
-    return readChange(this.view, at).value;
+  #keysOf({ rangeEnd }: KeyRange) {
+    return (key: Uint8Array) => liveKeys(this.writer.txn, { key, rangeEnd });
+  }
+
+  #read(keys: number): void {
+    this.#count(keys);
+    this.slice.workLeft -= keys * Work.read;
   }
 
   #count(keys: number): void {
     this.#keys += keys;
-    if (this.#keys > KV_COMMAND_KEYS_MAX) throw new KvError(KvRefusal.TOO_MANY_KEYS);
+    if (this.#keys > this.keysMax) throw new KvError(KvRefusal.TOO_MANY_KEYS);
   }
+}
+
+function keysOfValue({ valueBytes }: KvVersion): number {
+  return Math.floor(valueBytes / BYTES_PER_KEY);
+}
+
+/** The keys that the stored value of a put with `ignoreValue` counts as. */
+function copiedKeys({ ignoreValue }: PutRequest, prev: KvVersion | undefined): number {
+  return prev && ignoreValue ? keysOfValue(prev) : 0;
 }
 
 /** The most bytes of stored values that the puts with `ignoreValue` would write again, in the present state. */

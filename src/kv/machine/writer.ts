@@ -1,8 +1,9 @@
 import { assert } from '../../base/assert.js';
 import { type KvGrant, KvRefusal, type KvRevoke } from '../../gen/raftctl/v1/kv.js';
-import { KvPosition, type KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
-import type { StateTxn } from '../../node/ports.js';
+import { type KvLease, KvPosition, type KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
+import type { Slice, StateTxn } from '../../node/ports.js';
 import { encode } from '../../wire/index.js';
+import type { Found } from './history.js';
 import {
   endedKey,
   grantKey,
@@ -20,6 +21,7 @@ import {
   writeVersion,
 } from './records.js';
 import { KvError } from './refusals.js';
+import { type Paused, visitKeys, Work } from './slices.js';
 import { ttlLeaseId } from './ttl-leases.js';
 
 /** A read of the past follows at most this many links of a key. An entry point for each put would slow writes down. */
@@ -36,14 +38,21 @@ export function isEntryPoint({ version }: KvVersion): boolean {
 export class Writer {
   /** The counters before the command. */
   readonly before: KvRevisions;
-  #changes = 0;
+  #changes: number;
   #leaseChanges: number;
+  /** The lease that this command ends. Its keys need no count. */
+  #revoked: string | undefined;
 
-  /** @param index of the log entry */
+  /**
+   * @param index of the log entry
+   * @param changes that an earlier process has made for this command
+   */
   constructor(
     readonly txn: StateTxn,
     private readonly index: number,
+    changes = 0,
   ) {
+    this.#changes = changes;
     this.before = readRevisions(txn);
     this.#leaseChanges = this.before.leaseChanges;
   }
@@ -70,6 +79,22 @@ export class Writer {
     this.txn.put(recordKey(Table.deleted, key), encode(KvPosition, at));
   }
 
+  /** Deletes keys in slices, and counts them in the last element of `changes`. Other parameters as for `visitKeys`. */
+  deleteAll(
+    keysFrom: (key: Uint8Array) => Iterable<Found>,
+    first: Uint8Array,
+    slice: Slice,
+    changes: number[],
+  ): Paused {
+    const last = changes.length - 1;
+    return visitKeys(keysFrom, first, slice, ({ key, at }) => {
+      slice.workLeft -= Work.write;
+      this.delete(key, at);
+      changes[last] = (changes[last] ?? 0) + 1;
+      return true;
+    });
+  }
+
   /** @throws KvError before any write */
   grant({ id, ttlSeconds }: KvGrant): void {
     if (id === NO_LEASE || ttlSeconds <= 0) throw new KvError(KvRefusal.MALFORMED);
@@ -88,19 +113,21 @@ export class Writer {
     return String(id);
   }
 
-  /** Deletes a lease and its keys. @throws KvError before any write */
-  revoke({ id, serial }: KvRevoke): void {
-    const { txn } = this;
-    const lease = readLease(txn, id);
+  /** The lease that a command revokes. @throws KvError */
+  leaseOf({ id, serial }: KvRevoke): KvLease {
+    const lease = readLease(this.txn, id);
     if (lease === undefined || (serial !== 0 && serial !== lease.serial)) throw new KvError(KvRefusal.LEASE_NOT_FOUND);
+    return lease;
+  }
+
+  /** Deletes the keys that a lease has left, and then the lease. Other parameters as for `deleteAll`. */
+  *revoke({ id, serial }: KvLease, slice: Slice, changes: number[]): Paused {
+    const { txn } = this;
+    this.#revoked = id;
+    yield* this.deleteAll((key) => versionsOfLease(txn, id, key), NO_BYTES, slice, changes);
     this.#leaseChanges++;
     txn.delete(leaseKey(Table.leases, id));
-    txn.delete(grantKey(lease.serial));
-    for (const key of [...leaseKeys(txn, id)]) {
-      const prev = readVersion(txn, key);
-      assert(prev !== undefined, 'the keys of a lease exist');
-      this.delete(key, prev);
-    }
+    txn.delete(grantKey(serial));
   }
 
   /** Stores the counters, after the last write. */
@@ -131,7 +158,15 @@ export class Writer {
   }
 
   #countKeys(id: string, added: number): void {
-    const lease = readLease(this.txn, id);
+    const lease = id === this.#revoked ? undefined : readLease(this.txn, id);
     if (lease !== undefined) writeLease(this.txn, { ...lease, keys: lease.keys + added });
+  }
+}
+
+function* versionsOfLease(txn: StateTxn, id: string, from: Uint8Array): Generator<Found> {
+  for (const key of leaseKeys(txn, id, from)) {
+    const at = readVersion(txn, key);
+    assert(at !== undefined, 'the keys of a lease exist');
+    yield { key, at };
   }
 }

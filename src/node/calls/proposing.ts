@@ -1,11 +1,14 @@
 import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { ControlResult } from '../../gen/raftctl/v1/control.js';
+import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
+import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
 import type { ProposedEntry } from '../../raft/raw-node.js';
 import type { CallOptions, OutcomeListener, Proposal, ProposalResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { Inbox, QueuedProposal } from '../loop/inbox.js';
 import { batchLength, encodeCommands, notify, PendingProposals } from '../loop/proposals.js';
+import type { LinkStatus } from '../ports.js';
 import { controlProposal } from '../state/control-commands.js';
 import type { Control } from '../state/keyspace.js';
 import { sessionProblem } from '../state/sessions.js';
@@ -13,6 +16,8 @@ import { sessionProblem } from '../state/sessions.js';
 /** Admits proposals on the leader, turns them into entries, and returns their outcomes. */
 export class Proposing {
   readonly pending: PendingProposals;
+  /** The last result of `mayBeLarge`, which is too costly to compute for each entry. */
+  private large: { readonly tick: number; readonly isAllowed: boolean } | undefined;
 
   constructor(
     private readonly context: NodeContext,
@@ -85,10 +90,23 @@ export class Proposing {
     for (let start = 0; start < proposals.length;) {
       const count = batchLength(proposals, start, proposalBytesMax);
       const together = proposals.slice(start, start + count);
-      entries.push({ context: this.pending.add(together), data: encodeCommands(together, timeMs) });
+      const mayBeLarge = together[0]?.kind === CommandKind.MACHINE ? this.mayBeLarge() : undefined;
+      entries.push({ context: this.pending.add(together), data: encodeCommands(together, timeMs, mayBeLarge) });
       start += count;
     }
     return entries;
+  }
+
+  /** Whether commands get the higher limits. A large deletion needs space for its history, and is accepted without any. */
+  private mayBeLarge(): true | undefined {
+    const { context } = this;
+    if (context.options.stateMachine.applyInSlices === undefined) return undefined;
+    if (this.large?.tick !== context.ticks) {
+      const isAmple = ({ space = SpaceLevel.AMPLE }: LinkStatus) => space === SpaceLevel.AMPLE;
+      const hasSpace = !context.space.isLow && context.options.transport.links().every(isAmple);
+      this.large = { tick: context.ticks, isAllowed: hasSpace && context.allSupport('large-commands') };
+    }
+    return this.large.isAllowed || undefined;
   }
 
   /** Fails the proposals of entries that the core did not append, and those in the inbox, which would overtake them. */

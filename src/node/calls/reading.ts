@@ -50,25 +50,48 @@ export class Reading {
   /** The core drops the rounds in flight when the leader changes. */
   private mustRestartRounds = false;
 
-  constructor(private readonly context: NodeContext) {}
+  /** It follows the applier from call to call, because a read in slices keeps it. */
+  private readonly view: StateView = {
+    get: (key) => this.currentView.get(key),
+    range: (range) => this.currentView.range(range),
+  };
+
+  /** @param wholeView see `Applier.wholeView` */
+  constructor(
+    private readonly context: NodeContext,
+    private readonly wholeView: () => StateView | undefined,
+  ) {}
 
   async query(query: Uint8Array, consistency: Consistency, call: CallOptions = {}): Promise<QueryResult> {
     this.context.requireRunning();
     if (!this.context.isBootstrapped) throw this.context.notLeaderError();
     if (consistency !== Consistency.LOCAL) await this.waitUntilFresh(consistency, call);
+    if (this.wholeView() === undefined) await this.untilWhole(call);
     const turn = turnOf(call);
     if (turn !== undefined) {
       await turn;
       this.context.requireRunning();
     }
-    const result = this.context.state.read(this.context.options.store.view(), query);
+    const result = this.context.state.read(this.view, query);
     call.permits?.found(result.length);
     return { result, index: this.context.applied.index };
   }
 
   machineView(): StateView {
     this.context.requireRunning();
-    return scopedView(this.context.options.store.view(), KeyspacePrefix.machine);
+    return scopedView(this.view, KeyspacePrefix.machine);
+  }
+
+  /** Waits as a linearizable read does, but not for a backlog of entries. Returns the index that the read would need. */
+  async readIndex(call: CallOptions = {}): Promise<number> {
+    const { context } = this;
+    context.requireRunning();
+    let needed = 0;
+    await this.waitUntilFresh(Consistency.LINEARIZABLE, call, undefined, (index) => {
+      needed = index;
+      return context.applied.index >= index || context.hasBacklog;
+    });
+    return needed;
   }
 
   async untilApplied(index: number, call: CallOptions = {}): Promise<void> {
@@ -76,7 +99,11 @@ export class Reading {
     const isApplied = () => context.applied.index >= index;
     if (isApplied()) return;
     context.requireRunning();
-    const isExpired = context.electionTimer(appliedElections);
+    let isExpired = context.electionTimer(appliedElections);
+    const isLate = () => {
+      if (context.hasBacklog && !context.stalls.isApplyStalled) isExpired = context.electionTimer(appliedElections);
+      return isExpired();
+    };
     // The entry may be committed already, and wait for a batch.
     context.wake();
     // A node that is only slow may still get the entry.
@@ -84,7 +111,7 @@ export class Reading {
       const absence = absenceOf(context);
       return absence === 'removed' || (absence === 'stalled' && context.space.isFull);
     };
-    await context.conditions.untilOrAborted(() => isApplied() || isExpired() || isHopeless(), call.signal);
+    await context.conditions.untilOrAborted(() => isApplied() || isLate() || isHopeless(), call.signal);
     if (!isApplied()) throw new RaftctlError('E_CONN_TIMEOUT', `this node did not get entry ${index} in time`);
   }
 
@@ -141,10 +168,22 @@ export class Reading {
     this.context.wake();
   }
 
+  private get currentView(): StateView {
+    return this.wholeView() ?? this.context.options.store.view();
+  }
+
+  /** After a restart in the middle of an entry, the state before it is gone. */
+  private async untilWhole({ signal }: CallOptions): Promise<void> {
+    const onAbort = () =>
+      new RaftctlError('E_CONN_TIMEOUT', 'this node is still applying a long entry', { retryable: true });
+    await this.context.conditions.until(this.wholeView, { signal, onAbort });
+  }
+
   private async waitUntilFresh(
     consistency: Consistency,
     call: CallOptions,
     checkRound?: (round: ReadRound) => void,
+    isEnough = (index: number) => this.context.applied.index >= index,
   ): Promise<void> {
     const { context } = this;
     // Reading `call.signal` may create it, which is costly. So it is read only if there is a wait.
@@ -170,7 +209,7 @@ export class Reading {
     const round = this.pending.join();
     if (consistency === Consistency.LEASE) this.askForLease(round);
     context.wake();
-    const isFresh = () => round.index !== undefined && context.applied.index >= round.index;
+    const isFresh = () => round.index !== undefined && isEnough(round.index);
     // Nearly all rounds complete within two ticks. Until then their reads share one wait.
     const lastTick = context.ticks + 2;
     round.sharedWait ??= context.conditions.until(() => isFresh() || context.ticks >= lastTick);

@@ -10,7 +10,6 @@ import type { CallOptions } from '../api.js';
 import type { Proposing } from '../calls/proposing.js';
 import type { NodeContext } from '../context.js';
 import type { Announcements } from '../members/roster.js';
-import { allSupport } from '../members/updates.js';
 import { AppliedChanges } from './applied-changes.js';
 import { ChangeEvents, type ChangeStream } from './events.js';
 import { ChangeExecutor } from './executor.js';
@@ -142,7 +141,7 @@ export class MembershipChanges {
 
   /** The request as it is recorded. A member without the feature would drop the mark, and its state would differ. */
   private marked(request: ChangeMembersRequest): ChangeMembersRequest {
-    return { ...request, reverts: allSupport(this.context, 'revert-marks') ? (request.reverts ?? '') : undefined };
+    return { ...request, reverts: this.context.allSupport('revert-marks') ? (request.reverts ?? '') : undefined };
   }
 
   private refusal(running: ChangeRecord, request: ChangeMembersRequest): RaftctlError {

@@ -40,6 +40,11 @@ export class StallWatch {
     return applied < (this.#firstCommit ?? clusterCommit);
   }
 
+  /** Records that this node has applied a part of a long entry. */
+  onSlice(): void {
+    this.#applied.stillTicks = 0;
+  }
+
   /** Records a flush of entries or of a vote. */
   onFlushed(elapsedMs: number): void {
     const toMs = this.options.clock();

@@ -9,17 +9,17 @@ import type { RawNode } from '../../raft/raw-node.js';
 import type { ProposalResult } from '../api.js';
 import type { Workload } from '../health/workload.js';
 import { defaultNodeConfig, type NodeOptions, noMetrics } from '../options.js';
-import type { AppliedMark, LogStore, StateMachine, StateTxn, StateView } from '../ports.js';
+import type { AppliedMark, HeldState, LogStore, Slice, StateMachine, StateTxn, StateView } from '../ports.js';
 import { recordConfiguration } from '../state/change-records.js';
 import { applyMembership } from '../state/member-records.js';
-import { ReplicatedState } from '../state/replicated-state.js';
+import { type AppliedEntry, ReplicatedState } from '../state/replicated-state.js';
 import { SESSIONS_MAX, type SessionOutcome } from '../state/sessions.js';
 import { newCore } from './core.js';
 import type { PendingProposals } from './proposals.js';
 
 /** The part of `NodeContext` that applying needs. A stopped node has no more than this. */
 interface ApplyContext {
-  readonly options: Pick<NodeOptions, 'store' | 'metrics' | 'clock' | 'logger'>;
+  readonly options: Pick<NodeOptions, 'store' | 'metrics' | 'clock' | 'logger' | 'sliceWork'>;
   readonly core: RawNode;
   readonly state: ReplicatedState;
   readonly workload?: Workload;
@@ -33,8 +33,27 @@ export interface HashTrigger {
   onApplied(mark: AppliedMark): void;
 }
 
-/** Applies committed entries, which are durable on a majority, and answers the proposals that wait for them. */
+/** The work of one slice, in the units of `Slice`. */
+const SLICE_WORK = 4000;
+
+/** An entry whose commands have paused. */
+interface Unfinished {
+  readonly steps: Generator<Uint8Array, AppliedEntry>;
+  /** The state for readers. Undefined if an earlier process has begun the entry. */
+  readonly held: HeldState | undefined;
+}
+
+/**
+ * Applies committed entries, which are durable on a majority, and answers the proposals that wait for them.
+ *
+ * One call does one slice of work, so an entry may take many calls. Until the last one, the applied index stays before
+ * the entry, and the mark carries its progress. The writes so far go to the disk with that mark, so they need little
+ * memory, and a restart continues from there. Readers get the state as it was held at the first pause.
+ */
 export class Applier {
+  private readonly slice: Slice = { workLeft: 0 };
+  private unfinished: Unfinished | undefined;
+
   constructor(
     private readonly context: ApplyContext,
     private readonly proposals?: PendingProposals,
@@ -43,33 +62,61 @@ export class Applier {
     private readonly hashing?: HashTrigger,
   ) {}
 
-  /** Applies contiguous entries and returns the new applied mark. */
+  /** The newest state in which no command is half applied. Undefined until an entry of an earlier process is finished. */
+  get wholeView(): StateView | undefined {
+    const { applied, options } = this.context;
+    return applied.progress === undefined ? options.store.view() : this.unfinished?.held?.view;
+  }
+
+  /** Applies contiguous entries until the slice is used up. The first is the one after the applied index. */
   apply(entries: readonly Entry[]): AppliedMark {
-    const { store, metrics, clock } = this.context.options;
+    const { store, metrics, clock, sliceWork = SLICE_WORK } = this.context.options;
     const startedMs = clock();
     const txn = store.beginApply();
-    let mark = this.context.applied;
+    const before = this.context.applied;
+    let mark = before;
+    this.slice.workLeft = sliceWork;
     for (const entry of entries) {
-      mark = { index: entry.index, term: entry.term, confState: mark.confState, configIndex: mark.configIndex };
-      if (entry.entryType === EntryType.NORMAL) this.applyNormal(txn, entry, mark);
-      else mark = this.applyConfChange(txn, entry, mark.confState);
+      const next = { index: entry.index, term: entry.term, confState: mark.confState, configIndex: mark.configIndex };
+      if (entry.entryType === EntryType.NORMAL) {
+        const progress = this.applyNormal(txn, entry, next, mark.progress);
+        mark = progress === undefined ? next : { ...mark, progress };
+        if (progress !== undefined) break;
+      } else mark = this.applyConfChange(txn, entry, mark.confState);
       this.hashing?.onApplied(mark);
+      // The end of a long entry ends the slice too, so that a snapshot finds a whole state between two such entries.
+      if (this.slice.workLeft <= 0 || before.progress !== undefined) break;
     }
     const elapsedMs = clock() - startedMs;
-    metrics.entriesApplied(elapsedMs, entries.length);
+    metrics.entriesApplied(elapsedMs, mark.index - before.index);
     this.context.workload?.applied(elapsedMs);
     this.context.applied = mark;
     return mark;
   }
 
-  private applyNormal(txn: StateTxn, entry: Entry, at: AppliedMark): void {
-    const { metrics, clock } = this.context.options;
-    if (entry.data.length === 0) return;
-    const { outcomes, control } = this.context.state.apply(txn, at, entry.data);
+  /** Forgets the unfinished entry, if any: it is complete, or a snapshot has replaced the state. */
+  endEntry(): void {
+    this.unfinished?.held?.release();
+    this.unfinished = undefined;
+  }
+
+  /** Returns the progress if the entry pauses. @param begun the progress of its last pause */
+  private applyNormal(txn: StateTxn, entry: Entry, at: AppliedMark, begun?: Uint8Array): Uint8Array | undefined {
+    const { metrics, clock, store } = this.context.options;
+    if (entry.data.length === 0) return undefined;
+    const steps = this.unfinished?.steps ?? this.context.state.apply(txn, at, entry.data, this.slice, begun);
+    const step = steps.next();
+    if (!step.done) {
+      this.unfinished ??= { steps, held: begun === undefined ? store.hold() : undefined };
+      return step.value;
+    }
+    this.endEntry();
+    const { outcomes, control } = step.value;
     if (control !== undefined) this.onRecords?.(txn);
     if (control?.$case === 'hashState') this.hashing?.onCommand(entry.index, control.value);
     const startedMs = this.proposals?.resolveEach(entry.context, (i) => answerOf(outcomes[i] as SessionOutcome));
     if (startedMs !== undefined && control === undefined) metrics.proposalApplied(clock() - startedMs, outcomes.length);
+    return undefined;
   }
 
   /** Puts a new configuration into effect. Every replica skips an invalid change in the same way. */
@@ -130,6 +177,7 @@ export async function applyWholeLog(store: LogStore, stateMachine: StateMachine,
     const applied = applier.apply(store.entries(next, last + 1, pageBytes, { kind: 'empty', canAsync: false }));
     const commit = Math.max(hardState.commit, applied.index);
     await store.write({ entries: [], applied, hardState: { ...hardState, commit } });
+    if (applied.progress !== undefined) await store.settled();
   }
   await store.settled();
   return context.applied;

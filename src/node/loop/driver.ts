@@ -31,7 +31,7 @@ export interface DriverHooks {
   hasWaiters(): boolean;
   /** Entries or a vote have reached the disk. */
   onFlushed(elapsedMs: number): void;
-  /** Applies committed entries. The driver stores the returned mark with their writes. */
+  /** Applies committed entries, as far as one slice of work goes. The driver stores the returned mark with the writes. */
   apply(entries: readonly Entry[]): AppliedMark;
   onSnapshotInstalled(): void;
   sendSnapshot(message: Message): void;
@@ -49,7 +49,7 @@ export interface DriverHooks {
 }
 
 interface DriverOptions extends Pick<NodeOptions, 'config' | 'clock' | 'logger' | 'metrics' | 'defer' | 'later'> {
-  readonly store: Pick<LogStore, 'write'>;
+  readonly store: Pick<LogStore, 'write' | 'entries' | 'settled'>;
   readonly transport: Pick<Transport, 'send'>;
   readonly workload: Pick<Workload, 'flushed'>;
   readonly batcher: AppendBatcher;
@@ -63,11 +63,21 @@ interface Unflushed {
   flushed: boolean;
 }
 
+/** Committed entries that a slice has not reached. They stay in the log, so that they need no memory. */
+interface Backlog {
+  /** The mark of the last slice. */
+  readonly applied: AppliedMark;
+  last: number;
+  /** False while the database is too far behind for the next slice. */
+  isDue: boolean;
+}
+
 /** Keeps turns short. */
 const readysPerTurnMax = 16;
 /** The longest delays of work that no write waits for: appends to spare followers, and applying on followers. */
 const appendBatchMs = 25;
 const applyBatchMs = 10;
+const readAtOnce = { kind: 'empty', canAsync: false } as const;
 
 /**
  * The node's loop. A turn feeds the inbox to the core and handles each `Ready`: it sends the messages that need no
@@ -85,6 +95,9 @@ export class Driver {
   private writesInFlight = 0;
   /** Committed entries that a follower applies after its current flush. See `mayDeferApply`. */
   private unapplied: readonly Entry[] = [];
+  private backlog: Backlog | undefined;
+  /** Resolves when the database has the last full slice. */
+  private sliceSettled: Promise<void> = Promise.resolve();
   /** State that needs no flush of its own. It is written with the next entries, or at the next tick. */
   private heldHardState: HardState | undefined;
   private heldApplied: AppliedMark | undefined;
@@ -102,12 +115,18 @@ export class Driver {
     this.inbox = new Inbox(options.config);
   }
 
+  /** Whether committed entries wait for later turns, because earlier ones take long. */
+  get hasBacklog(): boolean {
+    return this.backlog !== undefined;
+  }
+
   /** Stops the turns until `resume`, so that storage can be replaced. Input waits in the inbox. */
   pause(core: RawNode): void {
     this.paused = true;
     this.core = core;
     this.unflushed = [];
     this.unapplied = [];
+    this.backlog = undefined;
     this.heldHardState = undefined;
     this.heldApplied = undefined;
   }
@@ -128,7 +147,13 @@ export class Driver {
   /** Schedules another turn if it could make progress. Otherwise the next flush schedules it. */
   private scheduleIfNeeded(): void {
     if (this.stopped || this.paused) return;
-    if (this.canHandleReady() || this.mayApply() || (this.inbox.hasProposals && !this.diskIsBusy)) this.schedule();
+    if (
+      this.canHandleReady() ||
+      this.mayApply() ||
+      this.backlog?.isDue ||
+      (this.inbox.hasProposals && !this.diskIsBusy)
+    )
+      this.schedule();
   }
 
   /** Stops the turns for good. Writes in flight still complete. */
@@ -145,7 +170,7 @@ export class Driver {
       if (this.stopped) return;
       this.options.hooks.beforeReady();
       const handled = this.handleReadys();
-      const hasApplied = (ticks > 0 || this.mayApply()) && this.apply();
+      const hasApplied = this.applyBacklog() || ((ticks > 0 || this.mayApply()) && this.apply());
       this.scheduleIfNeeded();
       if (ticks > 0 || handled > 0 || hasApplied) this.options.hooks.afterTurn();
     } catch (thrown) {
@@ -281,6 +306,7 @@ export class Driver {
     if (snapshot !== undefined) {
       this.apply();
       this.writeHeld();
+      this.backlog = undefined;
     }
     this.heldHardState = ready.hs ?? this.heldHardState;
     const mustWrite = ready.mustSync || snapshot !== undefined;
@@ -303,7 +329,7 @@ export class Driver {
    * batch, at the latest at the next tick. Configuration changes never wait: a node must apply them to campaign.
    */
   private mayDeferApply({ ss, committedEntries }: Ready): boolean {
-    if (this.core.raft.role !== 'follower' || ss !== undefined) return false;
+    if (this.core.raft.role !== 'follower' || ss !== undefined || this.hasBacklog) return false;
     if (this.unapplied.length > 0 && !this.mayBatchApply()) return false;
     return committedEntries.every(({ entryType }) => entryType === EntryType.NORMAL);
   }
@@ -315,9 +341,42 @@ export class Driver {
     if (last === undefined) return false;
     if (this.unapplied.length > 0) this.beginBatch(applyBatchMs);
     this.unapplied = [];
-    this.heldApplied = this.options.hooks.apply(entries);
-    this.core.advanceApplyTo(last.index);
+    if (this.backlog === undefined) this.applySlice(entries, last.index);
+    else this.backlog.last = last.index;
     return true;
+  }
+
+  /** Applies the next slice of the backlog, if it is due. */
+  private applyBacklog(): boolean {
+    if (this.backlog?.isDue !== true) return false;
+    const { store, config } = this.options;
+    const { applied, last } = this.backlog;
+    this.applySlice(store.entries(applied.index + 1, last + 1, config.applyBytesPerTurnMax, readAtOnce), last);
+    return true;
+  }
+
+  /**
+   * A full slice goes to the database at once. The next one may run meanwhile, but no further one. So a long entry needs
+   * the memory of two slices, and each transaction is small.
+   * @param last the last entry that the core has handed out
+   */
+  private applySlice(entries: readonly Entry[], last: number): void {
+    const endsLongEntry = this.backlog?.applied.progress !== undefined;
+    const applied = this.options.hooks.apply(entries);
+    this.heldApplied = applied;
+    this.core.advanceApplyTo(applied.index);
+    const isFull = endsLongEntry || applied.index !== entries.at(-1)?.index;
+    const backlog = applied.index < last ? { applied, last, isDue: !isFull } : undefined;
+    this.backlog = backlog;
+    if (!isFull) return;
+    this.writeHeld();
+    const earlier = this.sliceSettled;
+    this.sliceSettled = this.options.store.settled().catch((thrown: unknown) => this.fail(thrown));
+    if (backlog === undefined) return;
+    void earlier.then(() => {
+      backlog.isDue = true;
+      this.schedule();
+    });
   }
 
   private writeHeld(): void {

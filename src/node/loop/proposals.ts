@@ -119,13 +119,13 @@ function isNext(first: Proposal, next: Proposal, distance: number): boolean {
 }
 
 /** Encodes proposals as one `Command`. A `CommandBatch` is written by hand, to copy each payload only once. */
-export function encodeCommands(proposals: readonly Proposal[], timeMs?: number): Uint8Array {
+export function encodeCommands(proposals: readonly Proposal[], timeMs?: number, mayBeLarge?: true): Uint8Array {
   const [first] = proposals;
   assert(first !== undefined, 'an entry is for a proposal');
   const { kind, session, payload } = first;
   const format = DATA_FORMAT;
-  if (proposals.length === 1) return encode(Command, { kind, session, payload, timeMs, format });
-  const head = encode(Command, { kind: CommandKind.BATCH, session, payload: NOTHING, timeMs, format });
+  if (proposals.length === 1) return encode(Command, { kind, session, payload, timeMs, format, mayBeLarge });
+  const head = encode(Command, { kind: CommandKind.BATCH, session, payload: NOTHING, timeMs, format, mayBeLarge });
   let batchBytes = 2;
   for (const { payload } of proposals) batchBytes += fieldBytes(payload.length);
   const data = Buffer.allocUnsafeSlow(head.length + fieldBytes(batchBytes));

@@ -1,6 +1,6 @@
 import { isLoopback, parseAddress } from '../../base/address.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
-import { type Feature, namesakeText } from '../../base/peer-facts.js';
+import { namesakeText } from '../../base/peer-facts.js';
 import { Member, type UpdateMemberRequest, type UpdateMemberResponse } from '../../gen/raftctl/v1/member.js';
 import type { CallOptions } from '../api.js';
 import type { Proposing } from '../calls/proposing.js';
@@ -138,12 +138,6 @@ function copiedInstance(context: NodeContext): Control | undefined {
   const { removed, seenInCopy } = context;
   const id = removed.find(({ member }) => member?.instance && seenInCopy.has(member.id))?.member?.id;
   return id === undefined ? undefined : { $case: 'forgetInstance', value: { id } };
-}
-
-/** Whether every other member has shown that it can apply a feature. */
-export function allSupport(context: NodeContext, feature: Feature): boolean {
-  const peers = context.members.filter((member) => member.id !== context.options.id);
-  return peers.every((peer) => context.linkTo(peer.id)?.abilities?.features.includes(feature));
 }
 
 function isLocal(address: string): boolean {

@@ -1,15 +1,16 @@
 import { crc32 } from 'node:zlib';
 import { Command, CommandBatch, CommandKind } from '../../gen/raftctl/v1/proposal.js';
+import { EntryProgress } from '../../gen/raftctl/v1/storage.js';
 import type { EntryId } from '../../gen/raftctl/v1/transport.js';
-import { tryDecode } from '../../wire/index.js';
+import { decode, encode, tryDecode } from '../../wire/index.js';
 import type { ProposalResult } from '../api.js';
-import type { AppliedCommand, AppliedMark, StateMachine, StateTxn, StateView } from '../ports.js';
+import type { AppliedCommand, AppliedMark, Slice, Slicing, StateMachine, StateTxn, StateView } from '../ports.js';
 import { applyControl, decodeControl, newerEntry } from './control-commands.js';
 import { type Control, KeyspacePrefix, scopedTxn, scopedView } from './keyspace.js';
 import { MachineTxn } from './revision.js';
 import { applyBatchOnce, applyOnce, type SessionOutcome, type SessionRules, UNKNOWN_DIGEST } from './sessions.js';
 
-interface AppliedEntry {
+export interface AppliedEntry {
   /** One for each proposal of the entry. */
   readonly outcomes: readonly SessionOutcome[];
   /** Set if the entry was a control command. */
@@ -42,9 +43,17 @@ export class ReplicatedState {
 
   /**
    * Applies a normal entry. Throws what the state machine throws, or E_VERSION_SKEW; the node must then stop.
+   * If the slice is used up, it pauses and yields an encoded `EntryProgress`. No command is half written at its first pause.
    * @param at the entry's index and term, and the configuration in force
+   * @param progress of the pause at which the state was stored, if an earlier process has begun the entry
    */
-  apply(txn: StateTxn, at: AppliedMark, data: Uint8Array): AppliedEntry {
+  *apply(
+    txn: StateTxn,
+    at: AppliedMark,
+    data: Uint8Array,
+    slice: Slice,
+    progress?: Uint8Array,
+  ): Generator<Uint8Array, AppliedEntry> {
     const command = tryDecode(Command, data);
     if (command === undefined) return { outcomes: [firstResult(at, NO_RESULT)] };
     if (CommandKind[command.kind] === undefined) throw newerEntry(at.index, 'a kind of command');
@@ -53,7 +62,8 @@ export class ReplicatedState {
       const control = decodeControl(command.payload);
       return { outcomes: [firstResult(at, applyControl(txn, at, control))], control: control.command };
     }
-    const outcomes = this.#applyProposals(txn, machineTxn, at, command);
+    const begun = progress && decode(EntryProgress, progress);
+    const outcomes = yield* this.#applyProposals(txn, machineTxn, at, command, slice, begun);
     machineTxn.finish();
     return { outcomes };
   }
@@ -62,6 +72,13 @@ export class ReplicatedState {
   problemOf(commandKind: CommandKind, payload: Uint8Array): string | undefined {
     const kind = machineKind(commandKind);
     return kind && this.#machine.problemOf?.(kind, payload);
+  }
+
+  /** The commands for the state machine in the data of a normal entry. */
+  commandsOf(data: Uint8Array): readonly Uint8Array[] {
+    const command = tryDecode(Command, data);
+    const batch = command && proposalsOf(command);
+    return batch?.kind === CommandKind.MACHINE ? batch.payloads : [];
   }
 
   /** Queries the state machine. @throws RaftctlError E_USAGE for an invalid query */
@@ -88,35 +105,95 @@ export class ReplicatedState {
   }
 
   /** Proposals in a batch behave as if they came alone, but share an index and a limit for their results. */
-  #applyProposals(txn: StateTxn, machineTxn: MachineTxn, at: EntryId, command: Command): readonly SessionOutcome[] {
-    const { index, term } = at;
-    const { timeMs, oldFormat } = machineTxn;
+  *#applyProposals(
+    txn: StateTxn,
+    machineTxn: MachineTxn,
+    at: EntryId,
+    command: Command,
+    slice: Slice,
+    begun: EntryProgress | undefined,
+  ): Generator<Uint8Array, readonly SessionOutcome[]> {
     const isBatch = command.kind === CommandKind.BATCH;
     const { kind: commandKind, payloads } = proposalsOf(command);
     if (payloads.length === 0) return [];
     const kind = machineKind(commandKind);
-    if (isBatch && kind === undefined) throw newerEntry(index, 'a batch of commands');
-    let resultBytesMax = isBatch ? ENTRY_RESULTS_BYTES_MAX : SINGLE_RESULT_BYTES_MAX;
-    const execute = (position: number) => {
-      if (kind === undefined) return NO_RESULT;
-      const payload = payloads[position] ?? NO_RESULT;
-      const revision = machineTxn.beginCommand();
-      const applied = { index, term, revision, timeMs, kind, payload, resultBytesMax };
-      const result =
-        oldFormat !== undefined && this.#machine.applyOld
-          ? this.#machine.applyOld(machineTxn, applied, oldFormat)
-          : this.#machine.apply(machineTxn, applied);
-      resultBytesMax = Math.max(resultBytesMax - result.length, SHORT_RESULT_BYTES);
-      return result;
-    };
-    if (command.session === undefined) return payloads.map((_, position) => firstResult(at, execute(position)));
+    if (isBatch && kind === undefined) throw newerEntry(at.index, 'a batch of commands');
+    const resultBytesMax = isBatch ? ENTRY_RESULTS_BYTES_MAX : SINGLE_RESULT_BYTES_MAX;
+    const entry = { at, kind, payloads, slice, mayBeLarge: command.mayBeLarge === true };
+    const commands = new EntryCommands(this.#machine, machineTxn, entry, resultBytesMax, begun);
+    const execute = (position: number) => commands.execute(position);
+    if (command.session === undefined) {
+      const outcomes: SessionOutcome[] = [];
+      for (const position of payloads.keys()) outcomes.push(firstResult(at, yield* execute(position)));
+      return outcomes;
+    }
     // CRC-32 is enough, because clients reuse a sequence only by accident.
     const digest = (position: number) =>
-      oldFormat === 1 ? UNKNOWN_DIGEST : crc32(payloads[position] ?? NO_RESULT, commandKind);
+      machineTxn.oldFormat === 1 ? UNKNOWN_DIGEST : crc32(payloads[position] ?? NO_RESULT, commandKind);
     const sessions = scopedTxn(txn, KeyspacePrefix.sessions);
     return isBatch
-      ? applyBatchOnce(sessions, command.session, payloads.length, this.#rules, at, { digest, execute })
-      : [applyOnce(sessions, command.session, this.#rules, at, { digest, execute })];
+      ? yield* applyBatchOnce(sessions, command.session, payloads.length, this.#rules, at, { digest, execute })
+      : [yield* applyOnce(sessions, command.session, this.#rules, at, { digest, execute })];
+  }
+}
+
+/** The proposals of an entry, and what they share. */
+interface Proposals extends Omit<Slicing, 'progress'> {
+  readonly at: EntryId;
+  /** Undefined for no-ops. */
+  readonly kind: AppliedCommand['kind'] | undefined;
+  readonly payloads: readonly Uint8Array[];
+}
+
+/** Gives the proposals of one entry to the state machine, in order, and records how far it has come. */
+class EntryCommands {
+  /** By position. A proposal that its session has skipped leaves a gap. */
+  readonly #results: (Uint8Array | undefined)[];
+  #resultBytesMax: number;
+  /** The state machine's record of the next command, if an earlier process has begun it. */
+  #progress: Uint8Array | undefined;
+
+  constructor(
+    private readonly machine: StateMachine,
+    private readonly txn: MachineTxn,
+    private readonly proposals: Proposals,
+    resultBytesMax: number,
+    begun: EntryProgress | undefined,
+  ) {
+    this.#results = begun?.results ?? [];
+    this.#resultBytesMax = begun?.resultBytesMax ?? resultBytesMax;
+    this.#progress = begun?.command;
+    if (begun !== undefined) txn.resumeAt(begun.revision);
+  }
+
+  *execute(position: number): Generator<Uint8Array, Uint8Array> {
+    const { machine, txn } = this;
+    const { at, kind, payloads, slice, mayBeLarge } = this.proposals;
+    if (kind === undefined || position < this.#results.length) return this.#results[position] ?? NO_RESULT;
+    const { index, term } = at;
+    const { timeMs, oldFormat } = txn;
+    const payload = payloads[position] ?? NO_RESULT;
+    const revision = txn.beginCommand();
+    const command = { index, term, revision, timeMs, kind, payload, resultBytesMax: this.#resultBytesMax };
+    let result: Uint8Array;
+    if (oldFormat !== undefined && machine.applyOld) result = machine.applyOld(txn, command, oldFormat);
+    else if (machine.applyInSlices === undefined) result = machine.apply(txn, command);
+    else {
+      const steps = machine.applyInSlices(txn, command, { slice, mayBeLarge, progress: this.#progress });
+      let step = steps.next();
+      for (; !step.done; step = steps.next()) yield this.#progressAt(position, step.value);
+      result = step.value;
+    }
+    this.#progress = undefined;
+    this.#results[position] = result;
+    this.#resultBytesMax = Math.max(this.#resultBytesMax - result.length, SHORT_RESULT_BYTES);
+    return result;
+  }
+
+  #progressAt(position: number, command: Uint8Array | undefined): Uint8Array {
+    const results = Array.from({ length: position }, (_, earlier) => this.#results[earlier] ?? NO_RESULT);
+    const revision = this.txn.revisionBefore;
+    return encode(EntryProgress, { results, revision, resultBytesMax: this.#resultBytesMax, command });
   }
 }
 

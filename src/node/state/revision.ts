@@ -75,6 +75,16 @@ export class MachineTxn extends ScopedTxn {
     super.delete(key);
   }
 
+  /** The revision after the commands before the current one. */
+  get revisionBefore(): number {
+    return this.#commandRevision - 1;
+  }
+
+  /** Continues after the commands that an earlier process has applied. */
+  resumeAt(revision: number): void {
+    this.#revision = revision;
+  }
+
   /** Starts the next command, and returns its revision. A command without a stamp keeps it only if it writes. */
   beginCommand(): number {
     this.#commandRevision = this.#revision + 1;

@@ -41,11 +41,11 @@ const EVICTIONS_PER_ENTRY_MAX = 2;
 export type SessionOutcome = ProposalResult | { readonly expired: string } | { readonly reused: string };
 
 /** The proposals of a session that share an entry. */
-interface SessionCommands {
+interface SessionCommands<Pause> {
   /** A retry has the same digest as the first attempt. */
   readonly digest: (position: number) => number;
-  /** Applies the command. Called at most once per position. */
-  readonly execute: (position: number) => Uint8Array;
+  /** Applies the command. Called at most once per position. Its pauses are passed on. */
+  readonly execute: (position: number) => Generator<Pause, Uint8Array>;
 }
 
 /** Must be the same on all nodes, because it decides what is applied and stored. */
@@ -78,14 +78,14 @@ export function sessionProblem(session: Session): string | undefined {
  * Its proposal is refused as expired, because it might be a retry.
  * @param txn the sessions' keyspace
  */
-export function applyOnce(
+export function* applyOnce<Pause>(
   txn: StateTxn,
   session: Session,
   rules: SessionRules,
   entry: EntryId,
-  commands: SessionCommands,
+  commands: SessionCommands<Pause>,
   position = 0,
-): SessionOutcome {
+): Generator<Pause, SessionOutcome> {
   const problem = sessionProblem(session);
   if (problem !== undefined) return { expired: problem };
 
@@ -109,7 +109,7 @@ export function applyOnce(
     };
   }
   const { index, term } = before ?? entry;
-  const result = before?.result ?? commands.execute(position);
+  const result = before?.result ?? (yield* commands.execute(position));
   const isSingle = before === undefined;
   if (isSingle) writeResult(txn, client, session.sequence, { index, term, digest, result: rules.shorten(result) });
 
@@ -122,26 +122,34 @@ export function applyOnce(
   return { index, term, result, duplicate: !isSingle };
 }
 
-/** Like `applyOnce` for consecutive sequences. New results are stored together; possible retries go one by one. */
-export function applyBatchOnce(
+/**
+ * Like `applyOnce` for consecutive sequences. New results are stored together; possible retries go one by one.
+ *
+ * After a restart during a pause, it is called again. That takes the same branch, because a session is written only
+ * after its command. The proposals that went one by one then count as retries, which changes nothing.
+ */
+export function* applyBatchOnce<Pause>(
   txn: StateTxn,
   first: Session,
   count: number,
   rules: SessionRules,
   entry: EntryId,
-  commands: SessionCommands,
-): SessionOutcome[] {
+  commands: SessionCommands<Pause>,
+): Generator<Pause, SessionOutcome[]> {
   const client = Buffer.from(first.clientId);
   const known = readSession(txn, client);
   const isNew = known === undefined ? first.lowestPending <= 1 : first.sequence > known.highest;
   const positions = [...Array(count).keys()];
   if (!isNew || sessionProblem(first) !== undefined) {
-    return positions.map((position) => {
+    const outcomes: SessionOutcome[] = [];
+    for (const position of positions) {
       const session = { ...first, sequence: first.sequence + position };
-      return applyOnce(txn, session, rules, entry, commands, position);
-    });
+      outcomes.push(yield* applyOnce(txn, session, rules, entry, commands, position));
+    }
+    return outcomes;
   }
-  const results = positions.map(commands.execute);
+  const results: Uint8Array[] = [];
+  for (const position of positions) results.push(yield* commands.execute(position));
   const { index, term } = entry;
   const kept = { index, term, results: results.map(rules.shorten), digests: positions.map(commands.digest) };
   const written = writeBatchResults(txn, client, first.sequence, kept);

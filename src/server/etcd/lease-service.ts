@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { usageError } from '../../base/errors.js';
 import { LeaseKeepAliveRequest, type LeaseKeepAliveResponse, type LeaseService } from '../../gen/etcdserverpb/etcd.js';
-import type { LeaseClockServiceService } from '../../gen/raftctl/v1/lease.js';
+import type { LeaseClockServiceService, LeaseTime } from '../../gen/raftctl/v1/lease.js';
 import type { LeaseClock } from '../../kv/lease-clock.js';
 import { electionTimeoutMs } from '../../node/options.js';
 import type { Call } from '../calls/call.js';
@@ -14,7 +14,7 @@ import { checksMax, type LeaseRouter } from './lease-router.js';
 
 /** The shortest TTL, in election timeouts, as in etcd. */
 const ttlElectionsMin = 1.5;
-/** How often a late renewal asks whether the expiry of its lease is decided. */
+/** How often a check is repeated while the end of its lease is undecided. */
 const expiryPollMs = 200;
 
 /** etcd's Lease service. Grants and revocations go through the log. The leader answers for the time. */
@@ -33,7 +33,8 @@ export function leaseService(context: EtcdContext, router: LeaseRouter): Handler
       // The keys are read first: a lease that ends meanwhile is then reported as ended, and not as empty.
       await store.sync(call);
       const keys = wantsKeys ? await store.leaseKeys(ID, call) : [];
-      const { ttlSeconds, remainingMs } = await router.check({ id: ID, renew: false }, call);
+      const ask = () => router.check({ id: ID, renew: false }, call);
+      const { ttlSeconds, remainingMs } = await untilDecided(await ask(), ask, call);
       if (ttlSeconds === 0) return { header: context.header(), ID, TTL: -1, grantedTTL: 0, keys: [] };
       return { header: context.header(), ID, TTL: Math.floor(remainingMs / 1000), grantedTTL: ttlSeconds, keys };
     }),
@@ -55,16 +56,22 @@ function keepAlive(context: EtcdContext, router: LeaseRouter, call: Call<LeaseKe
   return serveRequests(call, LeaseKeepAliveRequest.decode, async ({ ID }) => {
     const renew = () => router.check({ id: ID, renew: true }, call);
     const answer = (TTL: number) => call.send({ header: context.header(), ID, TTL });
-    let time = await renew();
+    const time = await renew();
     if (!time.expiring) return answer(time.ttlSeconds);
     const earlier = lateCounts.get(ID) ?? 0;
     lateCounts.set(ID, earlier + 1);
     if (earlier > 0) return;
-    while (time.expiring && !call.isFinished) time = await pause(expiryPollMs).then(renew);
+    const { ttlSeconds } = await untilDecided(time, renew, call);
     const count = lateCounts.get(ID)!;
     lateCounts.delete(ID);
-    for (let sent = 0; sent < count; sent++) await answer(time.ttlSeconds);
+    for (let sent = 0; sent < count; sent++) await answer(ttlSeconds);
   });
+}
+
+async function untilDecided(first: LeaseTime, ask: () => Promise<LeaseTime>, call: Pick<Call, 'isFinished'>) {
+  let time = first;
+  while (time.expiring && !call.isFinished) time = await pause(expiryPollMs).then(ask);
+  return time;
 }
 
 /** The leader's side of `LeaseRouter`. */

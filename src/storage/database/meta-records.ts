@@ -75,6 +75,14 @@ export const bootRecord = new MetaRecord<BootRecord>('boot', {
   },
 });
 
+/** See `AppliedState.keyspace`. */
+const UNFINISHED_KEYSPACES = 2;
+
+/** The record for an applied mark and the live keyspace. */
+export function appliedState(applied: AppliedMark, live: KeyspaceNumber): AppliedState {
+  return { keyspace: applied.progress === undefined ? live : live + UNFINISHED_KEYSPACES, ...applied };
+}
+
 /** The verified content of the meta table. */
 export interface StoredState {
   readonly hardState: HardState;
@@ -94,9 +102,16 @@ export function readStoredState(environment: Environment, held?: HeldTransaction
   };
   const hardState = read(hardStateRecord, HardState.create());
   const log = read(boundsRecord, LogBounds.create());
-  const { keyspace, confState = ConfState.create(), ...applied } = read(appliedRecord, AppliedState.create());
+  const {
+    keyspace: code,
+    confState = ConfState.create(),
+    progress,
+    ...applied
+  } = read(appliedRecord, AppliedState.create());
+  const keyspace = progress === undefined ? code : code - UNFINISHED_KEYSPACES;
+  const begun = progress === undefined ? applied.index : applied.index + 1;
   if (keyspace !== 0 && keyspace !== 1) throw inconsistent(`there is no keyspace ${keyspace}`);
-  if (applied.index < log.truncatedIndex || applied.index > log.lastIndex) {
+  if (applied.index < log.truncatedIndex || begun > log.lastIndex) {
     throw inconsistent(`entry ${applied.index} is applied, but the log is (${log.truncatedIndex}, ${log.lastIndex}]`);
   }
   if (hardState.commit > log.lastIndex) {
@@ -104,9 +119,9 @@ export function readStoredState(environment: Environment, held?: HeldTransaction
   }
   return {
     // Applied entries are committed, even if the commit index was not written yet.
-    hardState: { ...hardState, commit: Math.max(hardState.commit, applied.index) },
+    hardState: { ...hardState, commit: Math.max(hardState.commit, begun) },
     bounds: log,
-    applied: { ...applied, confState },
+    applied: { ...applied, confState, ...(progress && { progress }) },
     keyspace,
     bootstrapSpec,
   };

@@ -10,7 +10,7 @@ import { confStateEqual } from '../../raft/conf-change.js';
 import { emptyConfState } from '../../raft/messages.js';
 import { storeClosed } from '../damage.js';
 import { type Environment, idleKeyspace, type KeyspaceNumber } from '../database/environment.js';
-import { readStoredState } from '../database/meta-records.js';
+import { appliedRecord, readStoredState } from '../database/meta-records.js';
 import type { CarriedRecord } from '../database/sealed-record.js';
 import type { HeldTransaction, Table } from '../database/table.js';
 import type { DiskFailure } from '../directory/disk-failure.js';
@@ -43,6 +43,8 @@ export class NodeSnapshots implements SnapshotStore {
   /** Header of the received snapshot that is complete in the idle keyspace. */
   #staged: SnapshotFileHeader | undefined;
   #closed = false;
+  /** Set while a snapshot waits for the end of an unfinished entry. */
+  #entryEnded: PromiseWithResolvers<void> | undefined;
   /** When a file was last written or opened. */
   #usedMs = 0;
   #removing: Promise<void> | undefined;
@@ -97,6 +99,11 @@ export class NodeSnapshots implements SnapshotStore {
     this.#onStart = onStart;
   }
 
+  /** Called when the store's applied mark has changed. */
+  onApplied(): void {
+    if (this.store.applied.progress === undefined) this.#entryEnded?.resolve();
+  }
+
   /** Starts a snapshot unless one is running. */
   createInBackground(): void {
     if (this.#creating !== undefined) return;
@@ -142,6 +149,7 @@ export class NodeSnapshots implements SnapshotStore {
   /** Stops all running work and closes the files. */
   async close(): Promise<void> {
     this.#closed = true;
+    this.#entryEnded?.resolve();
     await this.#incoming?.abort();
     await this.#next?.catch(() => undefined);
     await this.#creating?.done.catch(() => undefined);
@@ -163,11 +171,9 @@ export class NodeSnapshots implements SnapshotStore {
 
   /** Reads the applied index and all records in one read transaction, so that they match while writes continue. */
   async #writeFile(): Promise<SnapshotInfo> {
-    const { environment, commits, catalog, clock } = this.parts;
-    await Promise.all([commits.settled(), this.#removing]);
-    if (this.#closed) throw storeClosed();
+    const { environment, catalog, clock } = this.parts;
+    const held = await this.#holdWholeState();
     const { nodeId, clusterId, incarnation, stateMachine } = this.store.identity;
-    const held = environment.hold();
     try {
       const { applied, keyspace, bootstrapSpec: bootstrap } = readStoredState(environment, held);
       if (applied.index === 0) throw new RaftctlError('E_NOT_BOOTSTRAPPED', `node ${nodeId} has no state yet`);
@@ -176,6 +182,21 @@ export class NodeSnapshots implements SnapshotStore {
       return existing ?? (await catalog.add(header, this.#readChunks(environment.states[keyspace], held)));
     } finally {
       held.release();
+    }
+  }
+
+  /** Holds the database between two entries. Only this node could finish one that is applied in part. */
+  async #holdWholeState(): Promise<HeldTransaction> {
+    const { environment, commits } = this.parts;
+    for (;;) {
+      await Promise.all([commits.settled(), this.#removing]);
+      if (this.#closed) throw storeClosed();
+      const held = environment.hold();
+      if (appliedRecord.read(environment, held)?.progress === undefined) return held;
+      held.release();
+      this.#entryEnded = Promise.withResolvers();
+      this.onApplied();
+      await this.#entryEnded.promise;
     }
   }
 

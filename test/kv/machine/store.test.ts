@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { KV_COMMAND_KEYS_MAX } from '../../../src/base/kv-limits.js';
+import { KV_COMMAND_KEYS_BASIC_MAX } from '../../../src/base/kv-limits.js';
 import {
   Compare,
   RangeRequest_SortOrder as Order,
@@ -142,7 +142,7 @@ describe('a lease', () => {
 
   it('takes no more keys than one command may delete', () => {
     grant('7');
-    writeLease(kv.keyspace, { ...readLease(kv.keyspace, '7')!, keys: KV_COMMAND_KEYS_MAX - 1 });
+    writeLease(kv.keyspace, { ...readLease(kv.keyspace, '7')!, keys: KV_COMMAND_KEYS_BASIC_MAX - 1 });
     expect(() => kv.txn(put('a', '', { lease: '7' }), put('b', '', { lease: '7' }))).toThrow('more leases');
     kv.txn(put('a', '', { lease: '7' }));
     expect(() => kv.txn(put('b', '', { lease: '7' }))).toThrow('more leases');

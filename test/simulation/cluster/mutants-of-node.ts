@@ -153,12 +153,12 @@ export const nodeMutants: readonly Mutant[] = [
     changes: [
       {
         file: 'node/loop/applier',
-        from: 'const { outcomes, control } = this.context.state.apply(txn, at, entry.data);',
+        from: 'const step = steps.next();',
         to: `if (clock() - (this.expiredMs ?? 0) > 3000) {
             this.expiredMs = clock();
             for (const { key } of [...txn.range({ start: Uint8Array.of(2, 3), end: Uint8Array.of(2, 4) })]) txn.delete(key);
         }
-        const { outcomes, control } = this.context.state.apply(txn, at, entry.data);`,
+        const step = steps.next();`,
       },
     ],
   },

@@ -9,8 +9,8 @@ export const storageMutants: readonly Mutant[] = [
     changes: [
       {
         file: 'storage/lmdb-store',
-        from: 'appliedRecord.write(batch, environment, { keyspace: this.keyspace, ...this.applied });',
-        to: 'appliedRecord.write(batch, environment, { ...(this.writtenBefore ?? this.applied), keyspace: this.keyspace });\n        this.writtenBefore = this.applied;',
+        from: 'appliedRecord.write(batch, environment, appliedState(this.applied, this.keyspace));',
+        to: 'appliedRecord.write(batch, environment, appliedState(this.writtenBefore ?? this.applied, this.keyspace));\n        this.writtenBefore = this.applied;',
       },
     ],
   },
