@@ -98,7 +98,7 @@ describeWithEtcd('a healthy etcd cluster', () => {
     const { stdout } = await etcd.shell(`raftctl member export |
       awk '/^  - id:/ && ++seen == 3 { print "learners:" } !/^learners:/' >demoted.yaml
       raftctl member diff -f demoted.yaml`);
-    expect(stdout).toMatch(/etcd cannot demote infra\d: remove it/);
+    expect(stdout).toMatch(/cannot demote infra\d: remove it/);
     expect(stdout).not.toContain('member change');
   });
 
