@@ -43,7 +43,8 @@ export function openCluster(target: Target): Cluster {
     observe,
     advice: {
       ...agentAdvice,
-      handOver: ({ version }) => (isBefore(version, '1.15') ? withoutTransfer : 'raftctl leader transfer'),
+      handOver: ({ version }) =>
+        isBefore(version, '1.15') ? 'this version cannot, so writes pause for an election' : 'raftctl leader transfer',
     },
     leadership: {
       transfer: (to, maxLag) => moveLeadership(handover, to, maxLag),
@@ -55,13 +56,14 @@ export function openCluster(target: Target): Cluster {
   };
 }
 
-const withoutTransfer = 'stop the leader, and the others elect a new one';
-
 async function requestTransfer(api: Api, { id }: Member): Promise<void> {
   const path = `/v1/operator/raft/transfer-leader?id=${encodeURIComponent(id)}`;
   const result = await orError(api.call({ method: 'POST', path, needs: 'operator = "write"' }));
   if (!(result instanceof RaftctlError)) return;
   if (result.code !== 'E_VERSION_SKEW') throw result;
-  const details = { facts: ['that needs Consul 1.15 or newer'], hint: withoutTransfer };
+  const details = {
+    facts: ['that needs Consul 1.15 or newer'],
+    hint: 'stop the leader, and the others elect a new one',
+  };
   throw new RaftctlError('E_REFUSED', 'this version of Consul cannot move the leadership', details);
 }

@@ -34,7 +34,7 @@ export function agentSnapshots(
         const message = `in ${api.product.name}, only the leader takes a snapshot with all writes`;
         throw usageError(message, 'leave out --from, or add --stale');
       }
-      if (!stale) return downloadArchive(api, call).catch(suggestStale);
+      if (!stale) return downloadArchive(api, call).catch((thrown) => explain(thrown, api));
       const seen = await orError(observe());
       if (seen instanceof RaftctlError && (from !== undefined || seen.code !== 'E_PERMISSION')) throw seen;
       const source = seen instanceof RaftctlError ? undefined : staleSource(seen, from);
@@ -44,7 +44,18 @@ export function agentSnapshots(
   };
 }
 
-function suggestStale(thrown: unknown): never {
+function explain(thrown: unknown, { product }: Api): never {
+  // An idle cluster stays in this state.
+  if (thrown instanceof RaftctlError && thrown.message.includes('wait until the configuration entry')) {
+    throw new RaftctlError(
+      'E_REFUSED',
+      `${product.name} takes no snapshot between a member change and the next write`,
+      {
+        facts: [thrown.message],
+        hint: `write the same settings again: ${product.name.toLowerCase()} operator autopilot set-config`,
+      },
+    );
+  }
   if (!(thrown instanceof RaftctlError && thrown.code === 'E_NO_LEADER')) throw thrown;
   throw thrown.with({ hint: STALE_HINT });
 }
