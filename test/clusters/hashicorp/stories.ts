@@ -1,0 +1,62 @@
+/** Steps that the tests of Vault, Nomad and Consul share. */
+import { expect } from 'vitest';
+import type { DoctorData } from '../../../src/diagnosis/assess.js';
+import type { StatusData } from '../../../src/diagnosis/status-data.js';
+import { poll, type Servers } from './servers.js';
+
+/** Runs raftctl on these endpoints. The exported address is unset, because its server may be gone for good. */
+function run<Data>(servers: Servers, endpoints: string, ...args: string[]) {
+  return servers.raftctl<Data>([...args, '--json', '-e', endpoints], { [servers.variables.address]: undefined });
+}
+
+export async function status(servers: Servers, endpoints = servers.endpoints) {
+  const { json } = await run<StatusData & { health: string }>(servers, endpoints, 'status');
+  if (json.data === null) throw new Error(JSON.stringify(json.errors));
+  const { data } = json;
+  return { ...data, row: (name: string) => data.nodes.find((node) => node.name === name) };
+}
+
+export async function findings(servers: Servers, endpoints = servers.endpoints) {
+  return (await run<DoctorData>(servers, endpoints, 'doctor')).json.data?.findings ?? [];
+}
+
+export const untilHealthy = (servers: Servers) => poll(async () => (await status(servers)).health === 'healthy');
+
+/** The leader goes on answering until its lease ends, and the ports of frozen servers stay open. */
+export async function frozenFollowersProveNothing(servers: Servers): Promise<void> {
+  const [leader, followers] = [await servers.leader(), await servers.followers()];
+  for (const name of followers) servers.freeze(name);
+  const views = await Promise.all([status(servers), status(servers, servers.member(leader).url)]);
+  for (const name of followers) servers.thaw(name);
+  expect(views.map(({ quorum }) => quorum.state)).not.toContain('proven');
+  await untilHealthy(servers);
+}
+
+/** With one endpoint, the leader vouches for the other servers, but not with stale news. */
+export async function oneEndpointIsEnough(servers: Servers): Promise<void> {
+  const { url } = servers.member(await servers.leader());
+  const [one = '', other = ''] = await servers.followers();
+  await poll(async () => (await status(servers, url)).health === 'healthy');
+  servers.freeze(one);
+  const hung = await status(servers, url);
+  expect(hung).toMatchObject({ health: 'degraded', quorum: { state: 'proven', tolerates: 0 } });
+  expect((await run(servers, url, 'node', 'ok-to-stop', other)).exitCode).toBe(5);
+  await servers.kill(one);
+  expect((await status(servers, url)).row(one)).toMatchObject({ liveness: 'down', seenBy: 'port' });
+  await servers.restart(one);
+  await untilHealthy(servers);
+}
+
+/** Kills two servers for good, and types the commands of `doctor`. @param fill replaces the blanks in a command */
+export async function peersFileRecovers(servers: Servers, fill = (command: string, _survivor: string) => command) {
+  const [survivor = '', follower = ''] = await servers.followers();
+  await Promise.all([await servers.leader(), follower].map((name) => servers.kill(name)));
+  const { next } = await poll(async () => (await findings(servers)).find(({ id }) => id === 'no-quorum'));
+  const commands = next.flatMap((step) => /^on \S+: (.*)/.exec(step)?.[1] ?? []);
+  expect(commands).toEqual([expect.stringMatching(/^cp -a /), expect.stringMatching(/peers\.json$/)]);
+  await servers.kill(survivor);
+  for (const command of commands) expect(await servers.shell(fill(command, survivor))).toMatchObject({ exitCode: 0 });
+  await servers.restart(survivor);
+  expect(await servers.leader()).toBe(survivor);
+  expect((await status(servers)).quorum).toMatchObject({ state: 'proven', sets: [{ size: 1 }] });
+}

@@ -1,0 +1,60 @@
+import { beforeAll, expect, test } from 'vitest';
+import { afterThisFile } from '../../clean-up.js';
+import { describeWith } from '../hashicorp/servers.js';
+import {
+  frozenFollowersProveNothing,
+  oneEndpointIsEnough,
+  peersFileRecovers,
+  untilHealthy,
+} from '../hashicorp/stories.js';
+import { type NomadServers, startNomad } from './cluster.js';
+
+describeWith('nomad', 'a Nomad cluster', () => {
+  let nomad: NomadServers;
+  beforeAll(async () => {
+    nomad = await startNomad({ acl: true }, afterThisFile);
+    await untilHealthy(nomad);
+  });
+
+  test('a token that may only read agents gets the verdict, and the list of what it may not check', async () => {
+    const token = await nomad.tokenWith('agent { policy = "read" }');
+    const { data } = await nomad.raftctl(['status', '--json', '-e', nomad.endpoints], { NOMAD_TOKEN: token });
+    expect(data).toMatchObject({ health: 'healthy', notChecked: [{ check: 'gossip' }, { check: 'autopilot' }] });
+  });
+
+  test('the servers of another region than NOMAD_REGION are refused', async () => {
+    for (const command of [['status'], ['snapshot', 'save', 'eu.snap']]) {
+      const { json } = await nomad.raftctl([...command, '--json'], { NOMAD_REGION: 'eu' });
+      expect(json.errors).toMatchObject([{ code: 'E_WRONG_CLUSTER' }]);
+    }
+  });
+
+  test('the leadership goes to the voter that is named, but not to a dead one', async () => {
+    const [one = '', other = ''] = await nomad.followers();
+    const transfer = (name: string) =>
+      nomad.raftctl(['leader', 'transfer', name, '--yes', '--json', '-e', nomad.endpoints]);
+    expect((await transfer(one)).exitCode).toBe(0);
+    expect(await nomad.leader()).toBe(one);
+    await nomad.kill(other);
+    expect((await transfer(other)).json.errors).toMatchObject([{ code: 'E_REFUSED', changed: 'no' }]);
+    await nomad.restart(other);
+    await untilHealthy(nomad);
+  });
+
+  test('after a member change, the hint of a refused backup works, and keeps the settings', async () => {
+    await nomad.reserve('n4');
+    await nomad.join('n4');
+    await nomad.voters(4);
+    await nomad.forget('n4');
+    expect((await nomad.raftctl(['member', 'remove', 'n4', '--yes', '-e', nomad.endpoints])).exitCode).toBe(0);
+    const save = () => nomad.raftctl(['snapshot', 'save', 'after.snap', '--json']);
+    const hint = (await save()).json.errors[0]?.hint ?? '';
+    expect(await nomad.shell(hint.replace(/^.*: /, ''))).toMatchObject({ exitCode: 0 });
+    expect((await save()).exitCode).toBe(0);
+    expect(await nomad.api('GET', 'operator/autopilot/configuration')).toMatchObject({ CleanupDeadServers: false });
+  });
+
+  test('frozen followers prove no quorum', () => frozenFollowersProveNothing(nomad));
+  test('one endpoint is enough', () => oneEndpointIsEnough(nomad));
+  test('the peers.json of doctor recovers a lost quorum', () => peersFileRecovers(nomad));
+});

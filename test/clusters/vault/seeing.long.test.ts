@@ -1,0 +1,70 @@
+import { beforeAll, expect, test } from 'vitest';
+import { afterThisFile } from '../../clean-up.js';
+import { describeWith, poll } from '../hashicorp/servers.js';
+import {
+  findings,
+  frozenFollowersProveNothing,
+  oneEndpointIsEnough,
+  peersFileRecovers,
+  status,
+  untilHealthy,
+} from '../hashicorp/stories.js';
+import { startVault, type VaultServers } from './cluster.js';
+
+describeWith('vault', 'a Vault cluster', () => {
+  let vault: VaultServers;
+  beforeAll(async () => {
+    vault = await startVault({}, afterThisFile);
+    await untilHealthy(vault);
+  });
+  const seal = async (name: string) => {
+    await vault.kill(name);
+    await vault.start(name);
+  };
+
+  test('a token that may only read the configuration gets the verdict, and the list of what it may not check', async () => {
+    const token = await vault.tokenWith('path "sys/storage/raft/configuration" { capabilities = ["read"] }');
+    const { data } = await vault.raftctl(['status', '--json', '-e', vault.endpoints], { VAULT_TOKEN: token });
+    expect(data).toMatchObject({ health: 'healthy' });
+    expect(JSON.stringify(data)).toContain('sys/ha-status');
+  });
+
+  test('a step-down names the successor', async () => {
+    const from = await vault.leader();
+    const { data } = await vault.raftctl(['leader', 'step-down', '--yes', '--json']);
+    expect(data).toMatchObject({ from, to: await vault.leader() });
+    expect(await vault.leader()).not.toBe(from);
+    await untilHealthy(vault);
+  });
+
+  test('a sealed server is not called dead, and the hint unseals it', async () => {
+    const [name = ''] = await vault.followers();
+    await seal(name);
+    const seen = await status(vault);
+    expect(seen).toMatchObject({ health: 'degraded', quorum: { tolerates: 0 } });
+    expect(seen.row(name)).toMatchObject({ role: 'sealed', liveness: 'live' });
+    const found = await findings(vault);
+    expect(found).toMatchObject([{ id: 'sealed', what: `${name} is sealed` }]);
+    expect(await vault.shell(`${found[0]?.next[0]} ${vault.unsealKey}`)).toMatchObject({ exitCode: 0 });
+    await untilHealthy(vault);
+  });
+
+  test('a sealed majority needs its keys, and no recovery', async () => {
+    const names = await vault.followers();
+    await Promise.all(names.map(seal));
+    const { next } = await poll(async () =>
+      (await findings(vault)).find(({ what }) => what.includes('2 of 3 voters are sealed')),
+    );
+    expect(next).toEqual(names.map(() => expect.stringMatching(/^vault operator unseal /)));
+    await Promise.all(names.map((name) => vault.unseal(name)));
+    await untilHealthy(vault);
+  });
+
+  test('frozen followers prove no quorum', () => frozenFollowersProveNothing(vault));
+  test('one endpoint is enough', () => oneEndpointIsEnough(vault));
+  test('the peers.json of doctor recovers a lost quorum', () =>
+    peersFileRecovers(vault, (command, name) => {
+      const { dataDir, raftAddress } = vault.member(name);
+      return command.replaceAll('PATH', dataDir).replace('NODE_ID', name).replace('HOST:PORT', raftAddress);
+    }));
+});
