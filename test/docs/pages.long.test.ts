@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { describeWithEtcd } from '../clusters/etcd/cluster.js';
+import { describeWith } from '../clusters/hashicorp/servers.js';
 import { checkout } from '../tidy/source-tree.js';
 import { settings } from './settings.js';
 import { examplesIn, stepsOf } from './shell-examples.js';
@@ -17,8 +18,13 @@ function testExamples(some: readonly string[]): void {
   });
 }
 
-testExamples(pages.filter((page) => !settings[page]?.needsEtcd));
-describeWithEtcd('on etcd', () => testExamples(pages.filter((page) => settings[page]?.needsEtcd)));
+const needing = (program?: string) => pages.filter((page) => settings[page]?.needs === program);
+
+testExamples(needing());
+describeWithEtcd('on etcd', () => testExamples(needing('etcd')));
+for (const program of ['vault', 'nomad', 'consul'] as const) {
+  describeWith(program, `on ${program}`, () => testExamples(needing(program)));
+}
 
 test('the README links to every page, and every setting has a page', () => {
   const index = readFileSync(join(checkout, 'README.md'), 'utf8');

@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { binary } from '../end-to-end/binary.js';
 
-/** The setting of a page’s examples. Shell code runs in the page's shell, and can use the functions of machines.sh. */
+/** The setting of a page’s examples. Shell code runs in the page's shell, and can use the functions of its .sh files. */
 export interface Setting {
   /** The page whose examples run first, or null for none. The default, docs/install.md, gives three nodes with TLS. */
   readonly follows?: string | null;
-  /** The page is skipped if etcd is not installed. */
-  readonly needsEtcd?: true;
+  /** The page is skipped if this program is not installed. */
+  readonly needs?: 'etcd' | 'vault' | 'nomad' | 'consul';
   /** Shell code that creates the situation that the page begins with. */
   readonly given?: string;
   /** Shell code for steps that the page gives in prose. It runs before the first example that contains the key. */
@@ -23,6 +23,29 @@ const write = 'raftctl kv put answer 42';
 const read = 'prints 42 raftctl kv get answer';
 const members = (ids: string) => `prints '${ids}' raftctl member list -q`;
 const sparesJoined = 'eventually raftctl member change --learners 4,5 --dry-run';
+
+/** Shell code that saves the context that a page shows. */
+function contextOf(page: string): string {
+  const [, yaml] = /```yaml\n(.*?)```/s.exec(readFileSync(join(binary, '../..', page), 'utf8')) ?? [];
+  return `mkdir -p ~/.config/raftctl; cat >~/.config/raftctl/config.yaml <<'EOF'\n${yaml}EOF\n`;
+}
+
+/** The pages of Nomad and Consul tell the same story. */
+function agentsSetting(program: 'nomad' | 'consul'): Setting {
+  const server = (id: number) => `${program[0]}${id}`;
+  return {
+    follows: null,
+    needs: program,
+    given: `for id in 1 2 3; do ${program}_server $id; done`,
+    before: {
+      'raftctl status': 'eventually has_voters 3',
+      'raftctl doctor': `${contextOf(`docs/${program}.md`)}crash ${server(3)}; eventually has_quorum yes`,
+      'member replace': `${program}_server 4`,
+      '# no quorum': `crash ${server(2)} ${server(4)}; eventually has_quorum no`,
+    },
+    check: 'eventually has_peers_file',
+  };
+}
 
 /** A page that is not listed runs with the defaults. */
 export const settings: Readonly<Record<string, Setting>> = {
@@ -52,7 +75,7 @@ export const settings: Readonly<Record<string, Setting>> = {
   'docs/kubernetes.md': { excused: { '': '.ci/deploy/kubernetes runs the whole page' } },
   'docs/etcd.md': {
     follows: null,
-    needsEtcd: true,
+    needs: 'etcd',
     given: 'for id in 1 2 3; do etcd_member $id new 1 2 3; done',
     before: {
       'raftctl status': 'eventually etcdctl put answer 42; eventually raftctl leader transfer infra1 --yes',
@@ -68,7 +91,21 @@ export const settings: Readonly<Record<string, Setting>> = {
     },
     check: "prints 'answer 43' etcdctl get answer",
   },
-  'docs/etcd-api.md': { needsEtcd: true, check: 'prints red raftctl kv get colour' },
+  'docs/vault.md': {
+    follows: null,
+    needs: 'vault',
+    given: 'vault_cluster',
+    before: {
+      'raftctl doctor': `${contextOf('docs/vault.md')}crash v3; vault_server 3`,
+      'member remove': 'crash v3',
+      'member replace': 'vault_server 4; unseal 4',
+      '# no quorum': 'crash v2 v4; eventually has_quorum no',
+    },
+    check: 'eventually has_peers_file',
+  },
+  'docs/nomad.md': agentsSetting('nomad'),
+  'docs/consul.md': agentsSetting('consul'),
+  'docs/etcd-api.md': { needs: 'etcd', check: 'prints red raftctl kv get colour' },
   'docs/members.md': { given: `spares 4 5; ${sparesJoined}`, check: members('1 3 4 5') },
   'docs/replace-a-node.md': {
     given: `${write}; raftctl leader transfer 1; crash n3; machines n4`,

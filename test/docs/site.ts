@@ -39,7 +39,7 @@ export async function typeSteps(steps: readonly Step[]): Promise<string> {
   const script = [
     // The terminal has its own process group, which contains the nodes.
     `trap 'echo "exit $?"; kill -9 0' EXIT; set -o pipefail; stty cols 80 rows 24`,
-    readFileSync(join(binary, '../../test/docs/machines.sh'), 'utf8'),
+    ...['machines.sh', 'hashicorp.sh'].map((file) => readFileSync(join(binary, '../../test/docs', file), 'utf8')),
     ...steps.map(scriptOf),
     `echo '${lastLine}'`,
   ];
