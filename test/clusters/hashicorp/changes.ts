@@ -7,6 +7,8 @@ import { poll, type Servers } from './servers.js';
 export function memberCommands(servers: Servers) {
   // A busy machine must not make a server look dead.
   Object.assign(servers.env, { RAFTCTL_DIAL_TIMEOUT: '10s', RAFTCTL_TIMEOUT: '30s' });
+  // The variable names one server, which may be the one that a test stops.
+  delete servers.env[servers.variables.address];
   const words = (line: string) => ['member', ...line.split(' '), '-e', servers.endpoints];
   return {
     async run(line: string, exitCode = 0) {
