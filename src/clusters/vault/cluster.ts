@@ -29,7 +29,7 @@ const advice: Advice = {
     const commands = recoveryCommands('PATH', [address ? [String(id), address] : ['NODE_ID', 'HOST:PORT']]);
     const blanks = address ? 'PATH is path' : 'PATH, NODE_ID and HOST:PORT are path, node_id and cluster_addr';
     return [
-      'only if the others are gone for good (the last writes may be lost): stop every server',
+      'only if no other server exists, and these are gone for good (the last writes may be lost): stop every server',
       `${blanks} in the configuration of ${name}`,
       ...commands.map((line) => `on ${name}: ${line}`),
       `start and unseal ${name}, and then the other servers with empty data directories`,

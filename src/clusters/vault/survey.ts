@@ -101,7 +101,7 @@ export async function surveyVault(api: Api, memory: Memory, { signal }: LookOpti
     reason: 'only an active server tells it; the endpoints are shown instead',
   };
   return {
-    cluster: { id: textAt(seal, 'cluster_id') ?? '', name: textAt(seal, 'cluster_name') ?? '' },
+    cluster: { id: textAt(seal, 'cluster_id') ?? '', name: textAt(seal, 'cluster_name') ?? 'vault' },
     servers,
     leader: leader?.id,
     isLeaderHeard: leader !== undefined,

@@ -6,6 +6,7 @@ import {
   frozenFollowersProveNothing,
   oneEndpointIsEnough,
   peersFileRecovers,
+  raftPortsShowCertificates,
   status,
   untilHealthy,
 } from '../hashicorp/stories.js';
@@ -14,7 +15,7 @@ import { type ConsulServers, startConsul } from './cluster.js';
 describeWith('consul', 'a Consul cluster', () => {
   let consul: ConsulServers;
   beforeAll(async () => {
-    consul = await startConsul({}, afterThisFile);
+    consul = await startConsul({ tls: true, certificateDays: 5 }, afterThisFile);
     await untilHealthy(consul);
   });
 
@@ -33,6 +34,7 @@ describeWith('consul', 'a Consul cluster', () => {
     else expect(json.errors).toMatchObject([{ code: 'E_REFUSED', facts: ['that needs Consul 1.15 or newer'] }]);
   });
 
+  test('the certificates of the Raft ports are read', () => raftPortsShowCertificates(consul));
   test('frozen followers prove no quorum', () => frozenFollowersProveNothing(consul));
   test('one endpoint is enough', () => oneEndpointIsEnough(consul));
   test('the peers.json of doctor recovers a lost quorum', () => peersFileRecovers(consul));

@@ -48,7 +48,7 @@ const vaultPages = (clusterId: string, leader = '') => ({
   '/v1/sys/leader': { leader_address: leader },
   '/v1/sys/health': {},
 });
-const peers = (...addresses: string[]) => ({ '/v1/status/peers?stale': addresses });
+const peers = (...addresses: string[]) => ({ '/v1/status/peers?stale': addresses, '/v1/regions': ['eu'] });
 const answer =
   (status: number, text: string): Handler =>
   (response) =>
@@ -165,6 +165,25 @@ describe('Vault without a Raft cluster', () => {
   ])('%j is an error, and no verdict', async (seal, message) => {
     const server = await mock({ '/v1/sys/seal-status': seal }, answer(404, '{"errors":[]}'));
     await expect(openVault(targetOf([server])).observe()).rejects.toThrow(message);
+  });
+});
+
+test('the servers of other regions in gossip are left out', async () => {
+  const member = (id: string, region: string, expect: string) => {
+    return { Name: `${id}.${region}`, Status: 'alive', Tags: { role: 'nomad', id, region, expect } };
+  };
+  const raft = { state: 'Leader', term: '2', latest_configuration: '[{Suffrage:Voter ID:a Address:a:1}]' };
+  const server = await mock({
+    ...peers('a:1'),
+    '/v1/agent/self': { config: { Region: 'eu' }, member: member('a', 'eu', '1'), stats: { raft } },
+    '/v1/agent/members': { Members: [member('a', 'eu', '1'), member('b', 'us', '5')] },
+  });
+  const seen = await openNomad(targetOf([server], { discover: false })).observe();
+  expect(seen).toMatchObject({
+    quorum: 'proven',
+    members: [{ name: 'a' }],
+    automation: { votersExpected: 1 },
+    findings: [],
   });
 });
 

@@ -47,6 +47,12 @@ export async function oneEndpointIsEnough(servers: Servers): Promise<void> {
   await untilHealthy(servers);
 }
 
+/** The servers' certificates are about to expire. Those that are not endpoints show theirs on the Raft port. */
+export async function raftPortsShowCertificates(servers: Servers): Promise<void> {
+  const found = (await findings(servers, servers.members[0]?.url)).map(({ what }) => what).join();
+  for (const { name } of servers.members.slice(1)) expect(found).toContain(`the peer certificate of ${name} expires`);
+}
+
 /** Kills two servers for good, and types the commands of `doctor`. @param fill replaces the blanks in a command */
 export async function peersFileRecovers(servers: Servers, fill = (command: string, _survivor: string) => command) {
   const [survivor = '', follower = ''] = await servers.followers();

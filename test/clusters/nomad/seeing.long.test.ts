@@ -5,6 +5,7 @@ import {
   frozenFollowersProveNothing,
   oneEndpointIsEnough,
   peersFileRecovers,
+  raftPortsShowCertificates,
   untilHealthy,
 } from '../hashicorp/stories.js';
 import { type NomadServers, startNomad } from './cluster.js';
@@ -12,7 +13,7 @@ import { type NomadServers, startNomad } from './cluster.js';
 describeWith('nomad', 'a Nomad cluster', () => {
   let nomad: NomadServers;
   beforeAll(async () => {
-    nomad = await startNomad({ acl: true }, afterThisFile);
+    nomad = await startNomad({ acl: true, tls: true, certificateDays: 5 }, afterThisFile);
     await untilHealthy(nomad);
   });
 
@@ -54,6 +55,7 @@ describeWith('nomad', 'a Nomad cluster', () => {
     expect(await nomad.api('GET', 'operator/autopilot/configuration')).toMatchObject({ CleanupDeadServers: false });
   });
 
+  test('the certificates of the Raft ports are read', () => raftPortsShowCertificates(nomad));
   test('frozen followers prove no quorum', () => frozenFollowersProveNothing(nomad));
   test('one endpoint is enough', () => oneEndpointIsEnough(nomad));
   test('the peers.json of doctor recovers a lost quorum', () => peersFileRecovers(nomad));
