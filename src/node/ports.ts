@@ -384,6 +384,8 @@ export interface PeerIdentity {
   readonly hasMoved?: boolean;
   /** The connected peers. */
   readonly distances?: PeerDistance[];
+  /** Whether peer `id` is this node's leader. If its stream ends, it is dialled again without a backoff. */
+  follows?(id: number): boolean;
   /** Whether this leader's entries may be delaying the answers of peer `id`. Its link then tolerates more silence. */
   isDelayed?(id: number): boolean;
 }

@@ -313,9 +313,9 @@ export class PeerLink {
       flush: () => this.flush(),
       onClosed: (reason) => {
         if (!this.isLive || this.latest !== live) return;
-        // A dial at once shows whether the peer is gone. A stream that keeps breaking must not cause a busy loop.
+        // A dial at once shows whether the leader is gone. A stream that keeps breaking must not cause a busy loop.
         const wasSteady = this.context.clock() - sinceMs >= this.context.config.backOffMaxMs;
-        this.onFailure(reason, wasSteady ? 0 : undefined);
+        this.onFailure(reason, wasSteady && this.context.identity.follows?.(this.id) ? 0 : undefined);
         this.context.onLinksChanged();
       },
     });

@@ -8,11 +8,12 @@ afterEach(() => nodes.stop());
 
 const hourMs = 3_600_000;
 
-/** Two connected nodes. Node 1 would back off for an hour, and takes their stream for a steady one. */
+/** Node 1 follows node 2. It would back off for an hour, and takes their stream for a steady one. */
 async function connected() {
   let aheadMs = 0;
   const config = { backOffMinMs: hourMs, backOffMaxMs: hourMs };
-  const [one, two] = [nodes.make(1, { config, clock: () => performance.now() + aheadMs }), nodes.make(2)];
+  const identity = { follows: (id: number) => id === 2 };
+  const [one, two] = [nodes.make(1, { config, identity, clock: () => performance.now() + aheadMs }), nodes.make(2)];
   await cluster(one, two);
   await one.until(() => one.link(2).declinesLeadership !== undefined);
   aheadMs = hourMs;
@@ -30,7 +31,7 @@ async function dialling(onSocket: (socket: Socket) => void) {
   return one;
 }
 
-test('a peer whose stream has ended is dialled without a backoff, and is gone if it refuses', async () => {
+test('a leader whose stream has ended is dialled without a backoff, and is gone if it refuses', async () => {
   const { one, two } = await connected();
   await two.stop();
   await one.until(() => one.gone.length > 0);

@@ -135,9 +135,9 @@ export class Candidacy {
 
   /** Tells the core and the peers whether this node campaigns. Must be called before a new core gets input. */
   enforce(): void {
-    const { core, options, wake, isLeader, abstains } = this.context;
+    const { core, options, wake, isLeader, abstains, isShuttingDown } = this.context;
     const isWanted = this.isWilling || (this.isLastResort && !isLeader);
-    const campaigns = !abstains && isWanted;
+    const campaigns = !abstains && isWanted && (isLeader || !isShuttingDown);
     if (core.raft.campaigns === campaigns) return;
     core.knobs.setCampaigns(campaigns);
     options.transport.announceIntent();

@@ -72,6 +72,7 @@ export function selfIdentity(
     get distances() {
       return context.distances;
     },
+    follows: (other) => context.core.raft.leaderId === other,
     isDelayed: (other) => context.core.raft.delayedPeers.includes(other),
     get hasMoved() {
       return updates.hasMoved;
