@@ -110,6 +110,7 @@ export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/server/etcd/gateway/gateway.ts': 'gRPC gives deadlines by the wall clock',
   'src/clusters/etcd/channel.ts': 'gRPC takes deadlines on the wall clock',
   'src/clusters/etcd/cluster.ts': 'certificates have dates, and etcd reports when it started',
+  'src/clusters/hashicorp/observe.ts': 'validity of a certificate',
 };
 
 /** Calls of `Date.now()` in other files, and listed files without one. */

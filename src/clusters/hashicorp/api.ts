@@ -7,7 +7,7 @@ import type { Certificate } from '../observation.js';
 import { listAt, serversMax, textAt } from './fields.js';
 import { type Answer, type Download, open, portHint, type Request, readAnswer, send } from './http.js';
 
-/** What differs between the APIs of the products. */
+/** The differences between the APIs of the products. */
 export interface Product {
   /** `Vault`. */
   readonly name: string;
@@ -17,7 +17,7 @@ export interface Product {
   identify(get: (path: string) => Promise<Answer>, target: Target): Promise<Identity | undefined>;
 }
 
-/** What a server tells without a token. */
+/** The facts that a server tells without a token. */
 export interface Identity {
   /** Servers that share a mark are in one cluster. A server without marks, such as a sealed one, gets no token. */
   readonly marks: readonly string[];

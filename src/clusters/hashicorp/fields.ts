@@ -5,7 +5,8 @@ const textCharsMax = 300;
 /** The value at a path of keys. */
 export function fieldAt(value: unknown, ...path: readonly string[]): unknown {
   return path.reduce(
-    (outer, key) => (outer instanceof Object && Object.hasOwn(outer, key) ? Reflect.get(outer, key) : undefined),
+    (outer, key) =>
+      outer instanceof Object && Object.hasOwn(outer, key) ? (outer as Record<string, unknown>)[key] : undefined,
     value,
   );
 }

@@ -1,4 +1,4 @@
-/** What the servers of Vault, Nomad or Consul have said, before it is judged. */
+/** The answers of the servers of Vault, Nomad or Consul, before they are judged. */
 import { hostOf, parseAddress, withoutScheme } from '../../base/address.js';
 import { optional, type RaftctlError } from '../../base/errors.js';
 import { poll } from '../../base/poll.js';
@@ -43,12 +43,12 @@ export interface Server extends Peer {
   readonly port?: PortProbe | undefined;
   /** The leader has heard from it since this look began. */
   readonly isHeard?: boolean | undefined;
-  /** Who has given it up. Good news from autopilot or gossip may be 40 s old, so only bad news counts. */
+  /** The source that calls it unhealthy or failed. Good news from autopilot or gossip may be 40 s old, so only bad news counts. */
   readonly missedBy?: 'leader' | 'peers' | undefined;
   readonly version?: string | undefined;
 }
 
-/** What a server says of itself. */
+/** A server's own report. */
 export interface OwnWord {
   readonly url: string;
   readonly certificates: readonly Certificate[];

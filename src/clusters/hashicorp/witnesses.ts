@@ -1,10 +1,10 @@
-/** What the agents of Nomad and Consul say of themselves. That needs no leader. */
+/** The reports of Nomad's and Consul's agents about themselves. They need no leader. */
 import { optional, orError, RaftctlError } from '../../base/errors.js';
 import type { Contact } from './api.js';
 import { countAt, fieldAt, flagAt, listAt, serversMax, textAt } from './fields.js';
 import type { Peer, Server } from './survey.js';
 
-/** What differs between the two products. */
+/** The differences between the two products. */
 export interface Dialect {
   /** Reads `/v1/agent/self`. */
   self(json: unknown): Self;
@@ -25,7 +25,7 @@ interface Self {
   readonly scope: string | undefined;
   /** Its entry in gossip. */
   readonly member: unknown;
-  /** The figures of Raft. A client agent has none. */
+  /** The figures of Raft. Absent for a client agent. */
   readonly raft: unknown;
   /** The Raft address of the leader that it hears. */
   readonly leaderAddress: string | undefined;

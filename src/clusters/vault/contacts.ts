@@ -1,4 +1,4 @@
-/** What a server of Vault tells without a token, and which peer it is. It tells its id only if configured to. */
+/** Reads a Vault server's answers without a token, and finds its peer. It tells its id only if configured to. */
 import { withoutScheme } from '../../base/address.js';
 import type { Contact } from '../hashicorp/api.js';
 import { countAt, flagAt, textAt } from '../hashicorp/fields.js';

@@ -22,7 +22,7 @@ import { outageOf, stateFindings } from './findings.js';
 /** A standby calls the active server every 5 s. */
 const echoMs = 5500;
 
-/** What earlier looks have shown. It lets a command that watches keep the names when the active server is lost. */
+/** Facts from earlier looks. A command that watches thus keeps the names when the active server is lost. */
 export interface Memory {
   peers?: readonly Peer[];
   readonly idsByUrl: Map<string, string>;

@@ -25,7 +25,7 @@ interface RunOptions {
   readonly isWeak?: boolean;
 }
 
-/** The certificates of all servers end in so many days. */
+/** The days until the certificates of all servers expire. */
 export const certificateDays = 5;
 
 export async function ownNodes(): Promise<Subject> {
