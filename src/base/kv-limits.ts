@@ -6,6 +6,10 @@ export const KV_KEY_BYTES_MAX = 1024;
 export const KV_LIST_LIMIT_MAX = 1000;
 /** A page ends when its keys and values reach this size. It always has at least one pair. */
 export const KV_LIST_BYTES_MAX = 1024 * 1024;
+/** Maximum number of keys in one get. */
+export const KV_GET_KEYS_MAX = 256;
+/** A get answers further keys while its keys and values stay within this size. */
+export const KV_GET_BYTES_MAX = 256 * 1024;
 /** Keys that one command may compare or delete, and that one lease may have. Must be the same on all nodes. */
 export const KV_COMMAND_KEYS_MAX = 1_000_000;
 /** The same limit for an entry without the feature `large-commands`. */

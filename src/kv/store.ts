@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.js';
-import { overloaded, RaftctlError } from '../base/errors.js';
+import { overloaded, RaftctlError, usageError } from '../base/errors.js';
 import {
   type DeleteRangeRequest,
   type DeleteRangeResponse,
@@ -11,11 +11,12 @@ import {
   TxnRequest,
   type TxnResponse,
 } from '../gen/etcdserverpb/etcd.js';
-import { KvCommand, KvQuery, KvResult, type KvTxnOutcome } from '../gen/raftctl/v1/kv.js';
-import { Consistency } from '../gen/raftctl/v1/proposal.js';
-import { type NodeApi, type ProposalResult, turnOf } from '../node/api.js';
+import { KvAnswer, KvCommand, KvQuery, KvResult, type KvTxnOutcome } from '../gen/raftctl/v1/kv.js';
+import { Consistency, type Session } from '../gen/raftctl/v1/proposal.js';
+import { type NodeApi, type ProposalResult, type QueryResult, turnOf } from '../node/api.js';
 import type { StateView } from '../node/ports.js';
 import { decode, encode } from '../wire/index.js';
+import type { KeyWrite } from '../wire/key-writes.js';
 import {
   answerLeaseKeys,
   answerLeases,
@@ -37,10 +38,14 @@ import { type ReadCall, readIfSmall, SlicedReads } from './sliced-reads.js';
 type StoreCall = ReadCall & { readonly timeoutMs?: number | undefined };
 
 /** Takes commands to the leader, and queries to this node. */
-interface Route {
-  propose(payload: Uint8Array, call?: StoreCall): Promise<ProposalResult>;
-  query(query: Uint8Array, consistency: Consistency, call?: StoreCall): Promise<unknown>;
+export interface Route {
+  /** @param session the caller's, if it retries. A route that retries has its own. */
+  propose(payload: Uint8Array, call?: StoreCall, session?: Session): Promise<ProposalResult>;
+  query(query: Uint8Array, consistency: Consistency, call?: StoreCall): Promise<QueryResult>;
 }
+
+/** A command that this node has applied. */
+type Written = Omit<ProposalResult, 'result'> & { readonly result: KvResult; readonly revision: number };
 
 /** A put with `ignore_value` is small, but writes the stored value again. The limits on requests do not count that. */
 export const COPIED_BYTES_MAX = 16 * 1024 * 1024;
@@ -57,7 +62,7 @@ const sharedOfNode = new WeakMap<object, Shared>();
 const barrier = KvQuery.encode({ op: { $case: 'barrier', value: true } }).finish();
 
 /**
- * The key-value store, for services. A write resolves after this node has applied it, so the node never reports a lower
+ * The key-value store, for both services. A write resolves after this node has applied it, so the node never reports a lower
  * revision afterwards. Headers have only the revision. All calls throw `KvError`, and the errors of the route.
  */
 export class KvStore {
@@ -113,16 +118,31 @@ export class KvStore {
       await this.#beforeRead(isSerializable(request), call);
       return this.#read((view) => answerReadOnlyTxn(view, request), call);
     }
-    const { revision, txn } = await this.#write(request, call);
-    assert(txn !== undefined, 'a transaction has an outcome');
-    const answer = (view: StateView) => answerTxn(view, request, revision, txn);
-    try {
-      if (!returnsPairs(request)) return await this.#read(answer);
-      // The write is applied, so only a large response may wait for memory or be refused.
-      return (await readIfSmall(() => answer(this.node.machineView()), call)) ?? (await this.#read(answer, call));
-    } catch (thrown) {
-      throw unanswered(thrown, txn);
-    }
+    return this.#answer(request, await this.#write(request, call), call);
+  }
+
+  /** Like `txn`, with the caller's session. It must have a write: a read would not open the session. */
+  async txnOnce(request: TxnRequest, session: Session | undefined, call?: StoreCall) {
+    checkTxn(request);
+    if (isReadOnly(request)) throw usageError('request: must have a put or a deletion');
+    const written = await this.#write(request, call, session);
+    return { answer: await this.#answer(request, written, call), duplicate: written.duplicate };
+  }
+
+  /** One of raftctl's own writes to a key. */
+  async writeKey<Request extends { session?: Session | undefined }, Response>(
+    { toCommand, toResponse }: KeyWrite<Request, Response>,
+    request: Request,
+    call?: StoreCall,
+  ): Promise<Response> {
+    const written = await this.#command(toCommand(request).op, call, request.session);
+    return toResponse(written, written.result);
+  }
+
+  /** One of raftctl's own reads: a get, or a page of a list. */
+  async query(op: KvQuery['op'], consistency: Consistency, call?: StoreCall) {
+    const { index, result } = await this.route.query(encode(KvQuery, { op }), consistency, call);
+    return { index, answer: decode(KvAnswer, result) };
   }
 
   /** Returns the revision of the store, as `grant` and `revoke` do. */
@@ -170,8 +190,21 @@ export class KvStore {
     return this.#shared.reads.run(() => begin(this.node.machineView()), call);
   }
 
-  #write(request: TxnRequest, call: StoreCall | undefined) {
-    const write = () => this.#command({ $case: 'txn', value: encode(TxnRequest, request) }, call);
+  /** The response to a transaction that has been applied. */
+  async #answer(request: TxnRequest, { revision, result: { txn } }: Written, call?: StoreCall): Promise<TxnResponse> {
+    assert(txn !== undefined, 'a transaction has an outcome');
+    const answer = (view: StateView) => answerTxn(view, request, revision, txn);
+    try {
+      if (!returnsPairs(request)) return await this.#read(answer);
+      // The write is applied, so only a large response may wait for memory or be refused.
+      return (await readIfSmall(() => answer(this.node.machineView()), call)) ?? (await this.#read(answer, call));
+    } catch (thrown) {
+      throw unanswered(thrown, txn);
+    }
+  }
+
+  #write(request: TxnRequest, call: StoreCall | undefined, session?: Session) {
+    const write = () => this.#command({ $case: 'txn', value: encode(TxnRequest, request) }, call, session);
     const bytes = copiedBytes(request, () => this.node.machineView());
     if (bytes === 0) return write();
     const message = `with ignore_value, writes copy at most ${COPIED_BYTES_MAX / 2 ** 20} MiB at a time`;
@@ -183,16 +216,21 @@ export class KvStore {
     });
   }
 
-  async #command(op: KvCommand['op'], call: StoreCall | undefined) {
-    const { index, result } = await this.route.propose(encode(KvCommand, { op }), call);
-    const { refusal, revision = 0, txn } = decode(KvResult, result);
-    if (refusal !== undefined) throw new KvError(refusal);
+  async #command(op: KvCommand['op'], call: StoreCall | undefined, session?: Session): Promise<Written> {
+    const {
+      index,
+      term,
+      duplicate,
+      result: bytes,
+    } = await this.route.propose(encode(KvCommand, { op }), call, session);
+    const result = decode(KvResult, bytes);
+    if (result.refusal !== undefined) throw new KvError(result.refusal);
     try {
       await this.node.untilApplied(index, call);
     } catch (thrown) {
-      throw unanswered(thrown, txn);
+      throw unanswered(thrown, result.txn);
     }
-    return { revision, txn };
+    return { index, term, duplicate, result, revision: result.revision ?? 0 };
   }
 }
 

@@ -1,13 +1,21 @@
 import { isUtf8 } from 'node:buffer';
-import { RaftctlError } from '../../base/errors.js';
-import { checkKey, checkKeyPart, KV_LIST_BYTES_MAX, KV_LIST_LIMIT_MAX } from '../../base/kv-limits.js';
-import { type KvAnswer, type KvListQuery, type KvPair, KvQuery } from '../../gen/raftctl/v1/kv.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
+import {
+  checkKey,
+  checkKeyPart,
+  KV_GET_BYTES_MAX,
+  KV_GET_KEYS_MAX,
+  KV_LIST_BYTES_MAX,
+  KV_LIST_LIMIT_MAX,
+} from '../../base/kv-limits.js';
+import { type KvAnswer, type KvGetQuery, type KvListQuery, type KvPair, KvQuery } from '../../gen/raftctl/v1/kv.js';
 import type { StateView } from '../../node/ports.js';
 import { tryDecode } from '../../wire/index.js';
 import { checkRevision, endOf, type Found, type KeyRange, keysBefore } from './history.js';
 import { NO_BYTES, readChange, readRevisions, readVersion } from './records.js';
 
 const text = new TextDecoder('utf-8', { ignoreBOM: true });
+const missing: KvPair = { key: '', value: '', version: 0, modifiedIndex: 0 };
 
 /** A key as raftctl's own API shows it. A value of over `bytesMax` is omitted without being read. */
 export function readPair(view: StateView, found: Found, bytesMax = Infinity): KvPair {
@@ -35,12 +43,8 @@ export function answerQuery(view: StateView, bytes: Uint8Array): KvAnswer {
   if (query === undefined) throw new RaftctlError('E_USAGE', `the query is not a KvQuery (${bytes.length} bytes)`);
   const { op } = query;
   switch (op?.$case) {
-    case 'get': {
-      checkKey(op.value.key);
-      const key = Buffer.from(op.value.key);
-      const at = readVersion(view, key);
-      return { pairs: at === undefined ? [] : [readPair(view, { key, at })], more: false };
-    }
+    case 'get':
+      return get(view, op.value);
     case 'list': {
       const revisions = readRevisions(view);
       const revision = op.value.revision || revisions.revision;
@@ -52,6 +56,24 @@ export function answerQuery(view: StateView, bytes: Uint8Array): KvAnswer {
     case undefined:
       throw new RaftctlError('E_USAGE', 'the kv state machine does not know this query');
   }
+}
+
+/** The first key, and as many further ones as fit. */
+function get(view: StateView, { key: first, further }: KvGetQuery): KvAnswer {
+  const keys = [first].concat(further?.keys ?? []);
+  if (keys.length > KV_GET_KEYS_MAX) throw usageError(`a get has at most ${KV_GET_KEYS_MAX} keys`);
+  for (const key of keys) checkKey(key);
+  const pairs: KvPair[] = [];
+  let bytes = 0;
+  for (const name of keys) {
+    const key = Buffer.from(name);
+    const at = readVersion(view, key);
+    bytes += key.length + (at?.valueBytes ?? 0);
+    if (pairs.length > 0 && bytes > KV_GET_BYTES_MAX) break;
+    pairs.push(at === undefined ? missing : readPair(view, { key, at }));
+  }
+  const rest = pairs.splice(1);
+  return { pairs: pairs[0] === missing ? [] : pairs, more: false, further: further && { pairs: rest } };
 }
 
 /** One page of the keys with a prefix, limited in pairs and in bytes. */

@@ -4,18 +4,14 @@ import { TxnRequest, TxnResponse } from '../../gen/etcdserverpb/etcd.js';
 import {
   GetRequest,
   GetResponse,
-  KvAnswer,
-  KvCommand,
   type KvExpectation,
-  KvQuery,
-  KvResult,
   KvServiceService,
   PutRequest,
   PutResponse,
   type TransactRequest,
   type TransactResponse,
 } from '../../gen/raftctl/v1/kv.js';
-import { CommandKind, type Consistency, type Session } from '../../gen/raftctl/v1/proposal.js';
+import { CommandKind, type Session } from '../../gen/raftctl/v1/proposal.js';
 import {
   RegisterCommand,
   RegisterResult,
@@ -23,9 +19,10 @@ import {
   RegisterValue,
 } from '../../gen/raftctl/v1/register.js';
 import { KvError } from '../../kv/machine/index.js';
-import { KvStore } from '../../kv/store.js';
+import { KvStore, type Route } from '../../kv/store.js';
 import type { NodeApi } from '../../node/api.js';
 import { decode, encode, type MessageCodec, type MessageInput } from '../../wire/index.js';
+import { compareAndSetKey, deleteKey, putKey } from '../../wire/key-writes.js';
 import type { Call } from '../calls/call.js';
 import { type Handlers, unary } from '../calls/handler.js';
 import { badField, checkSession, decodeRequest, readConsistency } from '../calls/request-checks.js';
@@ -48,73 +45,46 @@ export function serverCodecs<In, Out>(request: Parameters<typeof decode<In>>[0],
   };
 }
 
-/** The service of the key-value state machine. */
+/** raftctl's own service for the key-value store. Its callers find the leader, and bring their own sessions. */
 export function kvService(node: NodeApi): Handlers<KvServiceService> {
-  const command = async (op: KvCommand['op'], session: Session | undefined) => {
-    const { index, term, result, duplicate } = await propose(node, 'kv', encode(KvCommand, { op }), session);
-    return { index, term, duplicate, result: decode(KvResult, result) };
-  };
-  const query = async (op: KvQuery['op'], consistency: Consistency, call: Call) => {
-    const { index, result } = await queryMachine(node, 'kv', encode(KvQuery, { op }), consistency, call);
-    return { index, answer: decode(KvAnswer, result) };
-  };
-
+  const store = new KvStore(node, directRoute(node, 'kv'));
   return {
-    get: unary('reads', async ({ key, consistency }, call) => {
+    get: unary('reads', async ({ key, further, consistency }, call) => {
       check('key', keyProblem(key));
-      const { index, answer } = await query({ $case: 'get', value: { key } }, consistency, call);
-      return { pair: answer.pairs[0], index };
+      const { index, answer } = await store.query({ $case: 'get', value: { key, further } }, consistency, call);
+      return { pair: answer.pairs[0], index, further: answer.further };
     }),
-    put: unary('changes', async ({ key, value, rawValue, session, omitPrev, ttlSeconds }) => {
-      check('key', keyProblem(key));
-      checkValue(value, rawValue);
-      const put = { key, value, rawValue, omitPrev, ttlSeconds };
-      const { index, term, duplicate, result } = await command({ $case: 'put', value: put }, session);
-      return { index, term, version: result.version, prev: result.prev, duplicate };
+    put: unary('changes', (request, call) => {
+      check('key', keyProblem(request.key));
+      checkValue(request);
+      return store.writeKey(putKey, request, call);
     }),
-    delete: unary('changes', async ({ key, session }) => {
-      check('key', keyProblem(key));
-      const { index, term, duplicate, result } = await command({ $case: 'delete', value: { key } }, session);
-      return { index, term, deleted: result.prev !== undefined, prev: result.prev, duplicate };
+    delete: unary('changes', (request, call) => {
+      check('key', keyProblem(request.key));
+      return store.writeKey(deleteKey, request, call);
     }),
-    compareAndSet: unary('changes', async ({ key, expect, value, rawValue, session, ttlSeconds }) => {
-      check('key', keyProblem(key));
-      checkValue(value, rawValue);
-      checkExpectation(expect);
-      const op = { $case: 'compareAndSet' as const, value: { key, expect, value, rawValue, ttlSeconds } };
-      const { index, term, duplicate, result } = await command(op, session);
-      return { index, term, swapped: result.applied, version: result.version, prev: result.prev, duplicate };
+    compareAndSet: unary('changes', (request, call) => {
+      check('key', keyProblem(request.key));
+      checkValue(request);
+      checkExpectation(request.expect);
+      return store.writeKey(compareAndSetKey, request, call);
     }),
-    list: unary('reads', async ({ prefix, limit, after, rawAfter, revision, consistency }, call) => {
-      check('prefix', keyPartProblem(prefix));
-      check('after', keyPartProblem(after));
-      const { index, answer } = await query(
-        { $case: 'list', value: { prefix, limit, after, rawAfter, revision } },
-        consistency,
-        call,
-      );
+    list: unary('reads', async ({ consistency, ...list }, call) => {
+      check('prefix', keyPartProblem(list.prefix));
+      check('after', keyPartProblem(list.after));
+      const { index, answer } = await store.query({ $case: 'list', value: list }, consistency, call);
       return { pairs: answer.pairs, more: answer.more, index, revision: answer.revision };
     }),
-    transact: unary('changes', (request, call) => transact(node, request, call)),
+    transact: unary('changes', (request, call) => transact(store, request, call)),
   };
 }
 
 /** Below the client's limit for a message. Its own error could not say that the transaction was applied. */
 const txnResponseBytesMax = 15 * 1024 * 1024;
 
-async function transact(node: NodeApi, { request, session }: TransactRequest, call: Call): Promise<TransactResponse> {
-  let duplicate = false;
-  const store = new KvStore(node, {
-    async propose(payload) {
-      const result = await propose(node, 'kv', payload, session);
-      duplicate = result.duplicate;
-      return result;
-    },
-    // A read does not enter the log, so it would not open the caller's session.
-    query: () => Promise.reject(badField('request', 'must have a put or a deletion')),
-  });
+async function transact(store: KvStore, { request, session }: TransactRequest, call: Call): Promise<TransactResponse> {
   const txn = decodeRequest((input) => decode(TxnRequest, input), Buffer.from(request));
-  const answer = await store.txn(txn, call).catch(rethrowAsFinal);
+  const { answer, duplicate } = await store.txnOnce(txn, session, call).catch(rethrowAsFinal);
   const response = encode(TxnResponse, answer);
   if (response.length <= txnResponseBytesMax) return { response, duplicate };
   const branch = answer.succeeded ? 'success' : 'failure';
@@ -141,7 +111,7 @@ function check(field: string, problem: string | undefined): void {
   if (problem !== undefined) throw badField(field, problem);
 }
 
-function checkValue(value: string, rawValue: Uint8Array | undefined): void {
+function checkValue({ value, rawValue }: Pick<PutRequest, 'value' | 'rawValue'>): void {
   if (value !== '' && rawValue !== undefined) throw badField('raw_value', 'must not be given together with value');
 }
 
@@ -156,19 +126,15 @@ const readQuery = new Uint8Array(0);
 
 /** The service of the register state machine. */
 export function registerService(node: NodeApi): Handlers<RegisterServiceService> {
+  const route = directRoute(node, 'register');
   const command = async (wanted: RegisterCommand, session: Session | undefined) => {
-    const { index, term, result, duplicate } = await propose(
-      node,
-      'register',
-      encode(RegisterCommand, wanted),
-      session,
-    );
+    const { index, term, result, duplicate } = await route.propose(encode(RegisterCommand, wanted), undefined, session);
     return { index, term, duplicate, result: decode(RegisterResult, result) };
   };
 
   return {
     read: unary('reads', async ({ consistency }, call) => {
-      const { index, result } = await queryMachine(node, 'register', readQuery, consistency, call);
+      const { index, result } = await route.query(readQuery, consistency, call);
       return { value: decode(RegisterValue, result), index };
     }),
     write: unary('changes', async ({ value, session }) => {
@@ -183,15 +149,19 @@ export function registerService(node: NodeApi): Handlers<RegisterServiceService>
   };
 }
 
-function propose(node: NodeApi, machine: string, payload: Uint8Array, session: Session | undefined) {
-  requireMachine(node, machine);
-  checkSession(session);
-  return node.propose({ kind: CommandKind.MACHINE, payload, session });
-}
-
-function queryMachine(node: NodeApi, machine: string, query: Uint8Array, consistency: Consistency, call: Call) {
-  requireMachine(node, machine);
-  return node.query(query, readConsistency(consistency), call);
+/** Proposes and queries on this node, if it runs the machine. Only the leader takes proposals. */
+function directRoute(node: NodeApi, machine: string): Route {
+  return {
+    propose(payload, _call, session) {
+      requireMachine(node, machine);
+      checkSession(session);
+      return node.propose({ kind: CommandKind.MACHINE, payload, session });
+    },
+    query(query, consistency, call) {
+      requireMachine(node, machine);
+      return node.query(query, readConsistency(consistency), call);
+    },
+  };
 }
 
 function requireMachine(node: NodeApi, wanted: string): void {
