@@ -30,6 +30,7 @@ import {
   hasOperation,
   headerOf,
   KvError,
+  PageCounts,
   type Sliced,
 } from './machine/index.js';
 import { type ReadCall, readIfSmall, SlicedReads } from './sliced-reads.js';
@@ -50,9 +51,10 @@ type Written = Omit<ProposalResult, 'result'> & { readonly result: KvResult; rea
 /** A put with `ignore_value` is small, but writes the stored value again. The limits on requests do not count that. */
 export const COPIED_BYTES_MAX = 16 * 1024 * 1024;
 
-/** A node has several stores, with different routes. They share these limits. */
+/** A node has several stores, with different routes. They share these limits and this cache. */
 interface Shared {
   readonly reads: SlicedReads;
+  readonly pages: PageCounts;
   /** The bytes that the writes in flight copy. */
   copiedBytes: number;
 }
@@ -73,7 +75,11 @@ export class KvStore {
     private readonly node: Pick<NodeApi, 'machineView' | 'untilApplied'>,
     private readonly route: Route,
   ) {
-    this.#shared = sharedOfNode.get(node) ?? { reads: new SlicedReads(() => node.machineView()), copiedBytes: 0 };
+    this.#shared = sharedOfNode.get(node) ?? {
+      reads: new SlicedReads(() => node.machineView()),
+      pages: new PageCounts(),
+      copiedBytes: 0,
+    };
     sharedOfNode.set(node, this.#shared);
   }
 
@@ -91,7 +97,7 @@ export class KvStore {
   async range(request: RangeRequest, call?: StoreCall): Promise<RangeResponse> {
     checkRange(request);
     await this.#beforeRead(request.serializable, call);
-    return this.#read((view) => answerRange(view, request), call);
+    return this.#read((view) => answerRange(view, request, this.#shared.pages), call);
   }
 
   async put(value: PutRequest, call?: StoreCall): Promise<PutResponse> {

@@ -39,6 +39,19 @@ export interface StateView {
   get(key: Uint8Array): Uint8Array | undefined;
   /** The records of a range, ordered by the bytes of their keys. */
   range(range: StateRange): Iterable<StateRecord>;
+  /**
+   * Counts the first keys of a range without reading their records. Where it stops differs from node to node, so no
+   * command may use it.
+   * @param effort the work is about that of counting this many keys; at least 1
+   */
+  count(range: Pick<StateRange, 'start' | 'end'>, effort: number): StateCount;
+}
+
+/** The number of keys in [start, next). Without `next`, in the whole range. */
+export interface StateCount {
+  readonly count: number;
+  /** Greater than `start`. It need not exist. */
+  readonly next?: Uint8Array | undefined;
 }
 
 /** Read and write access while entries are applied. Reads see all earlier writes, flushed or not. */

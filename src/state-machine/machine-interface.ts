@@ -34,13 +34,13 @@ export interface Codec {
 }
 
 /** Read access to the state, as tables or as bytes. Tables use the keys that start with the byte 0xff. */
-export interface View extends StateView {
+export interface View extends Omit<StateView, 'count'> {
   /** The table with this name. It is empty if it was never written. */
   table<Value, Key extends string | number = string | number>(name: string): ReadonlyTable<Value, Key>;
 }
 
 /** Read and write access to the state. It is valid only during `apply`. */
-export interface Transaction extends StateTxn {
+export interface Transaction extends Omit<StateTxn, 'count'> {
   /** Creates or replaces a record. */
   put(key: Uint8Array, value: Uint8Array): void;
   /** The table with this name. It need not be created first. */

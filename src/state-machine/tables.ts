@@ -27,7 +27,7 @@ export function txnWithTables(keyspace: StateTxn, codec: Codec): Transaction {
 }
 
 /** Copies values, because the node may store them later, and a program may change them in place. */
-function guardedView(view: StateView): StateView {
+function guardedView(view: StateView): Omit<View, 'table'> {
   // The database refuses long bounds. One byte more than the longest key selects the same keys.
   const bound = (bytes: Uint8Array) => checked('bound of a range', bytes).subarray(0, KEY_BYTES_MAX + 1);
   return {
@@ -48,7 +48,7 @@ function checked(noun: string, bytes: Uint8Array): Uint8Array {
   throw new TypeError(`a ${noun} must be a Uint8Array; for other types, use a table`);
 }
 
-function readonlyTable<Value, Key>(view: StateView, prefix: Buffer, codec: Codec): ReadonlyTable<Value, Key> {
+function readonlyTable<Value, Key>(view: Omit<View, 'table'>, prefix: Buffer, codec: Codec): ReadonlyTable<Value, Key> {
   return {
     get(key) {
       const bytes = view.get(encodeKey(prefix, key));
@@ -63,7 +63,7 @@ function readonlyTable<Value, Key>(view: StateView, prefix: Buffer, codec: Codec
   };
 }
 
-function table<Value, Key>(txn: StateTxn, prefix: Buffer, codec: Codec): Table<Value, Key> {
+function table<Value, Key>(txn: Omit<Transaction, 'table'>, prefix: Buffer, codec: Codec): Table<Value, Key> {
   return {
     ...readonlyTable(txn, prefix, codec),
     put: (key, value) => txn.put(encodeKey(prefix, key), codec.encode(value)),

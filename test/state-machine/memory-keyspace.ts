@@ -1,4 +1,4 @@
-import type { StateRange, StateRecord, StateTxn } from '../../src/node/ports.js';
+import type { StateCount, StateRange, StateRecord, StateTxn } from '../../src/node/ports.js';
 import { type Bytes, joined } from '../../src/wire/index.js';
 
 /** An in-memory keyspace in byte order. It copies keys and values, so that code cannot rely on shared buffers. */
@@ -34,6 +34,11 @@ export class MemoryKeyspace implements StateTxn {
       const value = this.#records.get(key);
       if (value !== undefined) yield { key: Buffer.from(key, 'hex'), value: value.slice() };
     }
+  }
+
+  count(range: StateRange, effort: number): StateCount {
+    const records = [...this.range({ ...range, limit: effort + 1 })];
+    return { count: Math.min(records.length, effort), next: records[effort]?.key };
   }
 
   /** All records as text: equal dumps are equal states. */

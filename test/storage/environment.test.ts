@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, openSync, readFileSync, readSync, rmSync, writeSync } from 'node:fs';
+import { existsSync, mkdirSync, openSync, readFileSync, readSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import {
@@ -120,6 +120,35 @@ test('a large record is verified once, however many missing keys are next to it'
   const valueReads = vi.spyOn(table, 'range');
   for (const key of [1, 2, 3]) expect(reader.get(Buffer.of(key))).toBeUndefined();
   expect(valueReads.mock.calls.filter(([range]) => !range?.reverse)).toHaveLength(1);
+});
+
+async function tenKeys() {
+  const { environment, folder } = openedEnvironment();
+  const [table] = environment.states;
+  const batch = new WriteBatch();
+  for (let at = 0; at < 10; at++) batch.putSealed(table, Buffer.from(`key ${at}`), Buffer.of(at));
+  await environment.write(batch.writes);
+  const range = { start: Buffer.from('key 1'), end: Buffer.from('key 9') };
+  const reader = new KeyspaceReader(() => table);
+  return { table, path: join(folder, DATA_FILE), count: (effort: number) => reader.count(range, effort) };
+}
+
+test.each([5, 100])('a count that a damaged key ends early reports the damage (effort %i)', async (effort) => {
+  const { path, count } = await tenKeys();
+  expect(count(effort).count).toBe(Math.min(effort, 8));
+  const file = readFileSync(path);
+  file.write('z', file.indexOf('key 6'));
+  writeFileSync(path, file, { flag: 'r+' });
+  expect(() => count(effort)).toThrow(expect.objectContaining({ code: 'E_CORRUPT' }));
+});
+
+test('a count shows each key to the guard of the page check', async () => {
+  const { table, count } = await tenKeys();
+  const seen = new Set<string>();
+  table.guard = (key) => seen.add(Buffer.from(key!).toString());
+  expect(count(64)).toEqual({ count: 2, next: Buffer.from('key 3') });
+  expect(count(1000)).toEqual({ count: 8 });
+  expect([...seen].join()).toBe('key 1,key 2,key 3,key 4,key 5,key 6,key 7,key 8');
 });
 
 test('sealed values stay intact while transactions reuse, outgrow and replace their buffer', async () => {

@@ -17,7 +17,18 @@ import { KvRefusal, type KvTxnOutcome } from '../../gen/raftctl/v1/kv.js';
 import type { KvPosition, KvRevisions } from '../../gen/raftctl/v1/store.js';
 import type { StateView } from '../../node/ports.js';
 import { encode } from '../../wire/index.js';
-import { checkRevision, endOf, type Found, type KeyRange, keysBefore, keyValueOf } from './history.js';
+import {
+  changesBetween,
+  checkRevision,
+  countLive,
+  endOf,
+  type Found,
+  inRange,
+  type KeyRange,
+  keysBefore,
+  keyValueOf,
+} from './history.js';
+import type { PageCounts } from './page-counts.js';
 import { type Change, leaseKeys, NO_BYTES, readChange, readLeases, readRevisions } from './records.js';
 import { KvError } from './refusals.js';
 import { isOrphaned } from './ttl-leases.js';
@@ -32,15 +43,20 @@ export type Sliced<Result> = Generator<number, Result>;
 /** The work of one slice. Each record counts as `RECORD_WORK`, plus the bytes of its value. */
 const SLICE_WORK = 2 * 1024 * 1024;
 const RECORD_WORK = 2048;
+/** The work of counting one key, and the keys in the first step of a count. Each step is four times the last. */
+const COUNT_WORK = 64;
+const COUNT_STEP_MIN = 128;
+/** A count of the past reads at least this much of the later changes, before it tries the past of each key. */
+const UNDO_WORK_MIN = 256 * RECORD_WORK;
 /** Approximate memory of a pair in addition to its key and value. */
 const PAIR_BYTES = 256;
 const ZERO = Uint8Array.of(0);
 
 /** Reads a range that has passed `checkRange`. @throws KvError */
-export function answerRange(view: StateView, request: RangeRequest): Sliced<RangeResponse> {
+export function answerRange(view: StateView, request: RangeRequest, pages?: PageCounts): Sliced<RangeResponse> {
   const revisions = readRevisions(view);
   checkRevision(revisions, Number(request.revision));
-  return new Answer(view, revisions.revision).range(request);
+  return new Answer(view, revisions.revision, pages).range(request);
 }
 
 /** Runs a transaction without writes that has passed `checkTxn`. @throws KvError */
@@ -131,6 +147,7 @@ class Answer {
   constructor(
     private readonly view: StateView,
     private readonly before: number,
+    private readonly pages?: PageCounts,
   ) {}
 
   /** Chooses the branches as `TxnPlan` does, but in slices: a reader's comparisons must not block the node. */
@@ -157,6 +174,8 @@ class Answer {
   *range(request: RangeRequest): Sliced<RangeResponse> {
     const position = Number(request.revision) > 0 ? endOf(Number(request.revision)) : this.#position;
     const limit = Number(request.limit) > 0 ? Number(request.limit) : Infinity;
+    if (request.countOnly)
+      return { header: this.#header, kvs: [], more: false, count: yield* this.#count(request, position) };
     const { pairs, count } = yield* this.#select(request, position, limit);
     const kvs: KeyValue[] = [];
     for (const { key, at } of pairs.slice(0, limit)) {
@@ -225,18 +244,85 @@ class Answer {
     const heldBefore = this.#bytes;
     const pairs: Pair[] = [];
     let count = 0;
-    yield* this.#scan(request, position, ({ key, at }) => {
+    let first: Uint8Array | undefined;
+    const isFull = () => takesFirst && pairs.length > limit;
+    const visit = ({ key, at }: Found) => {
       count++;
-      if (request.countOnly || (takesFirst && pairs.length > limit) || !passes(request, at)) return;
+      first ??= key;
+      if (!passes(request, at)) return;
       pairs.push(this.#hold({ key, at, value: request.sortTarget === Target.VALUE ? this.#read(at).value : NO_BYTES }));
       if (pairs.length <= 2 * (limit + 1)) return;
       for (const dropped of pairs.sort(order).splice(limit + 1)) this.#bytes -= bytesOf(dropped);
-    });
+    };
+    yield* this.#scan(request, position, visit, isFull);
+    const extra = isFull() ? pairs.at(-1) : undefined;
+    if (first !== undefined && extra !== undefined) {
+      const { rangeEnd } = request;
+      const rest = { key: extra.key, rangeEnd };
+      const onPage = count - 1;
+      count = this.pages?.get({ key: first, rangeEnd }, position) ?? onPage + (yield* this.#count(rest, position));
+      this.pages?.set(rest, position, count - onPage);
+    }
     this.#bytes = heldBefore;
     return { pairs: order === undefined ? pairs : pairs.sort(order), count };
   }
 
-  *#scan({ key: first, rangeEnd }: KeyRange, position: KvPosition, visit: (found: Found) => void): Sliced<void> {
+  /** The number of keys of a range just before a position. */
+  *#count(range: KeyRange, position: KvPosition): Sliced<number> {
+    const quick = range.rangeEnd.length === 0 ? undefined : yield* this.#countFromPresent(range, position);
+    if (quick !== undefined) return quick;
+    let count = 0;
+    yield* this.#scan(range, position, () => count++);
+    return count;
+  }
+
+  /**
+   * Counts the keys that exist now, and undoes the creations and deletions since the position. Each part of the range
+   * is counted at the revision of its slice, so a change is undone only in the parts that were counted after it.
+   * @returns undefined if reading those changes takes longer than visiting each key
+   */
+  *#countFromPresent({ key: first, rangeEnd }: KeyRange, position: KvPosition): Sliced<number | undefined> {
+    this.#requireHistory(position);
+    const parts: { key: Uint8Array; counted: KvPosition }[] = [];
+    let count = 0;
+    let step = COUNT_STEP_MIN;
+    for (let key: Uint8Array | undefined = first; key !== undefined;) {
+      if (this.#work >= SLICE_WORK) yield* this.#pause(position);
+      const counted = endOf(readRevisions(this.view).revision);
+      if (parts.at(-1)?.counted.revision !== counted.revision) parts.push({ key, counted });
+      const part = countLive(this.view, { key, rangeEnd }, step);
+      count += part.count;
+      key = part.next;
+      this.#work += step * COUNT_WORK;
+      step = Math.min(4 * step, SLICE_WORK / COUNT_WORK);
+    }
+    let workLeft = UNDO_WORK_MIN + count * RECORD_WORK;
+    let from = position;
+    for (const { key: start, counted } of parts) {
+      for (let isDone = false; !isDone;) {
+        if (this.#work >= SLICE_WORK) yield* this.#pause(position);
+        isDone = true;
+        for (const { key, value, at, prev } of changesBetween(this.view, from, counted)) {
+          if (inRange({ key: start, rangeEnd }, key)) count += Number(prev !== undefined) - Number(at.version > 0);
+          from = { revision: at.revision, sub: at.sub + 1 };
+          this.#work += RECORD_WORK + value.length;
+          workLeft -= RECORD_WORK + value.length;
+          if (workLeft < 0) return undefined;
+          isDone = this.#work < SLICE_WORK;
+          if (!isDone) break;
+        }
+      }
+    }
+    return count;
+  }
+
+  /** Visits the keys of a range in order, until `isDone`. */
+  *#scan(
+    { key: first, rangeEnd }: KeyRange,
+    position: KvPosition,
+    visit: (found: Found) => void,
+    isDone = () => false,
+  ): Sliced<void> {
     this.#requireHistory(position);
     for (let from: Uint8Array | undefined = first; from !== undefined;) {
       if (this.#work >= SLICE_WORK) yield* this.#pause(position);
@@ -251,6 +337,7 @@ class Answer {
         }
         this.#work += RECORD_WORK;
         if (at !== undefined) visit({ key, at });
+        if (isDone()) return;
         isSliceOver = this.#work >= SLICE_WORK;
       }
     }

@@ -2,7 +2,7 @@ import { KV_KEY_BYTES_MAX } from '../../base/kv-limits.js';
 import { type Event, Event_EventType, type KeyValue } from '../../gen/etcdserverpb/etcd.js';
 import { KvRefusal } from '../../gen/raftctl/v1/kv.js';
 import { KvPosition, type KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
-import type { StateRange, StateView } from '../../node/ports.js';
+import type { StateCount, StateRange, StateView } from '../../node/ports.js';
 import { decode } from '../../wire/index.js';
 import {
   type Change,
@@ -78,11 +78,25 @@ export function* liveKeys(view: StateView, range: KeyRange): Generator<Found, un
   }
 }
 
-function recordsIn(view: StateView, table: number, { key, rangeEnd }: KeyRange) {
+function recordsIn(view: StateView, table: number, keys: KeyRange) {
+  const range = recordRange(table, keys);
+  return range === undefined ? [] : view.range(range);
+}
+
+/** Counts the first keys that exist now in a range with an end. See `StateView.count`. */
+export function countLive(view: StateView, keys: KeyRange, effort: number): StateCount {
+  const range = recordRange(Table.live, keys);
+  if (range === undefined) return { count: 0 };
+  const { count, next } = view.count(range, effort);
+  return { count, next: next?.subarray(1) };
+}
+
+/** Undefined if the range is empty. */
+function recordRange(table: number, { key, rangeEnd }: KeyRange): StateRange | undefined {
   // The database refuses long bounds. One byte more than the longest key selects the same keys.
   const bound = (bytes: Uint8Array) => recordKey(table, bytes.subarray(0, KV_KEY_BYTES_MAX + 1));
   const range: StateRange = isOpen(rangeEnd) ? restOfTable(bound(key)) : { start: bound(key), end: bound(rangeEnd) };
-  return range.end !== undefined && Buffer.compare(range.start, range.end) >= 0 ? [] : view.range(range);
+  return range.end !== undefined && Buffer.compare(range.start, range.end) >= 0 ? undefined : range;
 }
 
 /**
@@ -118,13 +132,18 @@ export function* keysBefore(view: StateView, range: KeyRange, position: KvPositi
 /** Whether a key of the range was deleted at or after the position. Also true if that would take long to find out. */
 function mayHaveDeleted(view: StateView, range: KeyRange, position: KvPosition): boolean {
   let [changes, bytes] = [0, 0];
-  for (const { value } of view.range(restOfTable(changeKey(position)))) {
+  for (const { key, at, value } of changesBetween(view, position, endOf(Infinity))) {
     bytes += value.length;
     if (++changes > RECENT_CHANGES_MAX || bytes > RECENT_BYTES_MAX) return true;
-    const { key, at } = decodeChange(value);
     if (at.version === 0 && inRange(range, key)) return true;
   }
   return false;
+}
+
+/** The changes at the positions [from, to), in order. */
+export function* changesBetween(view: StateView, from: KvPosition, to: KvPosition): Generator<Change> {
+  if (!isBefore(from, to)) return;
+  for (const { value } of view.range({ start: changeKey(from), end: changeKey(to) })) yield decodeChange(value);
 }
 
 /** Follows the links of a key backwards, from the first entry point at or after the position. */
@@ -158,10 +177,7 @@ export interface StoredEvent extends KvPosition {
  * @param sub how many events of the revision `from` to skip
  */
 export function* readEvents(view: StateView, from: number, to: number, sub = 0): Generator<StoredEvent> {
-  if (from > to) return;
-  const start = changeKey({ revision: Math.max(from, 0), sub });
-  for (const { value } of view.range({ start, end: changeKey(endOf(to)) })) {
-    const change = decodeChange(value);
+  for (const change of changesBetween(view, { revision: Math.max(from, 0), sub }, endOf(to))) {
     const { at, prev } = change;
     const type = at.version === 0 ? Event_EventType.DELETE : Event_EventType.PUT;
     const prevKv = () =>

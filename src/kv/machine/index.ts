@@ -18,6 +18,7 @@ export { isSwept, skipKvRevisions } from './compaction.js';
 export { readEvents, type StoredEvent } from './history.js';
 export { HistoryMeter } from './history-meter.js';
 export { KvMachine, revokedLease } from './machine.js';
+export { PageCounts } from './page-counts.js';
 export { readLease, readLeases, readRevisions } from './records.js';
 export { KvError } from './refusals.js';
 export { checkRange, checkTxn, hasOperation } from './requests.js';

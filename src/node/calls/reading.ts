@@ -54,6 +54,7 @@ export class Reading {
   private readonly view: StateView = {
     get: (key) => this.currentView.get(key),
     range: (range) => this.currentView.range(range),
+    count: (range, effort) => this.currentView.count(range, effort),
   };
 
   /** @param wholeView see `Applier.wholeView` */

@@ -2,7 +2,7 @@ import { AssertionError, assert } from '../../base/assert.js';
 import type { ErrorCode } from '../../base/error-codes.js';
 import type { ControlCommand } from '../../gen/raftctl/v1/control.js';
 import type { Bytes } from '../../wire/index.js';
-import type { StateRange, StateRecord, StateTxn, StateView } from '../ports.js';
+import type { StateCount, StateRange, StateRecord, StateTxn, StateView } from '../ports.js';
 
 /**
  * The first byte of each key in the replicated keyspace. Snapshots and hashes cover all of it. Functions in this folder
@@ -40,11 +40,18 @@ class ScopedView implements StateView {
   }
 
   *range(range: StateRange): Iterable<StateRecord> {
+    for (const { key, value } of this.view.range(this.#scoped(range))) yield { key: key.subarray(1), value };
+  }
+
+  count(range: StateRange, effort: number): StateCount {
+    const { count, next } = this.view.count(this.#scoped(range), effort);
+    return { count, next: next?.subarray(1) };
+  }
+
+  #scoped(range: StateRange): StateRange {
     const { prefix } = this;
     const end = range.end === undefined ? Uint8Array.of(prefix + 1) : prefixed(prefix, range.end);
-    for (const { key, value } of this.view.range({ ...range, start: prefixed(prefix, range.start), end })) {
-      yield { key: key.subarray(1), value };
-    }
+    return { ...range, start: prefixed(prefix, range.start), end };
   }
 }
 

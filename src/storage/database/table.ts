@@ -74,6 +74,15 @@ export class Table {
     return this.#scan(range, open, (key) => key);
   }
 
+  /** The number of keys in a range. It does not call the guard, and has no limit. */
+  count(range: Pick<TableRange, 'start' | 'end'>, held?: HeldTransaction): number {
+    try {
+      return this.#handle.getKeysCount({ ...held?.readOptions(), ...range });
+    } catch (thrown) {
+      throw unreadable(thrown);
+    }
+  }
+
   /** Calls the guard before each step of LMDB's cursor. */
   *#scan<Item>(range: TableRange, open: () => Iterable<Item>, keyOf: (item: Item) => Uint8Array): Generator<Item> {
     this.guard?.(range.start ?? (range.reverse === true ? undefined : new Uint8Array()));

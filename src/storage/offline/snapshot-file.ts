@@ -82,7 +82,7 @@ export async function* rewrittenChunks(
   { start, end }: StateRange,
   rewrite: (txn: StateTxn) => void,
 ): AsyncGenerator<CarriedRecord[]> {
-  const txn = new ApplyTxn(new Overlay(), { get: () => undefined, range: () => [] });
+  const txn = new ApplyTxn(new Overlay(), { get: () => undefined, range: () => [], count: () => ({ count: 0 }) });
   let isRewritten = false;
   const rewritten = () => {
     if (isRewritten) return [];

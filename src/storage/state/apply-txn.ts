@@ -1,8 +1,9 @@
 import { assert } from '../../base/assert.js';
-import type { StateRange, StateRecord, StateTxn, StateView } from '../../node/ports.js';
+import type { StateCount, StateRange, StateRecord, StateTxn, StateView } from '../../node/ports.js';
 import type { Bytes } from '../../wire/index.js';
 import { keyBytes, keyText } from '../database/sealed-record.js';
 import { STATE_KEY_BYTES_MAX } from '../limits.js';
+import { EFFORT_OF_READ } from './keyspace-reader.js';
 import type { Overlay, OverlayEntry } from './overlay.js';
 
 /** The keyspace as the state machine sees it: the overlay on top of the records in the database. */
@@ -26,6 +27,22 @@ export class ApplyTxn implements StateTxn {
       yield { key, value };
       if (++count >= limit) return;
     }
+  }
+
+  /** The database's count, corrected for each key of the overlay. A slice has a limited number of those keys. */
+  count(range: StateRange, effort: number): StateCount {
+    const nextKey = this.#overlayCursor(range);
+    const keys: Uint8Array[] = [];
+    let over = nextKey(undefined);
+    for (; over !== undefined && keys.length * EFFORT_OF_READ < effort; over = nextKey(over)) keys.push(keyBytes(over));
+    const end = over === undefined ? undefined : keyBytes(over);
+    let { count, next = end } = this.flushed.count(end ? { start: range.start, end } : range, effort);
+    for (const key of keys) {
+      if (next !== undefined && Buffer.compare(key, next) >= 0) break;
+      if (this.get(key) !== undefined) count++;
+      if (this.flushed.get(key) !== undefined) count--;
+    }
+    return { count, next };
   }
 
   put(key: Uint8Array, value: Bytes): void {

@@ -1,4 +1,4 @@
-import type { StateRange, StateView } from '../../node/ports.js';
+import type { StateCount, StateRange, StateView } from '../../node/ports.js';
 import { damagedRecord } from '../damage.js';
 import { type CarriedRecord, checksumOf, keyText, unsealRecord } from '../database/sealed-record.js';
 import type { HeldTransaction, Table, TableRange } from '../database/table.js';
@@ -7,6 +7,8 @@ import { SNAPSHOT_CHUNK_BYTES, STATE_KEY_BYTES_MAX } from '../limits.js';
 /** From this size on, verifying a record costs more than looking its key up first. */
 const LARGE_RECORD_BYTES = 16 * 1024;
 const LARGE_NEIGHBOURS_MAX = 64;
+/** Reading a record takes about as long as counting this many keys. */
+export const EFFORT_OF_READ = 32;
 
 /** Reads a keyspace from the database and verifies each record. Reads throw RaftctlError E_CORRUPT. */
 export class KeyspaceReader implements StateView {
@@ -48,12 +50,37 @@ export class KeyspaceReader implements StateView {
   }
 
   /**
+   * LMDB counts, and only the records at both ends are verified. Damage to a key between them either leaves the count
+   * right, or ends it at that record.
+   */
+  count({ start, end }: StateRange, effort: number): StateCount {
+    const table = this.table();
+    const bounds = { start, ...(end && { end }) };
+    // The guard must see each step of the cursor.
+    if (table.guard !== undefined) {
+      const limit = Math.ceil(effort / EFFORT_OF_READ);
+      const keys = Array.from(this.range({ ...bounds, limit: limit + 1 }), ({ key }) => key);
+      return { count: Math.min(keys.length, limit), next: keys[limit] };
+    }
+    if (start.length > 0) this.#verifyNeighbour(start, 'before');
+    for (const { key, value } of table.range({ ...bounds, offset: effort, limit: 1 }, this.held)) {
+      unseal(key, value);
+      checkOrder(start, key, false);
+      return { count: effort, next: key };
+    }
+    const count = table.count(bounds, this.held);
+    this.#verifyNeighbour(start, 'after', count);
+    return { count };
+  }
+
+  /**
    * Verifies the record next to a key. A damaged key or page can misdirect LMDB's search and hide a record. Such a
    * search ends next to the damage, or between records that are out of order.
+   * @param offset skips this many records
    */
-  #verifyNeighbour(start: Uint8Array, side: 'before' | 'after'): void {
+  #verifyNeighbour(start: Uint8Array, side: 'before' | 'after', offset = 0): void {
     const reverse = side === 'before';
-    const next = { start, reverse, limit: 1 };
+    const next = { start, reverse, offset, limit: 1 };
     const known = this.#largeNeighbours;
     if (known.size > 0) {
       const [key] = [...this.table().keys(next, this.held)];

@@ -6,7 +6,7 @@ import { ApplyTxn } from '../../../src/storage/state/apply-txn.js';
 import { Overlay } from '../../../src/storage/state/overlay.js';
 
 function emptyStore() {
-  const txn = new ApplyTxn(new Overlay(), { get: () => undefined, range: () => [] });
+  const txn = new ApplyTxn(new Overlay(), { get: () => undefined, range: () => [], count: () => ({ count: 0 }) });
   return { keys: new OldKeys(txn), records: () => [...txn.range({ start: new Uint8Array() })] };
 }
 
