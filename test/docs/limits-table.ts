@@ -9,6 +9,8 @@ import { bytesMax as recoveryBytesMax } from '../../src/cli/recovery/plan-comman
 import { RECORD_BYTES_MAX } from '../../src/clusters/etcd/snapshot/bolt.js';
 import { COUNTED_KEYS_MAX } from '../../src/clusters/etcd/snapshot/key-set.js';
 import { DOWNLOAD_PAUSE_MS } from '../../src/clusters/hashicorp/api.js';
+import { serversMax } from '../../src/clusters/hashicorp/fields.js';
+import { answerBytesMax } from '../../src/clusters/hashicorp/http.js';
 import { CREDENTIAL_BYTES_MAX } from '../../src/input/read-input.js';
 import { TOTAL_OPS_MAX } from '../../src/kv/machine/requests.js';
 import { COPIED_BYTES_MAX } from '../../src/kv/store.js';
@@ -92,6 +94,7 @@ const topics: Record<string, Record<string, string>> = {
     'a value, a line of a batch': `${size(payloadBytesMax)}; the limit of a write applies too`,
     'a file with certificates, a key or tokens': size(CREDENTIAL_BYTES_MAX),
     'a snapshot of etcd': `records of ${size(RECORD_BYTES_MAX)}; up to ${count(COUNTED_KEYS_MAX)} keys are counted`,
+    'an answer of Vault, Nomad or Consul': `${size(answerBytesMax)}, and ${serversMax} servers`,
     'a pause while Vault, Nomad or Consul sends a snapshot': `${time(DOWNLOAD_PAUSE_MS)}, or a longer \`--timeout\``,
     'a timeout': `${TIMEOUT_MS_MAX / 86_400_000} days`,
   },

@@ -43,7 +43,7 @@ export interface Answer extends Omit<Download, 'body'> {
   readonly json: unknown;
 }
 
-const answerBytesMax = 16 * 1024 * 1024;
+export const answerBytesMax = 16 * 1024 * 1024;
 
 const contexts = new WeakMap<Target, SecureContext>();
 
