@@ -7,9 +7,11 @@ import { checkHistory } from '../../linearizability/check-history.js';
 import type { HistoryStep } from '../../linearizability/history.js';
 import { hold, Ledger } from '../ledger.js';
 import { Trace } from '../trace.js';
+import { readInBulk, writeInBulk } from './bulk-client.js';
 import { type ClientWorld, SimulatedClient } from './client.js';
 import { awaitConvergence } from './convergence.js';
 import { Counters } from './counters.js';
+import { settledApplied } from './durable-state.js';
 import { FAULTS, type FaultName } from './faults.js';
 import { install, Machine } from './machine.js';
 import { SimulatedNetwork } from './network.js';
@@ -22,6 +24,9 @@ import { ClusterWatch } from './watch.js';
 
 const JOINT_CRASH_CHANCE = 0.3;
 const JOINT_CRASH_MS_MAX = 60;
+/** The longest pauses after a crash in a long entry, and between two searches for one. */
+const LONG_ENTRY_CRASH_MS_MAX = 10_000;
+const LONG_ENTRY_POLL_MS_MAX = 50;
 const QUIET_ELECTIONS = 5;
 
 /** These options determine a run completely. */
@@ -141,6 +146,11 @@ export class ClusterSimulation {
       if (this.#isOpen && profile.operatorEveryMs > 0 && operator.random() < 0.3) operator.actOnNewLeader(id);
     };
     void this.#operate(operator);
+    if (profile.machine === 'kv') {
+      void writeInBulk(this.world, this.#fork());
+      void readInBulk(this.world, this.#fork());
+      void this.#crashInLongEntries(this.#fork());
+    }
     await this.advance(profile.chaosMs);
     this.#isOpen = false;
     this.trace.record('healing');
@@ -222,6 +232,20 @@ export class ClusterSimulation {
       this.counters.add('fault: leader crash while joint');
       this.trace.record(`${this.time.nowMs.toFixed(1)} crash n${leader.id} while joint`);
     });
+  }
+
+  /** Sometimes restarts a node whose disk has a part of an entry. */
+  async #crashInLongEntries(random: Random): Promise<void> {
+    while (this.#isOpen && this.profile.faults['process crash'] !== undefined) {
+      const node = this.nodes.find(({ machine, running }) => running && settledApplied(machine).progress);
+      if (node !== undefined && this.time.nowMs >= this.#quietUntilMs) {
+        node.crash();
+        this.trace.record(`${this.time.nowMs.toFixed(1)} crash n${node.id} in a long entry`);
+        node.start();
+        await this.time.sleep(random() * LONG_ENTRY_CRASH_MS_MAX);
+      }
+      await this.time.sleep(random() * LONG_ENTRY_POLL_MS_MAX);
+    }
   }
 
   /** Advances virtual time until the promise resolves. */

@@ -131,7 +131,7 @@ export const nodeMutants: readonly Mutant[] = [
       {
         file: 'node/calls/proposing',
         from: "import { sessionProblem } from '../state/sessions.js';",
-        to: "import { sessionProblem } from '../state/sessions.js';\nimport { CommandKind } from '../../gen/raftctl/v1/proposal.js';\nimport { KvAnswer, KvCommand, KvQuery } from '../../gen/raftctl/v1/kv.js';\nimport { KeyspacePrefix, scopedView } from '../state/keyspace.js';",
+        to: "import { sessionProblem } from '../state/sessions.js';\nimport { KvAnswer, KvCommand, KvQuery } from '../../gen/raftctl/v1/kv.js';\nimport { KeyspacePrefix, scopedView } from '../state/keyspace.js';",
       },
     ],
   },
@@ -146,6 +146,16 @@ export const nodeMutants: readonly Mutant[] = [
         to: 'if (consistency !== Consistency.LOCAL && this.context.isLeader)\n',
       },
     ],
+  },
+  {
+    name: 'X70',
+    what: 'readers see the slices of a long entry',
+    changes: [{ file: 'node/loop/applier', from: 'this.unfinished?.held?.view', to: 'options.store.view()' }],
+  },
+  {
+    name: 'X71',
+    what: 'a node that restarts in a long entry begins it again',
+    changes: [{ file: 'node/loop/applier', from: 'this.slice, begun)', to: 'this.slice)' }],
   },
   {
     name: 'X40',

@@ -109,6 +109,7 @@ export class SimulatedNode {
       this.#onFailure(thrown);
       return;
     }
+    if (store.applied.progress !== undefined) this.counters.add('restart during a long entry');
     const node = this.#newNode(store);
     node.onFatal((reason) => this.#onFailure(reason));
     this.running = { node, store };
@@ -124,6 +125,7 @@ export class SimulatedNode {
     const { machine } = this;
     return new RaftNode({
       id: this.id,
+      sliceWork: 1 + 2 * this.id,
       name: this.member.name,
       address: this.member.address,
       version: '0.0.0',

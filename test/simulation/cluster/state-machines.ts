@@ -1,7 +1,7 @@
 import { KvAnswer, KvCommand, type KvPair, KvQuery, KvResult } from '../../../src/gen/raftctl/v1/kv.js';
 import { RegisterCommand, RegisterResult, RegisterValue } from '../../../src/gen/raftctl/v1/register.js';
 import { KvMachine } from '../../../src/kv/machine/index.js';
-import type { AppliedCommand, StateMachine, StateTxn, StateView } from '../../../src/node/ports.js';
+import type { AppliedCommand, Slicing, StateMachine, StateTxn, StateView, Steps } from '../../../src/node/ports.js';
 import { RegisterMachine } from '../../../src/state-machine/index.js';
 import type { Answer, Call } from '../../linearizability/history.js';
 import { hold } from '../ledger.js';
@@ -37,7 +37,7 @@ export const kvDialect: Dialect = {
     const [pair] = KvAnswer.decode(bytes).pairs;
     return { value: plain(pair), version: pair?.version ?? 0 };
   },
-  isUnique: (payload) => KvCommand.decode(payload).op?.$case !== 'delete',
+  isUnique: (payload) => ['put', 'compareAndSet'].includes(KvCommand.decode(payload).op?.$case ?? ''),
 };
 
 function kvOperation(key: string, call: Exclude<Call, { f: 'read' }>): NonNullable<KvCommand['op']> {
@@ -119,10 +119,14 @@ export class WatchedMachine implements StateMachine {
   }
 
   apply(txn: StateTxn, command: AppliedCommand): Uint8Array {
+    return this.inner.apply(txn, command);
+  }
+
+  *applyInSlices(txn: StateTxn, command: AppliedCommand, slicing: Slicing): Steps<Uint8Array> {
     if (command.index !== this.#index) this.#position = 0;
     this.#index = command.index;
     if (command.kind === 'machine') this.onApply(command, this.#position++);
-    return this.inner.apply(txn, command);
+    return this.inner.applyInSlices ? yield* this.inner.applyInSlices(txn, command, slicing) : this.apply(txn, command);
   }
 
   freesSpace(payload: Uint8Array): boolean {

@@ -149,8 +149,8 @@ export class ClusterWatch {
     if (node.damage !== undefined) return;
     if (written.hasApplied) {
       written.hasApplied = false;
-      const { index, keyspace, confState } = settledApplied(node.machine);
-      if (index === 0 || confState === undefined) return;
+      const { index, keyspace, confState, progress } = settledApplied(node.machine);
+      if (index === 0 || confState === undefined || progress !== undefined) return;
       const hash = (written.stateHashes.get(keyspace === 0 ? 'state-a' : 'state-b') ?? [0, 0]).join('/');
       this.checks++;
       this.ledger.reaches(node.id, { index, hash, confState });
