@@ -18,7 +18,7 @@ export function* visitKeys(
   slice: Slice,
   visit: (found: Found) => boolean,
 ): Paused {
-  for (let from = first; ; yield) {
+  for (let from = first; ;) {
     let next: Uint8Array | undefined;
     for (const found of keysFrom(from)) {
       if (slice.workLeft <= 0) {
@@ -29,5 +29,6 @@ export function* visitKeys(
     }
     if (next === undefined) return;
     from = next;
+    yield;
   }
 }

@@ -80,19 +80,26 @@ export class Writer {
   }
 
   /** Deletes keys in slices, and counts them in the last element of `changes`. Other parameters as for `visitKeys`. */
-  deleteAll(
+  *deleteAll(
     keysFrom: (key: Uint8Array) => Iterable<Found>,
     first: Uint8Array,
     slice: Slice,
     changes: number[],
   ): Paused {
-    const last = changes.length - 1;
-    return visitKeys(keysFrom, first, slice, ({ key, at }) => {
+    // Writes under an open cursor cost more, so each slice first finds its keys.
+    const found: Found[] = [];
+    const search = visitKeys(keysFrom, first, slice, (one) => {
       slice.workLeft -= Work.write;
-      this.delete(key, at);
-      changes[last] = (changes[last] ?? 0) + 1;
+      found.push(one);
       return true;
     });
+    for (;;) {
+      const { done } = search.next();
+      changes.push((changes.pop() ?? 0) + found.length);
+      for (const { key, at } of found.splice(0)) this.delete(key, at);
+      if (done) return;
+      yield;
+    }
   }
 
   /** @throws KvError before any write */

@@ -22,6 +22,8 @@ export class Overlay {
   readonly #held = new Map<string, Held>();
   /** The keys of `#held`, sorted on demand. Most keys are settled before a range read needs them. */
   #order: SortedKeys | undefined;
+  /** New keys that `#order` lacks until the next range read. */
+  #unordered: string[] = [];
   #open = new Map<string, Held>();
   #due = new Map<string, Held>();
   #settling: ReadonlyMap<string, Held> = new Map();
@@ -41,6 +43,7 @@ export class Overlay {
   /** The unsettled keys, as `keyText`. */
   get keys(): SortedKeys {
     this.#order ??= new SortedKeys(Array.from(this.#held, ([text]) => text));
+    if (this.#unordered.length > 0) for (const text of this.#unordered.splice(0)) this.#order.add(text);
     return this.#order;
   }
 
@@ -58,7 +61,7 @@ export class Overlay {
   set(key: Uint8Array, value: Bytes | undefined): void {
     const text = keyText(key);
     const held: Held = { value };
-    if (!this.#held.has(text)) this.#order?.add(text);
+    if (this.#order !== undefined && !this.#held.has(text)) this.#unordered.push(text);
     this.#held.set(text, held);
     this.#open.set(text, held);
   }
@@ -91,13 +94,13 @@ export class Overlay {
       else this.#settled.set(text, held, bytesOf(text, held));
     }
     this.#settling = new Map();
-    this.#order = undefined;
+    this.#dropOrder();
   }
 
   /** Forgets everything, because a snapshot has replaced the keyspace. */
   clear(): void {
     this.#held.clear();
-    this.#order = undefined;
+    this.#dropOrder();
     this.#open.clear();
     this.#due.clear();
     this.#settled.clear();
@@ -108,6 +111,11 @@ export class Overlay {
     const copy = new Overlay();
     for (const [text, held] of this.#held) copy.#held.set(text, held);
     return copy;
+  }
+
+  #dropOrder(): void {
+    this.#order = undefined;
+    this.#unordered = [];
   }
 }
 
