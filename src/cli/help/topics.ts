@@ -52,7 +52,6 @@ function optionsText(): string {
     });
   return `Commands that talk to a cluster (a node ID may also be its name):\n${aligned(rows(connectionFlags))}
 Every command (all options here may also come before the command):\n${aligned(rows(outputFlags))}
-
 Durations: 500ms, 2s, 5m, 1h, 7d. Addresses: HOST:PORT, [IPV6]:PORT, unix:PATH.`;
 }
 
@@ -156,16 +155,14 @@ const contexts = `A context is a name for a cluster and your credentials. Define
       auth: { tokenFile: ops.token }                # instead of cert and key
       protected: true              # a new membership change needs a --reason
     lab: { endpoints: [127.0.0.1:7401] }
-    kube: { endpoints: [https://10.0.1.1:2379], kind: etcd }  # default: detect
     jobs: { endpoints: [https://n1:4646, https://n2:4646], kind: nomad }
 
 Only endpoints is required. Paths are relative to the file. tls.mode is auto,
 required or off; tls.serverName sets the name to expect in node certificates.
-kind is raftctl, etcd, vault, openbao, nomad or consul.
-Commands use currentContext, unless you choose another context:
+kind is raftctl, etcd, vault, openbao, nomad or consul. Without it, commands
+detect the kind. They use currentContext, unless you choose another context:
 
-  raftctl status --context lab
-  RAFTCTL_CONTEXT=lab raftctl status
+  raftctl status --context lab    # or: RAFTCTL_CONTEXT=lab raftctl status
 
 A .raftctl.yaml in the working directory may set currentContext, and no more.
 Which setting wins: raftctl help environment`;
