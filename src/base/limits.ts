@@ -6,6 +6,12 @@ export const MAX_LAG_DEFAULT = 1000;
 /** The longest client id of a session. */
 export const CLIENT_ID_BYTES_MAX = 64;
 
+/** Results kept per session. Beyond that the lowest sequence is dropped, as if the client had its answer. */
+export const SESSION_RESULTS_MAX = 1024;
+
+/** Proposals in one message of a stream. A message blocks the node's event loop while it is decoded. */
+export const MESSAGE_PROPOSALS_MAX = 1024;
+
 /** From this round trip on, two nodes count as being in different regions. */
 export const DISTANT_RTT_MS = 20;
 

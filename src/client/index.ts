@@ -3,13 +3,14 @@
  *
  * Start at `library/client.ts`. `library/` is the entry `raftctl/client`: the class `Client` checks arguments, and
  * returns plain data. The files in this folder are functions over a `ClientContext`, which take and return the messages
- * of the protocol. `store/` has those that use etcd's messages. `routing/` delivers each call:
+ * of the protocol. `store/` has those that use etcd's messages. `sharing/` lets concurrent calls on keys share
+ * requests. `routing/` delivers each call:
  *
  *     calls.ts ─► survey.ts, no-leader.ts          find the leader, or explain its absence
  *        └──────► connection.ts, status-error.ts   send the request, and convert its error
  *                   └─► ../security/   trusts only the cluster's authority, and gives the token only to members
  *
- * A write is resent only if it is idempotent, usually through a session (`routing/sessions.ts`) or a request id.
+ * A write is resent only if it is idempotent, usually through a session (`../proposals`) or a request id.
  */
 export { RaftctlError } from '../base/errors.js';
 export type { ConfState } from '../gen/raft/v1/raft.js';

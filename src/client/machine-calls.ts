@@ -1,13 +1,22 @@
 /** How reads and writes reach a state machine, whichever service they belong to. */
-import { codeOf, RaftctlError } from '../base/errors.js';
+import { RaftctlError } from '../base/errors.js';
 import { Consistency, type Session } from '../gen/raftctl/v1/proposal.js';
+import { Ticket } from '../proposals/sessions.js';
 import { type Attempt, callLeader, callNearest, sessionWrite, unary } from './routing/calls.js';
-import type { Method } from './routing/connection.js';
+import type { Connection, Method } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
 import type { KvTxn } from './store/types.js';
 
 /** `quorum` is linearizable, `leader` relies on the leader's lease, and `local` asks the nearest node and may be stale. */
 export type ReadConsistency = 'quorum' | 'leader' | 'local';
+
+/** Makes an attempt together with other calls, and reports it to the ticket. Undefined if it must go alone. */
+type SharedAttempt<Response> = (
+  node: Connection,
+  ticket: Ticket,
+  deadlineMs: number,
+  signal: AbortSignal | undefined,
+) => Promise<Response> | undefined;
 
 /**
  * Sends a write with a session, so that the cluster applies it at most once despite retries. `duplicate` is set only if
@@ -17,51 +26,48 @@ export async function proposeOnce<Fields, Response extends { duplicate: boolean 
   context: ClientContext,
   method: Method<NoInfer<Fields> & { session: Session | undefined }, Response>,
   fields: Fields,
+  shared?: SharedAttempt<Response>,
 ): Promise<Response> {
   const { sessions } = context;
-  const open = () =>
-    sessions.open(() =>
-      Buffer.concat([Buffer.from(method.path), method.requestSerialize({ session: undefined, ...fields })]),
-    );
-  let session = open();
-  /** Attempts that are in flight, or whose outcome is unknown. */
-  let openAttempts = 0;
-  const attempt: Attempt<Response> = async (node, deadlineMs, signal) => {
-    openAttempts++;
+  const ticket = new Ticket(sessions, () =>
+    Buffer.concat([Buffer.from(method.path), method.requestSerialize({ session: undefined, ...fields })]),
+  );
+  const alone: Attempt<Response> = async (node, deadlineMs, signal) => {
+    ticket.renew();
+    const session = ticket.beginAttempt();
     try {
-      const response = await node.unary(method, { session, ...fields }, deadlineMs, signal);
-      response.duplicate &&= openAttempts === 1;
-      return response;
+      return ticket.onApplied(await node.unary(method, { session, ...fields }, deadlineMs, signal));
     } catch (thrown) {
-      const isRenewed = codeOf(thrown) === 'E_SESSION_EXPIRED' && sessions.onExpired(session);
-      if (isRenewed && openAttempts === 1) {
-        openAttempts--;
-        session = open();
-        return attempt(node, deadlineMs, signal);
-      }
-      if (thrown instanceof RaftctlError && thrown.changed === 'no') openAttempts--;
+      if (thrown instanceof RaftctlError && ticket.onFailed(thrown)) return alone(node, deadlineMs, signal);
       throw thrown;
     }
   };
-  let response: Response | undefined;
+  const attempt: Attempt<Response> = (node, deadlineMs, signal) =>
+    shared?.(node, ticket, deadlineMs, signal) ?? alone(node, deadlineMs, signal);
   try {
-    response = await callLeader(context, attempt, sessionWrite(context, sessions));
-    return response;
+    return await callLeader(context, attempt, sessionWrite(context, sessions));
   } finally {
-    sessions.done(session, response !== undefined);
+    ticket.done();
   }
 }
 
-const wireConsistency = { quorum: Consistency.LINEARIZABLE, leader: Consistency.LEASE, local: Consistency.LOCAL };
+export const wireConsistency = {
+  quorum: Consistency.LINEARIZABLE,
+  leader: Consistency.LEASE,
+  local: Consistency.LOCAL,
+};
 
-/** Sends a `local` read to the nearest node, and other reads to the leader. */
 export function read<Fields, Response>(
   context: ClientContext,
   method: Method<NoInfer<Fields> & { consistency: Consistency }, Response>,
   fields: Fields,
   consistency: ReadConsistency = 'quorum',
 ): Promise<Response> {
-  const attempt = unary(method, { consistency: wireConsistency[consistency], ...fields });
+  return readWith(context, consistency, unary(method, { consistency: wireConsistency[consistency], ...fields }));
+}
+
+/** Sends a `local` read to the nearest node, and other reads to the leader. */
+export function readWith<T>(context: ClientContext, consistency: ReadConsistency, attempt: Attempt<T>): Promise<T> {
   return consistency === 'local' ? callNearest(context, attempt) : callLeader(context, attempt);
 }
 

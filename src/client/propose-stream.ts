@@ -1,19 +1,14 @@
-import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
 import { RaftctlError } from '../base/errors.js';
+import { SESSION_RESULTS_MAX } from '../base/limits.js';
 import { counted } from '../base/words.js';
-import { ErrorDetail } from '../gen/raftctl/v1/errors.js';
-import type {
-  ProposeResponse,
-  ProposeStreamRequest,
-  ProposeStreamResponse,
-  Session,
-} from '../gen/raftctl/v1/proposal.js';
-import { Command, type CommandKind, ProposalServiceService as Proposals } from '../gen/raftctl/v1/proposal.js';
+import { Command, type CommandKind, type ProposeResponse, type Session } from '../gen/raftctl/v1/proposal.js';
+import { type Sessions, Ticket } from '../proposals/sessions.js';
+import { type Outcome, Window, type Write } from '../proposals/window.js';
 import { callLeader, isTransient, sessionWrite } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
-import type { Sessions } from './routing/sessions.js';
-import { disconnectError, fromDetail, timeoutError } from './routing/status-error.js';
+import { NodeStream } from './routing/node-stream.js';
+import { timeoutError } from './routing/status-error.js';
 
 /** One proposal of a batch. */
 export interface BatchItem {
@@ -26,12 +21,8 @@ export type BatchOutcome =
   | { readonly position: number; readonly ok: ProposeResponse }
   | { readonly position: number; readonly failed: RaftctlError };
 
-/** The window size. The cluster keeps this many results per session, so the whole window can be resent. */
-const windowMax = 1024;
-/** The maximum payload in flight. */
-const windowBytesMax = 4 * 1024 * 1024;
-/** The maximum payload of a message with several proposals. */
-const messageBytesMax = 256 * 1024;
+/** The input is not read while this much payload has no outcome. So a message that is too large for a node is the last. */
+const readAheadBytesMax = 4 * 1024 * 1024;
 
 /**
  * Pipelines proposals over one stream, and yields outcomes as they arrive. If the stream breaks or the leader changes,
@@ -61,6 +52,7 @@ export async function* proposeStream(
     await filled;
   } catch (thrown) {
     const doubtful = batch.abandon();
+    yield* batch.takeOutcomes();
     if (doubtful === 0 || !(thrown instanceof RaftctlError) || thrown.changed !== 'no') throw thrown;
     const message = `${counted(doubtful, 'proposal')} got no answer, and may or may not be applied`;
     const facts = [`then: ${thrown.message}`, ...thrown.facts];
@@ -73,38 +65,29 @@ export async function* proposeStream(
   }
 }
 
-/** One `ProposeStream` call. */
-interface OpenStream {
-  readonly node: Connection;
-  readonly call: ClientDuplexStream<ProposeStreamRequest, ProposeStreamResponse>;
-  /** Received, but not processed yet. */
-  readonly responses: ProposeStreamResponse[];
-  hasResponded: boolean;
-  /** The positions that had a transient error, and certainly no effect. */
-  readonly refused: Set<number>;
-  /** Why the stream has ended. */
-  failure?: RaftctlError;
-  /** A transient error of a proposal, which requires a new stream. */
-  refusal?: RaftctlError;
+interface Item extends Write {
+  readonly position: number;
 }
 
-/** A sliding window of proposals. It outlives the streams that carry them. */
+/** Feeds a window from the input, and collects its outcomes. It outlives the streams that carry the proposals. */
 class Batch {
-  /** Unanswered proposals by position. The position is also the tag on the wire. */
-  readonly #waiting = new Map<number, Command>();
+  readonly #window = new Window<Item, NodeStream>({
+    route: () => (this.#stream?.failure || this.#refusal ? undefined : this.#stream),
+    onOutcome: (item, outcome, stream) => this.#onOutcome(item, outcome, stream),
+    defer: setImmediate,
+  });
+  /** The proposals whose outcome the caller does not have yet, and those of them whose outcome has arrived. */
+  readonly #waiting = new Set<Item>();
+  readonly #answered = new Map<Item, BatchOutcome>();
   #waitingBytes = 0;
-  /** The first positions that are not yet answered, sent on the current stream, and read from the input. */
-  #answered = 0;
-  #sent = 0;
   #taken = 0;
-  /** The unanswered positions that an earlier stream may have applied. */
-  readonly #doubtful = new Set<number>();
   /** Replaced only after the batch. If its rest got a new session, a second run would apply that rest again. */
   #expired: Session | undefined;
   #isExhausted = false;
   #isClosed = false;
-  #willSend = false;
-  #stream: OpenStream | undefined;
+  #stream: NodeStream | undefined;
+  /** A transient error of a proposal, which requires a new stream. */
+  #refusal: RaftctlError | undefined;
   #capacity = Promise.withResolvers<void>();
   #onActivity = () => {};
 
@@ -147,12 +130,13 @@ class Batch {
       for (;;) {
         if (this.#isClosed) return [];
         const stream = this.#stream?.node === node ? this.#stream : this.#open(node);
-        const outcomes = this.#settle(stream);
+        const outcomes = this.takeOutcomes();
         if (outcomes.length > 0 || this.finished) return outcomes;
-        const { refusal, failure } = stream;
+        const refusal = this.#refusal;
         // After a refusal, wait for the other answers. An overloaded leader may have taken a part of the window.
-        if (refusal && (refusal.changed !== 'no' || this.#inFlight(stream).length === 0)) throw refusal;
-        if (failure) throw failure;
+        const isSettled = this.#window.inFlight === 0 && !stream.hasLostProposals;
+        if (refusal && (refusal.changed !== 'no' || isSettled)) throw refusal;
+        if (stream.failure) throw stream.failure;
         if (!(await this.#waitForActivity(deadlineMs))) throw timeoutError(node.address, 'unknown');
       }
     } catch (thrown) {
@@ -161,133 +145,77 @@ class Batch {
     }
   }
 
-  /** Cancels the stream. Returns the number of unanswered proposals that may have been applied. */
+  /** Only now may the cluster discard these results. */
+  takeOutcomes(): BatchOutcome[] {
+    const outcomes = [...this.#answered.values()];
+    for (const item of this.#answered.keys()) this.#complete(item);
+    if (this.#hasCapacity) this.#capacity.resolve();
+    return outcomes;
+  }
+
+  /** Leaves the stream. Returns the number of unanswered proposals that may have been applied. */
   abandon(): number {
-    for (const position of this.#stream ? this.#inFlight(this.#stream) : []) this.#doubtful.add(position);
-    this.#stream?.call.cancel();
+    this.#stream?.leave();
     this.#stream = undefined;
-    return this.#doubtful.size;
+    this.#refusal = undefined;
+    return [...this.#waiting].filter((item) => item.ticket.isDoubtful && !this.#answered.has(item)).length;
   }
 
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#capacity.resolve();
-    if (this.#waiting.size > 0) this.abandon();
-    else this.#stream?.call.end();
+    this.abandon();
     // Abandoned proposals must not keep the cluster from discarding later results.
-    for (let position = this.#answered; position < this.#taken; position++) this.#complete(position, false);
+    for (const item of this.#waiting) this.#complete(item);
     if (this.#expired !== undefined) this.sessions.onExpired(this.#expired);
     this.#onActivity();
   }
 
   get #hasCapacity(): boolean {
-    return this.#taken - this.#answered < windowMax && this.#waitingBytes < windowBytesMax;
+    return this.#waiting.size < SESSION_RESULTS_MAX && this.#waitingBytes < readAheadBytesMax;
   }
 
   #add({ kind, payload }: BatchItem): void {
-    const session = this.sessions.open(() => Command.encode({ kind, payload, session: undefined }).finish());
-    this.#waiting.set(this.#taken++, { kind, payload, session });
+    const ticket = new Ticket(this.sessions, () => Command.encode({ kind, payload }).finish(), true);
+    const item = { kind, payload, ticket, position: this.#taken++ };
+    this.#waiting.add(item);
     this.#waitingBytes += payload.length;
+    this.#window.add(item);
     if (this.#waiting.size === 1) this.#onActivity();
-    if (this.#willSend) return;
-    this.#willSend = true;
-    setImmediate(() => {
-      this.#willSend = false;
-      this.#send();
-    });
   }
 
-  #open(node: Connection): OpenStream {
+  #open(node: Connection): NodeStream {
     this.abandon();
-    const call = node.duplex(Proposals.proposeStream);
-    const stream: OpenStream = { node, call, responses: [], hasResponded: false, refused: new Set() };
-    stream.call.on('data', (response: ProposeStreamResponse) => {
-      stream.hasResponded = true;
-      stream.responses.push(response);
-      this.#onActivity();
-    });
-    stream.call.on('error', (error: ServiceError) => {
-      stream.failure = node.failure(error, Proposals.proposeStream.path);
-      this.#onActivity();
-    });
-    stream.call.on('end', () => {
-      stream.failure ??= disconnectError(`${node.address} ended the stream`);
-      this.#onActivity();
-    });
-    this.#stream = stream;
-    this.#sent = this.#answered;
-    this.#send();
-    return stream;
+    this.#stream = new NodeStream(node, () => this.#onActivity(), true);
+    this.#window.schedule();
+    return this.#stream;
   }
 
-  /** The positions that this stream may still apply. */
-  #inFlight({ failure, hasResponded, refused }: OpenStream): number[] {
-    const sent = Array.from({ length: this.#sent - this.#answered }, (_, at) => this.#answered + at);
-    const open = sent.filter((position) => this.#waiting.has(position) && !refused.has(position));
-    if (failure?.changed !== 'no') return open;
-    // A node stops reading at an oversized message. Any other error before the first response refuses the whole call.
-    if (failure.code === 'E_TOO_LARGE') return open.slice(0, -1);
-    return hasResponded ? open : [];
-  }
-
-  /** Sends all unsent proposals. The tags of a message are consecutive, so a gap starts a new message. */
-  #send(): void {
-    while (this.#stream && !this.#stream.failure && !this.#stream.refusal && this.#sent < this.#taken) {
-      const firstTag = this.#sent;
-      const commands: Command[] = [];
-      let bytes = 0;
-      for (let next = this.#waiting.get(firstTag); next; next = this.#waiting.get(firstTag + commands.length)) {
-        bytes += next.payload.length;
-        if (commands.length > 0 && bytes > messageBytesMax) break;
-        commands.push(next);
-      }
-      this.#sent += Math.max(1, commands.length);
-      if (commands.length > 0) this.#stream.call.write({ firstTag, commands, ordered: true });
+  /** A proposal with a transient error, or on a broken stream, returns to the window. */
+  #onOutcome(item: Item, outcome: Outcome, stream: NodeStream): void {
+    const { position, ticket } = item;
+    if ('result' in outcome) {
+      this.#answered.set(item, { position, ok: outcome });
+    } else if (stream.failure || isTransient(outcome)) {
+      if (!stream.failure && this.#refusal?.changed !== 'unknown') this.#refusal = outcome;
+      this.#window.add(item);
+    } else {
+      if (outcome.code === 'E_SESSION_EXPIRED') this.#expired = ticket.session;
+      this.#answered.set(item, {
+        position,
+        failed: ticket.isDoubtful ? outcome.with({ changed: 'unknown' }) : outcome,
+      });
     }
+    this.#onActivity();
   }
 
-  /** Turns responses into outcomes. A proposal with a transient error stays in the window. */
-  #settle(stream: OpenStream): readonly BatchOutcome[] {
-    const outcomes: BatchOutcome[] = [];
-    for (const { applied, failed } of stream.responses.splice(0)) {
-      for (const { firstTag, firstIndex, term, results, duplicate, oneEntry } of applied) {
-        for (const [at, result] of results.entries()) {
-          const position = firstTag + at;
-          const index = oneEntry ? firstIndex : firstIndex + at;
-          const ok = { index, term, result, duplicate: duplicate && !this.#doubtful.has(position) };
-          if (this.#complete(position, true)) outcomes.push({ position, ok });
-        }
-      }
-      for (const { firstTag, count, error } of failed) {
-        const failure = fromDetail(error ?? ErrorDetail.create());
-        const [start, end] = [Math.max(firstTag, this.#answered), Math.min(firstTag + count, this.#taken)];
-        if (isTransient(failure)) {
-          if (stream.refusal?.changed !== 'unknown') stream.refusal = failure;
-          if (failure.changed === 'no') for (let at = start; at < end; at++) stream.refused.add(at);
-          continue;
-        }
-        for (let position = start; position < end; position++) {
-          if (failure.code === 'E_SESSION_EXPIRED') this.#expired = this.#waiting.get(position)?.session;
-          const failed = this.#doubtful.has(position) ? failure.with({ changed: 'unknown' }) : failure;
-          if (this.#complete(position, false)) outcomes.push({ position, failed });
-        }
-      }
-    }
-    if (this.#hasCapacity) this.#capacity.resolve();
-    return outcomes;
-  }
-
-  /** Removes a proposal from the window. Returns false if it was not there. */
-  #complete(position: number, isApplied: boolean): boolean {
-    const command = this.#waiting.get(position);
-    if (command === undefined) return false;
-    this.#waiting.delete(position);
-    this.#doubtful.delete(position);
-    this.#waitingBytes -= command.payload.length;
-    while (this.#answered < this.#taken && !this.#waiting.has(this.#answered)) this.#answered++;
-    if (command.session !== undefined) this.sessions.done(command.session, isApplied);
-    return true;
+  #complete(item: Item): void {
+    this.#waiting.delete(item);
+    this.#answered.delete(item);
+    this.#window.remove(item);
+    this.#waitingBytes -= item.payload.length;
+    item.ticket.done();
   }
 
   /** Resolves to false at the deadline. */

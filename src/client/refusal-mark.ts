@@ -1,8 +1,8 @@
 import { codeOf } from '../base/errors.js';
 import { CommandKind, ProposalServiceService as Proposals } from '../gen/raftctl/v1/proposal.js';
+import { Sessions } from '../proposals/sessions.js';
 import { type Attempt, callLeader, sessionWrite } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
-import { Sessions } from './routing/sessions.js';
 
 /**
  * Remembers in the cluster that a batch had a refused proposal. A session keeps only its latest results, and a repeated

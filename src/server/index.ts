@@ -22,5 +22,4 @@ export { Admission } from './calls/admission.js';
 export { type CallObserver, limitTimeout, type Rank } from './calls/call.js';
 export { Dispatcher } from './calls/dispatcher.js';
 export { errorDetailKey } from './calls/error-status.js';
-export { commandsMax } from './raftctl/proposal-batch.js';
 export { addControlServices, type ControlServices } from './raftctl/services.js';

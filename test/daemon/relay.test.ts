@@ -79,13 +79,16 @@ test('a command that times out while it waits for the window is never sent', asy
 });
 
 test('an evicted session is replaced', async () => {
-  const { sent, outcome } = proposeWith([expired, applied]);
-  expect(await outcome).toBe(applied);
-  expect(sent[1]?.session?.clientId).not.toBe(sent[0]?.session?.clientId);
+  const { relay, sent, outcome } = proposeWith([applied, expired, applied]);
+  await outcome;
+  expect(await relay.propose(Uint8Array.of(8))).toBe(applied);
+  expect(sent[2]?.session?.clientId).not.toBe(sent[1]?.session?.clientId);
 });
 
 test('a command that may be applied is neither reported as refused, nor sent under a new session', async () => {
-  expect(await proposeWith([unknown, expired, applied]).outcome).toBe('E_OUTCOME_UNKNOWN');
+  const { relay, outcome } = proposeWith([applied, unknown, expired, applied]);
+  await outcome;
+  await expect(relay.propose(Uint8Array.of(8))).rejects.toMatchObject({ code: 'E_OUTCOME_UNKNOWN' });
   expect(await proposeWith([unknown, new RaftctlError('E_NO_SPACE', 'full')]).outcome).toBe('E_OUTCOME_UNKNOWN');
   expect(await proposeWith([], 1).outcome).toBe('E_OUTCOME_UNKNOWN');
 });

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { RaftctlError } from '../../src/base/errors.js';
+import { SESSION_RESULTS_MAX } from '../../src/base/limits.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { KvCommand, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { Command, CommandBatch, CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
@@ -12,7 +13,7 @@ import type { StateMachine } from '../../src/node/ports.js';
 import { KeyspacePrefix, scopedView } from '../../src/node/state/keyspace.js';
 import { ReplicatedState } from '../../src/node/state/replicated-state.js';
 import { decodeSessionRecord } from '../../src/node/state/session-records.js';
-import { SESSION_RESULTS_MAX, type SessionOutcome } from '../../src/node/state/sessions.js';
+import type { SessionOutcome } from '../../src/node/state/sessions.js';
 import { everything } from '../kv/machine/kv-requests.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 import { tickMs } from './cluster-clock.js';

@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
+import { SESSION_RESULTS_MAX } from '../../src/base/limits.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { KvCommand, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
@@ -6,7 +7,7 @@ import { KvMachine } from '../../src/kv/machine/index.js';
 import { encodeCommands } from '../../src/node/loop/proposals.js';
 import { KeyspacePrefix } from '../../src/node/state/keyspace.js';
 import { ReplicatedState } from '../../src/node/state/replicated-state.js';
-import { SESSION_RESULTS_MAX, type SessionOutcome } from '../../src/node/state/sessions.js';
+import type { SessionOutcome } from '../../src/node/state/sessions.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 import { applyWhole } from './whole-entry.js';
 

@@ -1,13 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { CLIENT_ID_BYTES_MAX } from '../../src/base/limits.js';
+import { CLIENT_ID_BYTES_MAX, SESSION_RESULTS_MAX } from '../../src/base/limits.js';
 import type { Session } from '../../src/gen/raftctl/v1/proposal.js';
-import {
-  applyOnce,
-  countSessions,
-  SESSION_RESULTS_MAX,
-  SESSION_USE_GRAIN_ENTRIES,
-} from '../../src/node/state/sessions.js';
+import { applyOnce, countSessions, SESSION_USE_GRAIN_ENTRIES } from '../../src/node/state/sessions.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 import { runToEnd } from './whole-entry.js';
 

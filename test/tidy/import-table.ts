@@ -33,7 +33,8 @@ export const areas: readonly Area[] = [
   // It uses the real clock, so the deterministic areas must not import it.
   { path: 'src/base/poll.ts', imports: '', packages: 'node:timers/promises' },
   { path: 'src/gen', imports: '', packages: grpc },
-  { path: 'src/wire', imports: 'gen', packages: `${protobuf} node:buffer node:zlib`, forbids: pure },
+  { path: 'src/wire', imports: 'base gen', packages: `${protobuf} node:buffer node:zlib`, forbids: pure },
+  { path: 'src/proposals', imports: 'base gen wire', packages: 'node:crypto' },
   { path: 'src/input', imports: 'base', packages: 'node:*' },
   {
     path: 'src/credentials',
@@ -70,7 +71,7 @@ export const areas: readonly Area[] = [
   {
     path: 'src/daemon',
     imports:
-      'base credentials gen input kv kv/machine node offline/upgrade raft server state-machine storage transport',
+      'base credentials gen input kv kv/machine node offline/upgrade proposals raft server state-machine storage transport',
     packages: `${grpc} pino @prometheus-io/client yaml`,
   },
   {
@@ -88,7 +89,7 @@ export const areas: readonly Area[] = [
     packages: 'node:events node:timers/promises',
     forbids: outside,
   },
-  { path: 'src/client', imports: 'base credentials gen', packages: grpc },
+  { path: 'src/client', imports: 'base credentials gen proposals wire', packages: grpc },
   {
     path: 'src/clusters/raftctl',
     imports: 'base client clusters/raftctl/diagnosis gen',

@@ -3,8 +3,10 @@ import { type ClientOptions, RaftctlError } from '../../src/client/index.js';
 import { proposeOnce, read } from '../../src/client/machine-calls.js';
 import { ClientContext } from '../../src/client/routing/context.js';
 import { toSettings } from '../../src/client/routing/options.js';
+import { getKey, writeKey } from '../../src/client/sharing/key-calls.js';
 import { KvServiceService as Kv, type KvExpectation } from '../../src/gen/raftctl/v1/kv.js';
 import { RegisterServiceService as Register, type RegisterExpectation } from '../../src/gen/raftctl/v1/register.js';
+import { compareAndSetKey, deleteKey, putKey } from '../../src/wire/key-writes.js';
 import type { Answer } from '../linearizability/history.js';
 import type { Ask, KeyedCall, Outcome } from '../linearizability/workload.js';
 
@@ -84,18 +86,18 @@ type TermedAnswer = Answer & { readonly term?: number };
 async function askKv(context: ClientContext, call: KeyedCall): Promise<TermedAnswer> {
   switch (call.f) {
     case 'read': {
-      const { pair, index } = await read(context, Kv.get, { key: call.key });
+      const { pair, index } = await getKey(context, call.key);
       return { value: textOf(pair?.value), version: pair?.version ?? 0, index };
     }
     case 'write': {
-      const { prev, version, index, term } = await proposeOnce(context, Kv.put, {
+      const { prev, version, index, term } = await writeKey(context, Kv.put, putKey, {
         key: call.key,
         value: JSON.stringify(call.value),
       });
       return { prev: textOf(prev?.value), version, index, term };
     }
     case 'cas': {
-      const { prev, swapped, version, index, term } = await proposeOnce(context, Kv.compareAndSet, {
+      const { prev, swapped, version, index, term } = await writeKey(context, Kv.compareAndSet, compareAndSetKey, {
         key: call.key,
         expect: kvExpectation(call.from),
         value: JSON.stringify(call.to),
@@ -103,7 +105,7 @@ async function askKv(context: ClientContext, call: KeyedCall): Promise<TermedAns
       return { prev: textOf(prev?.value), swapped, version, index, term };
     }
     case 'delete': {
-      const { prev, index, term } = await proposeOnce(context, Kv.delete, { key: call.key });
+      const { prev, index, term } = await writeKey(context, Kv.delete, deleteKey, { key: call.key });
       return { prev: textOf(prev?.value), version: 0, index, term };
     }
   }

@@ -174,7 +174,9 @@ class Round {
   }
 
   async #playAll(): Promise<string | undefined> {
-    const asks = Array.from({ length: writerCount }, () => this.#clients.open());
+    // Half of the writers share one client, which batches their calls.
+    const shared = this.#clients.open();
+    const asks = Array.from({ length: writerCount }, (_, at) => (at % 2 === 0 ? shared : this.#clients.open()));
     const stopped = await this.#underFaults(asks);
     return stopped ?? (await this.#afterwards(asks[0] as Ask));
   }

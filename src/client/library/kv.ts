@@ -2,8 +2,10 @@ import { usageError } from '../../base/errors.js';
 import type * as kv from '../../gen/raftctl/v1/kv.js';
 import { KvServiceService as KvService } from '../../gen/raftctl/v1/kv.js';
 import { type RegisterExpectation, RegisterServiceService as RegisterService } from '../../gen/raftctl/v1/register.js';
+import { compareAndSetKey, deleteKey, putKey } from '../../wire/key-writes.js';
 import { hasWrites, proposeOnce, read } from '../machine-calls.js';
 import type { ClientContext } from '../routing/context.js';
+import { getKey, writeKey } from '../sharing/key-calls.js';
 import { countKeys, deletePrefix, getAt, transact } from '../store/store-calls.js';
 import type { KvComparison, KvEvent, KvKeys, KvOperation, KvPair, KvTxn, KvTxnResult } from '../store/types.js';
 import { watchKeys } from '../store/watch.js';
@@ -27,7 +29,7 @@ import type {
 } from './data-types.js';
 import type { Runner } from './runner.js';
 
-/** The replicated key-value store. Strings are stored as UTF-8. */
+/** The replicated key-value store. Strings are stored as UTF-8. Concurrent calls on single keys share requests. */
 export class Kv {
   readonly #runner: Runner;
 
@@ -45,7 +47,7 @@ export class Kv {
       check.text(key, 'key');
       const { revision, consistency } = options;
       if (revision !== undefined) return getAt(context, key, revision, consistency);
-      const { pair } = await read(context, KvService.get, { key }, consistency);
+      const { pair } = await getKey(context, key, consistency);
       return pair && toPair(pair);
     });
   }
@@ -63,7 +65,7 @@ export class Kv {
         return written;
       }
       const fields = { key, ...valueFields(value), omitPrev: withPrevious ? undefined : true, ttlSeconds };
-      const response = await proposeOnce(context, KvService.put, fields);
+      const response = await writeKey(context, KvService.put, putKey, fields);
       return { version: response.version, ...toApplied(response), ...previousOf(response, options) };
     });
   }
@@ -72,7 +74,7 @@ export class Kv {
   delete(key: string, options: KvDeleteOptions = {}): Promise<DeleteResult> {
     return this.#runner.call(options, { withPrevious: check.boolean }, async (context) => {
       check.text(key, 'key');
-      const response = await proposeOnce(context, KvService.delete, { key });
+      const response = await writeKey(context, KvService.delete, deleteKey, { key });
       return { deleted: response.deleted, ...toApplied(response), ...previousOf(response, options) };
     });
   }
@@ -103,7 +105,7 @@ export class Kv {
         return putWithLease(context, [comparison], { op: 'put', key, value, lease }, options);
       }
       const fields = { key, expect: { condition: expected }, ...valueFields(value), ttlSeconds };
-      const response = await proposeOnce(context, KvService.compareAndSet, fields);
+      const response = await writeKey(context, KvService.compareAndSet, compareAndSetKey, fields);
       const { swapped, version } = response;
       return { swapped, version, ...toApplied(response), ...previousOf(response, options) };
     });

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type Changed, RaftctlError } from '../../base/errors.js';
 import { untilAborted } from '../../base/until-aborted.js';
@@ -15,10 +16,23 @@ interface StreamTraits {
   readonly isRead?: boolean;
 }
 
+/** What is known of a call's effect if it ends early. */
+type Effect = Exclude<Changed, 'yes'>;
+
+/** Running calls with the same signal and effect. They end together, so they share a controller, which is costly. */
+interface Group {
+  readonly stop: AbortController;
+  readonly release: () => void;
+  /** Has the client's timeout. */
+  readonly context: ClientContext;
+  calls: number;
+}
+
 /** Runs the calls of one client. Ends each at once if its signal is aborted, or if the client is closed. */
 export class Runner {
-  /** The running calls, by the caller's signal. A signal gets one listener, because Node warns about more than ten. */
+  /** The running streams and groups, by the caller's signal. A signal gets one listener, because Node warns about more than ten. */
   readonly #running = new Map<AbortSignal | undefined, Map<AbortController, Changed>>();
+  readonly #groups: Record<Effect, Map<AbortSignal | undefined, Group>> = { no: new Map(), unknown: new Map() };
   #isClosed = false;
 
   constructor(private readonly context: ClientContext) {}
@@ -47,14 +61,29 @@ export class Runner {
     }
   }
 
-  async #call<T>(options: CallOptions, fields: check.Fields, run: Run<T>, changed: Changed): Promise<T> {
-    const { stop, release } = this.#begin(options, fields, changed);
+  async #call<T>(options: CallOptions, fields: check.Fields, run: Run<T>, changed: Effect): Promise<T> {
+    this.#check(options, fields);
+    const { signal, timeoutMs } = options;
+    const groups = this.#groups[changed];
+    const group = groups.getOrInsertComputed(signal, () => this.#newGroup(signal, changed));
+    const { stop } = group;
+    group.calls++;
     try {
-      const context = this.context.limitedBy(stop.signal, options.timeoutMs);
+      const context = timeoutMs === undefined ? group.context : this.context.limitedBy(stop.signal, timeoutMs);
       return await untilAborted(stop.signal, () => run(context, stop.signal));
     } finally {
-      release();
+      if (--group.calls === 0) {
+        groups.delete(signal);
+        group.release();
+      }
     }
+  }
+
+  #newGroup(signal: AbortSignal | undefined, changed: Effect): Group {
+    const { stop, release } = this.#begin(signal, changed);
+    // Each call of the group may wait with this signal.
+    setMaxListeners(0, stop.signal);
+    return { stop, release, context: this.context.limitedBy(stop.signal), calls: 0 };
   }
 
   async *#stream<Item>(
@@ -64,7 +93,8 @@ export class Runner {
     { defaultTimeoutMs, isRead }: StreamTraits,
   ): AsyncGenerator<Item> {
     const changed = isRead ? 'no' : 'unknown';
-    const { stop, release } = this.#begin(options, fields, changed);
+    this.#check(options, fields);
+    const { stop, release } = this.#begin(options.signal, changed);
     const { timeoutMs = defaultTimeoutMs } = options;
     const expire = () =>
       stop.abort(new RaftctlError('E_PENDING', `stopped waiting after ${timeoutMs} ms`, { changed }));
@@ -108,12 +138,13 @@ export class Runner {
     this.context.close();
   }
 
-  /** @param changed what is known of the call's effect if it ends early */
-  #begin(options: CallOptions, fields: check.Fields, changed: Changed) {
+  #check(options: CallOptions, fields: check.Fields): void {
     check.options(fields)(options, 'options');
     if (this.#isClosed) throw closedError();
-    const { signal } = options;
-    signal?.throwIfAborted();
+    options.signal?.throwIfAborted();
+  }
+
+  #begin(signal: AbortSignal | undefined, changed: Effect) {
     const stop = new AbortController();
     const calls = this.#running.getOrInsert(signal, new Map());
     if (calls.size === 0) signal?.addEventListener('abort', this.#onAbort);

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { mayBeOutdated } from '../../base/lost-quorum.js';
+import type { Sessions } from '../../proposals/sessions.js';
 import { type Connection, type Method, pingTimeoutMs } from './connection.js';
 import type { ClientContext, UnansweredChange } from './context.js';
 import type { KnownLeader } from './directory.js';
 import { awaitLeader } from './lookout.js';
 import { readNearest } from './nearest.js';
 import { explainAbsence, isUnavailable, isUnconnected, unreachableLeader } from './no-leader.js';
-import type { Sessions } from './sessions.js';
 import { isDisconnect, seemsDown } from './status-error.js';
 import {
   errorAt,

@@ -7,6 +7,7 @@ import { identityIn } from '../../base/certificate-identity.js';
 import { RaftctlError } from '../../base/errors.js';
 import { TIMEOUT_MS_MAX } from '../../base/limits.js';
 import { clusterIdKey, originKeys } from '../../base/permissions.js';
+import { onAbort } from '../../base/until-aborted.js';
 import { AuthServiceService } from '../../gen/raftctl/v1/auth.js';
 import { expectedName, nodeContext, plainText, tlsSecurity } from '../security/tls.js';
 import { GuardedToken, type TokenGuard, type Witness } from '../security/token-guard.js';
@@ -23,6 +24,9 @@ export interface Method<Request, Response> {
 }
 
 const messageBytesMax = 16 * 1024 * 1024;
+
+/** A request of this size gets a second connection, so that small calls and lease renewals do not wait for it. */
+export const largeBytesMin = 64 * 1024;
 
 /** A ping has this long for its response, or two dial timeouts if that is longer. */
 export const pingTimeoutMs = 4000;
@@ -73,10 +77,12 @@ export class Connection {
   readonly #calls = new Set<Cancellable>();
   /** The open streams, and the calls that wait for the channel to connect. */
   readonly #waits = new Set<Cancellable>();
+  /** Carries the large requests. Created for the first one. */
+  #large: Connection | undefined;
 
   constructor(
     readonly address: string,
-    private readonly settings: Settings,
+    private settings: Settings,
     private readonly directory: Directory,
     private readonly guard: TokenGuard,
   ) {
@@ -97,8 +103,12 @@ export class Connection {
 
   /** Uses these credentials for the next connection. An open one stays. */
   useTls(tls: TlsOptions): void {
-    if (this.#secured) this.#tls = { context: nodeContext(tls), name: expectedName(this.address, tls) };
+    if (this.#secured) {
+      this.settings = { ...this.settings, tls };
+      this.#tls = { context: nodeContext(tls), name: expectedName(this.address, tls) };
+    }
     this.#isOutdated = true;
+    this.#large?.useTls(tls);
   }
 
   #dial(options?: ChannelOptions): Client {
@@ -182,6 +192,23 @@ export class Connection {
     deadlineMs: number,
     signal?: AbortSignal,
   ): Promise<Response> {
+    const bytes = method.requestSerialize(request);
+    if (bytes.length < largeBytesMin) return this.#unary(method, bytes, deadlineMs, signal);
+    this.#large ??= new Connection(this.address, this.settings, this.directory, this.guard);
+    const large = this.#large;
+    const dialDeadlineMs = Math.min(deadlineMs, performance.now() + this.settings.dialTimeoutMs);
+    return large.settle(dialDeadlineMs).then(() => {
+      signal?.throwIfAborted();
+      return large.#unary(method, bytes, deadlineMs, signal);
+    });
+  }
+
+  #unary<Response>(
+    method: Method<never, Response>,
+    request: Buffer,
+    deadlineMs: number,
+    signal?: AbortSignal,
+  ): Promise<Response> {
     const options = { deadline: toWallClock(deadlineMs) };
     const deserialize = (bytes: Buffer) => {
       this.receivedBytes += bytes.length;
@@ -190,21 +217,21 @@ export class Connection {
     return new Promise((resolve, reject) => {
       const call = this.#current().makeUnaryRequest(
         method.path,
-        method.requestSerialize,
+        (bytes: Buffer) => bytes,
         deserialize,
         request,
         this.#headers,
         options,
         (error, response) => {
           this.#calls.delete(call);
-          signal?.removeEventListener('abort', cancel);
+          ignoreSignal();
           if (error !== null) reject(this.failure(error, method.path, deadlineMs));
           else resolve(response as Response);
         },
       );
       this.#calls.add(call);
       const cancel = () => call.cancel();
-      signal?.addEventListener('abort', cancel, { once: true });
+      const ignoreSignal = onAbort(signal, cancel);
       if (signal?.aborted) cancel();
     });
   }
@@ -297,11 +324,13 @@ export class Connection {
   /** Fails all calls and streams except downloads, as if the connection had broken. */
   interrupt(): void {
     for (const call of [...this.#calls, ...this.#waits]) call.cancel();
+    this.#large?.interrupt();
   }
 
   close(): void {
     for (const call of this.#calls) call.cancel();
     this.#client.close();
+    this.#large?.close();
   }
 }
 

@@ -1,9 +1,9 @@
 import { RaftctlError } from '../../base/errors.js';
+import { Sessions } from '../../proposals/sessions.js';
 import { TokenGuard, type Witness } from '../security/token-guard.js';
 import { Connection } from './connection.js';
 import { Directory } from './directory.js';
 import type { Settings, TlsOptions } from './options.js';
-import { Sessions } from './sessions.js';
 
 /** A write that was sent and has no response yet. */
 export interface UnansweredChange {

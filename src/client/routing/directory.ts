@@ -35,6 +35,8 @@ export class Directory {
   /** The latest term that is known to have had a leader. */
   ledTerm = 0;
   nearest: NearestNode | undefined;
+  /** The name of the cluster's state machine; empty until a member has answered. */
+  stateMachine = '';
   /** The recent local read with the longest download. `endedMs` is on the clock of `performance.now()`. */
   slowestRead = { downloadMs: 0, endedMs: 0 };
   /** When the members were first learned or last refreshed, on the clock of `performance.now()`. */
@@ -248,6 +250,7 @@ export class Directory {
     this.askedMs ||= performance.now();
     this.#confirmed.add(address);
     if (status.clusterId === '') return true;
+    this.stateMachine = status.stateMachine;
     this.#emptyNodes.delete(status.id);
     this.#heard = heardBy(status);
     // The address may be that of a load balancer, which led to another node before.

@@ -1,8 +1,8 @@
 import { type ServiceError, status } from '@grpc/grpc-js';
-import { isEndpoint } from '../../base/address.js';
-import { type ErrorCode, errorCodes } from '../../base/error-codes.js';
+import type { ErrorCode } from '../../base/error-codes.js';
 import { type Changed, RaftctlError } from '../../base/errors.js';
-import { ErrorDetail, Changed as WireChanged } from '../../gen/raftctl/v1/errors.js';
+import { ErrorDetail } from '../../gen/raftctl/v1/errors.js';
+import { fromDetail, truncate } from '../../wire/error-detail.js';
 
 /** Starts the TLS error for a server that must not receive the token. */
 export const tokenWithheld = 'no token is sent to it:';
@@ -15,9 +15,6 @@ export const startHint = 'is the node running? raftctl node start --help';
 /** A client cannot tell a refused certificate from a node that has no slot for it. */
 const orFullHint = 'or the node has too many connections: see its log';
 
-/** Limits on the error text that is accepted from an untrusted server. */
-const factsMax = 64;
-const textCharsMax = 2000;
 /** A server gets the timeout in whole milliseconds and has its own clock, so its deadline can be a little earlier. */
 const deadlineSlackMs = 10;
 
@@ -45,21 +42,6 @@ export function fromStatus(error: ServiceError, call: FailedCall): RaftctlError 
   return fromBareStatus(error.code, truncate(error.details ?? error.message), call).with({ cause: error });
 }
 
-const changedOf: Partial<Record<WireChanged, Changed>> = { [WireChanged.NO]: 'no', [WireChanged.YES]: 'yes' };
-
-/** Converts an error that a node reported. The unknown code of a newer node becomes E_VERSION_SKEW. */
-export function fromDetail(detail: ErrorDetail): RaftctlError {
-  const { code, subcode, message, facts, changed, retryable, leaderHint, hint } = detail;
-  return new RaftctlError(Object.hasOwn(errorCodes, code) ? (code as ErrorCode) : 'E_VERSION_SKEW', truncate(message), {
-    subcode: truncate(subcode) || undefined,
-    facts: facts.slice(0, factsMax).map(truncate),
-    changed: changedOf[changed] ?? 'unknown',
-    retryable,
-    leaderHint: !leaderHint?.address || isEndpoint(leaderHint.address) ? leaderHint : undefined,
-    hint: truncate(hint) || undefined,
-  });
-}
-
 export function timeoutError(address: string, changed: Changed): RaftctlError {
   return new RaftctlError('E_CONN_TIMEOUT', `no answer from ${address} in time`, { changed, retryable: true });
 }
@@ -72,10 +54,6 @@ export function disconnectError(message: string): RaftctlError {
 /** Whether this is a `disconnectError`. */
 export function isDisconnect(thrown: unknown): boolean {
   return thrown instanceof RaftctlError && thrown.code === 'E_CONN_REFUSED' && thrown.changed === 'unknown';
-}
-
-function truncate(text: string): string {
-  return text.length <= textCharsMax ? text : `${text.slice(0, textCharsMax)}…`;
 }
 
 const refusalCodes: Partial<Record<status, ErrorCode>> = {

@@ -1,5 +1,6 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { TIMEOUT_MS_MAX } from '../../base/limits.js';
+import { onAbort } from '../../base/until-aborted.js';
 
 /** Limits how long a call waits. */
 export interface CallOptions {
@@ -10,9 +11,6 @@ export interface CallOptions {
 }
 
 const defaultTimeoutMs = 10_000;
-
-/** The calls of a signal share one listener, because Node warns of more than ten. */
-const callsBySignal = new WeakMap<AbortSignal, Set<() => void>>();
 
 /**
  * Calls `onEnd` at the timeout or the abort. Returns a function that cancels this.
@@ -30,26 +28,13 @@ export function limitCall(
   if (signal?.aborted) throw aborted();
   const late = () => new RaftctlError('E_CONN_TIMEOUT', `no answer within ${timeoutMs} ms`, { retryable: true });
   const timer = timeoutMs > TIMEOUT_MS_MAX ? undefined : setTimeout(() => onEnd(lastError() ?? late()), timeoutMs);
-  const onAbort = () => {
+  const ignoreSignal = onAbort(signal, () => {
     // The deadline of a gRPC read arrives through its signal.
     const isLate = signal?.reason instanceof RaftctlError && signal.reason.code === 'E_CONN_TIMEOUT';
     onEnd((isLate ? lastError() : undefined) ?? aborted());
-  };
-  const calls = signal && callsOf(signal).add(onAbort);
+  });
   return () => {
     clearTimeout(timer);
-    calls?.delete(onAbort);
+    ignoreSignal();
   };
-}
-
-function callsOf(signal: AbortSignal): Set<() => void> {
-  const known = callsBySignal.get(signal);
-  if (known !== undefined) return known;
-  const calls = new Set<() => void>();
-  callsBySignal.set(signal, calls);
-  const abortAll = () => {
-    for (const onAbort of calls) onAbort();
-  };
-  signal.addEventListener('abort', abortAll, { once: true });
-  return calls;
 }

@@ -1,12 +1,13 @@
-import { randomUUID } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { type LeaderHint, RaftctlError } from '../../base/errors.js';
-import { CommandKind, type Consistency, type Session } from '../../gen/raftctl/v1/proposal.js';
+import { CommandKind, type Consistency } from '../../gen/raftctl/v1/proposal.js';
 import type { ProposalResult, QueryResult } from '../../node/api.js';
 import { tooLarge } from '../../node/calls/proposing.js';
 import { absentError } from '../../node/health/absence.js';
 import type { NodeConfig } from '../../node/options.js';
 import type { RaftNode } from '../../node/raft-node.js';
-import { SESSION_RESULTS_MAX } from '../../node/state/sessions.js';
+import { Sessions, Ticket } from '../../proposals/sessions.js';
+import { type Outcome, type Route, Window, type Write } from '../../proposals/window.js';
 import { type CallOptions, limitCall } from './call-limits.js';
 import type { ForwardStream } from './forward-stream.js';
 
@@ -14,22 +15,17 @@ import type { ForwardStream } from './forward-stream.js';
 const retryMs = 50;
 /** Retries after E_NO_SPACE. They outlast the hand-over to a node with space, but do not wait for an operator. */
 const spaceRetriesMax = 20;
-/** Payload bytes in flight. Further proposals wait. */
-const sentBytesMax = 8 * 1024 * 1024;
 /** How often the spare connections are renewed while there are proposals, and how soon after the first one. */
 const sparesMs = 3000;
 const firstSparesMs = 100;
 
-type Route = Pick<ForwardStream, 'proposeMany' | 'close'>;
+type Forwarding = Pick<ForwardStream, 'proposeMany' | 'hasApplied' | 'leave'>;
 
-/** A proposal whose caller still waits. */
-interface Pending {
-  readonly payload: Uint8Array;
-  readonly settle: (outcome: ProposalResult | RaftctlError) => void;
-  /** Assigned at the first attempt, and kept for retries. */
-  slot?: { readonly window: SessionWindow; readonly session: Session } | undefined;
-  /** Attempts that are in flight, or whose outcome is unknown. */
-  openAttempts: number;
+/** No later process repeats the relay's proposals, so its sessions have random names. */
+const randomContent = () => randomBytes(16);
+
+interface Pending extends Write {
+  readonly settle: (outcome: Outcome) => void;
   spaceRefusals: number;
   lastError?: RaftctlError;
 }
@@ -37,24 +33,22 @@ interface Pending {
 /**
  * Proposes and reads for code in the node's process, whichever node leads. A change of leader is only a pause.
  *
- * Proposals carry the relay's own session, so a retry is applied once (Thesis §6.3). Concurrent ones form a batch. The
- * leader puts it straight into its inbox, and other nodes send it on one stream. Reads run on this node (ReadIndex).
+ * Proposals pass a `Window` with the relay's own session, so a retry is applied once. The leader puts each batch
+ * straight into its inbox, and other nodes send it on one stream. Reads run on this node (ReadIndex).
  */
 export class Relay {
-  readonly #pending = new Set<Pending>();
-  /** The pending proposals that wait for a sequence, and those that wait for a retry. */
-  readonly #queued = new Set<Pending>();
-  readonly #failed = new Set<Pending>();
+  readonly #sessions = new Sessions(undefined, 'relay');
+  readonly #window = new Window<Pending>({
+    route: () => (this.#pause === undefined ? this.#target() : undefined),
+    onOutcome: (pending, outcome, route) => this.#onOutcome(pending, outcome, route === this.node),
+    defer: queueMicrotask,
+  });
+  #pendingCount = 0;
   readonly #leaderListeners: ((leader: LeaderHint | undefined) => void)[] = [];
-  #window = new SessionWindow();
   #leader: LeaderHint | undefined;
-  #route: Route | undefined;
-  /** The route on which the leader has last answered. */
-  #provenRoute: Pick<Route, 'proposeMany'> | undefined;
-  #sentBytes = 0;
+  #route: Forwarding | undefined;
   /** Nothing is sent during the pause before a retry. */
   #pause: { readonly timer: NodeJS.Timeout; readonly reason: RaftctlError } | undefined;
-  #isScheduled = false;
   #sparesTimer: NodeJS.Timeout | undefined;
   /** The term in which the spares were last renewed. */
   #sparesTerm: number | undefined;
@@ -62,7 +56,7 @@ export class Relay {
   constructor(
     private readonly node: Pick<RaftNode, 'id' | 'absence' | 'leader' | 'onStatusChange' | 'proposeMany' | 'query'>,
     private readonly config: Pick<NodeConfig, 'callsMax' | 'proposalBytesMax'>,
-    private readonly dial: (leader: LeaderHint, onLost: () => void) => Route,
+    private readonly dial: (leader: LeaderHint, onLost: () => void) => Forwarding,
     private readonly renewSpares: () => void,
   ) {
     this.#leader = node.leader();
@@ -75,7 +69,7 @@ export class Relay {
 
   /** Whether there is an open stream on which the leader has answered. */
   get isForwarding(): boolean {
-    return this.#route !== undefined && this.#route === this.#provenRoute;
+    return this.#route?.hasApplied === true;
   }
 
   /** The listener runs inside the node's loop. It must be fast and must not throw. */
@@ -91,25 +85,22 @@ export class Relay {
     return new Promise((resolve, reject) => {
       const { callsMax, proposalBytesMax } = this.config;
       if (payload.length > proposalBytesMax) throw tooLarge(payload.length, proposalBytesMax);
-      if (this.#pending.size >= callsMax) {
+      if (this.#pendingCount >= callsMax) {
         throw new RaftctlError('E_OVERLOADED', `${callsMax} proposals are waiting already`, { retryable: true });
       }
-      const settle = (outcome: ProposalResult | RaftctlError) => {
+      const settle = (outcome: Outcome) => {
         release();
-        this.#forget(pending);
+        this.#pendingCount--;
+        this.#window.remove(pending);
+        ticket.done();
         if ('result' in outcome) resolve(outcome);
-        else reject(pending.openAttempts > 0 ? outcomeUnknown(outcome) : outcome);
+        else reject(ticket.isDoubtful ? outcomeUnknown(outcome) : outcome);
       };
-      const pending: Pending = { payload, settle, openAttempts: 0, spaceRefusals: 0 };
-      const giveUp = (error: RaftctlError) => {
-        settle(error);
-        // Refill the window after all due timers have fired, so that no overdue proposal is sent.
-        setImmediate(() => this.#schedule());
-      };
-      const release = limitCall(options, () => pending.lastError ?? this.#refusal(), giveUp);
-      this.#pending.add(pending);
-      this.#queued.add(pending);
-      this.#schedule();
+      const release = limitCall(options, () => pending.lastError ?? this.#refusal(), settle);
+      const ticket = new Ticket(this.#sessions, randomContent);
+      const pending: Pending = { kind: CommandKind.MACHINE, payload, ticket, settle, spaceRefusals: 0 };
+      this.#pendingCount++;
+      this.#window.add(pending);
     });
   }
 
@@ -150,13 +141,6 @@ export class Relay {
     return this.#pause?.reason.changed === 'no' ? this.#pause.reason : undefined;
   }
 
-  #forget(pending: Pending): void {
-    this.#pending.delete(pending);
-    this.#queued.delete(pending);
-    this.#failed.delete(pending);
-    pending.slot?.window.release(pending.slot.session);
-  }
-
   #followLeader(): void {
     const [before, leader] = [this.#leader, this.node.leader()];
     if (leader?.term === before?.term && leader?.address === before?.address) return;
@@ -168,7 +152,7 @@ export class Relay {
   }
 
   #reroute(reason: string): void {
-    this.#route?.close(reason);
+    this.#route?.leave(reason);
     this.#route = undefined;
     this.#resume();
   }
@@ -176,47 +160,7 @@ export class Relay {
   #resume(): void {
     clearTimeout(this.#pause?.timer);
     this.#pause = undefined;
-    this.#schedule();
-  }
-
-  #schedule(): void {
-    if (this.#isScheduled || this.#queued.size + this.#failed.size === 0) return;
-    this.#isScheduled = true;
-    queueMicrotask(() => {
-      this.#isScheduled = false;
-      if (this.#pause === undefined) this.#send(this.#takeBatch());
-    });
-  }
-
-  /** All retries, then as many new proposals as fit. */
-  #takeBatch(): Pending[] {
-    const batch = [...this.#failed].sort((a, b) => (a.slot?.session.sequence ?? 0) - (b.slot?.session.sequence ?? 0));
-    this.#failed.clear();
-    for (const { payload } of batch) this.#sentBytes += payload.length;
-    for (const pending of this.#queued) {
-      if (this.#window.isFull || this.#sentBytes >= sentBytesMax) break;
-      this.#queued.delete(pending);
-      pending.slot = { window: this.#window, session: this.#window.take() };
-      this.#sentBytes += pending.payload.length;
-      batch.push(pending);
-    }
-    return batch;
-  }
-
-  #send(batch: readonly Pending[]): void {
-    if (batch.length === 0) return;
-    for (const pending of batch) pending.openAttempts++;
-    const proposals = batch.map(({ payload, slot }) => ({
-      kind: CommandKind.MACHINE,
-      payload,
-      session: slot?.session,
-    }));
-    this.#scheduleSpares();
-    const target = this.#target();
-    target.proposeMany(proposals, (outcome, at) => {
-      if ('result' in outcome) this.#provenRoute = target;
-      this.#onOutcome(batch[at] as Pending, outcome, target === this.node);
-    });
+    this.#window.schedule();
   }
 
   #scheduleSpares(): void {
@@ -231,7 +175,8 @@ export class Relay {
   }
 
   /** Without a leader, this node refuses the proposals and gives the reason. */
-  #target(): Pick<Route, 'proposeMany'> {
+  #target(): Route {
+    this.#scheduleSpares();
     const { leader } = this;
     if (leader === undefined || leader.id === this.node.id) return this.node;
     this.#route ??= this.dial(leader, () => {
@@ -240,32 +185,21 @@ export class Relay {
     return this.#route;
   }
 
-  #onOutcome(pending: Pending, outcome: ProposalResult | RaftctlError, isLocal: boolean): void {
-    this.#sentBytes -= pending.payload.length;
-    this.#schedule();
-    if (!this.#pending.has(pending)) return;
+  #onOutcome(pending: Pending, outcome: Outcome, isLocal: boolean): void {
     if ('result' in outcome) {
-      pending.slot?.window.confirm();
       pending.settle(outcome);
-    } else if (outcome.code === 'E_SESSION_EXPIRED') {
-      // The cluster has evicted the session. A new one is safe only if no earlier attempt can have been applied.
-      if (pending.slot?.window === this.#window) this.#window = new SessionWindow();
-      if (--pending.openAttempts > 0) pending.settle(outcome);
-      else this.#queued.add(pending);
-      this.#schedule();
-    } else {
-      if (outcome.changed === 'no') pending.openAttempts--;
-      if (outcome.code === 'E_NO_SPACE') pending.spaceRefusals++;
-      const retries = mayRetry(outcome, isLocal) && pending.spaceRefusals <= spaceRetriesMax;
-      if (this.node.absence() === 'removed') pending.settle(absentError('removed'));
-      else if (retries) this.#retryLater(pending, outcome);
-      else pending.settle(outcome);
+      return;
     }
+    if (outcome.code === 'E_NO_SPACE') pending.spaceRefusals++;
+    const retries = mayRetry(outcome, isLocal) && pending.spaceRefusals <= spaceRetriesMax;
+    if (this.node.absence() === 'removed') pending.settle(absentError('removed'));
+    else if (retries) this.#retryLater(pending, outcome);
+    else pending.settle(outcome);
   }
 
   #retryLater(pending: Pending, error: RaftctlError): void {
     pending.lastError = error;
-    this.#failed.add(pending);
+    this.#window.add(pending);
     this.#pause ??= { timer: setTimeout(() => this.#resume(), retryMs), reason: error };
   }
 }
@@ -292,32 +226,4 @@ function mayRetry({ code, retryable }: RaftctlError, isLocal: boolean): boolean 
 function outcomeUnknown(cause: RaftctlError): RaftctlError {
   const message = `the command may or may not be applied: ${cause.message}`;
   return new RaftctlError('E_OUTCOME_UNKNOWN', message, { changed: 'unknown', facts: cause.facts, cause });
-}
-
-/** The sequences of one session. The open ones span no more than the cluster keeps results for. */
-class SessionWindow {
-  readonly #clientId = `relay-${randomUUID()}`;
-  readonly #open = new Set<number>();
-  #lowest = 1;
-  #next = 1;
-  #isConfirmed = false;
-
-  get isFull(): boolean {
-    return this.#next - this.#lowest >= SESSION_RESULTS_MAX;
-  }
-
-  take(): Session {
-    this.#open.add(this.#next);
-    return { clientId: this.#clientId, sequence: this.#next++, lowestPending: this.#isConfirmed ? this.#lowest : 1 };
-  }
-
-  /** The cluster knows the session now. Before that, it would take a `lowestPending` above 1 for an expired session. */
-  confirm(): void {
-    this.#isConfirmed = true;
-  }
-
-  release({ sequence }: Session): void {
-    this.#open.delete(sequence);
-    while (this.#lowest < this.#next && !this.#open.has(this.#lowest)) this.#lowest++;
-  }
 }

@@ -1,11 +1,12 @@
 import { assert } from '../../base/assert.js';
 import type { RaftctlError } from '../../base/errors.js';
+import { SESSION_RESULTS_MAX } from '../../base/limits.js';
 import { DATA_FORMAT } from '../../base/peer-facts.js';
 import { Command, CommandKind } from '../../gen/raftctl/v1/proposal.js';
 import { encode, fieldBytes, writeFieldHead } from '../../wire/index.js';
 import type { Proposal, ProposalResult } from '../api.js';
 import { readU64, u64Bytes } from '../state/keyspace.js';
-import { SESSION_RESULTS_MAX, sessionProblem } from '../state/sessions.js';
+import { sessionProblem } from '../state/sessions.js';
 import type { QueuedProposal } from './inbox.js';
 
 /** The outcome of the proposal at a position within its entry. */

@@ -1,4 +1,4 @@
-import { CLIENT_ID_BYTES_MAX } from '../../base/limits.js';
+import { CLIENT_ID_BYTES_MAX, SESSION_RESULTS_MAX } from '../../base/limits.js';
 import type { Session } from '../../gen/raftctl/v1/proposal.js';
 import type { EntryId } from '../../gen/raftctl/v1/transport.js';
 import type { ProposalResult } from '../api.js';
@@ -21,8 +21,6 @@ import {
   writeSession,
 } from './session-records.js';
 
-/** Results kept per session. Beyond that the lowest sequence is dropped, as if the client had its answer. */
-export const SESSION_RESULTS_MAX = 1024;
 /** Sessions kept; the least recently used is evicted first. Must be the same on all nodes. */
 export const SESSIONS_MAX = 100_000;
 /** Uses of a session within this many entries count as one for the eviction order. */

@@ -1,5 +1,6 @@
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { messageOf, RaftctlError } from '../../base/errors.js';
+import { MESSAGE_PROPOSALS_MAX } from '../../base/limits.js';
 import { Command, CommandKind, type Session } from '../../gen/raftctl/v1/proposal.js';
 import type { Proposal } from '../../node/api.js';
 import { badField, checkSession, decodeStrictly } from '../calls/request-checks.js';
@@ -11,8 +12,7 @@ export interface ProposalBatch {
   readonly ordered?: boolean | undefined;
 }
 
-/** Limits for one message, which blocks the event loop while it is decoded. Invalid commands cost most. */
-export const commandsMax = 1024;
+/** Invalid commands in one message. They cost most to decode. */
 const refusedMax = 64;
 
 /** Protobuf tags: field number and wire type. */
@@ -31,7 +31,8 @@ export function decodeProposalBatch(input: BinaryReader | Uint8Array): ProposalB
     if (tag === Tag.firstTag) firstTag = Number(reader.uint64());
     else if (tag === Tag.ordered) ordered = reader.bool();
     else if (tag === Tag.commands) {
-      if (commands.length === commandsMax) throw new Error(`more than ${commandsMax} commands in one message`);
+      if (commands.length === MESSAGE_PROPOSALS_MAX)
+        throw new Error(`more than ${MESSAGE_PROPOSALS_MAX} commands in one message`);
       const command = readCommand(commandReader, reader.bytes());
       if (command instanceof RaftctlError && ++refused > refusedMax) {
         throw new Error(`more than ${refusedMax} commands that cannot be taken, the last as ${command.message}`);

@@ -74,8 +74,13 @@ class ProposeStream {
     });
     stream.on('end', () => this.#advance());
     // The outcomes that are known by then are sent first.
-    signal.addEventListener('abort', () => setImmediate(() => this.#finished.reject(signal.reason)));
+    signal.addEventListener('abort', () => setImmediate(() => this.#abort(signal.reason)));
     return this.#finished.promise;
+  }
+
+  /** Proposals in flight may still be applied. The caller must not take the error for a refusal of them. */
+  #abort(reason: RaftctlError): void {
+    this.#finished.reject(this.#outstanding > 0 ? reason.with({ changed: 'unknown' }) : reason);
   }
 
   #receive({ firstTag, commands, ordered = false }: ProposalBatch): void {

@@ -91,7 +91,7 @@ test("a node that is not a member cannot forward commands, even with a member's 
     const tls = { secureContext: createSecureContext(files), checkServerIdentity };
     const stream = new ForwardStream(node.address, new ForwardChannels(() => tls).take(node), instance, () => {});
     const proposal = { kind: CommandKind.MACHINE, payload: Buffer.from(`"from ${id}"`) };
-    return new Promise((resolve) => stream.proposeMany([proposal], resolve)).finally(() => stream.close('done'));
+    return new Promise((resolve) => stream.proposeMany([proposal], resolve)).finally(() => stream.leave('done'));
   };
   expect(String(await forwardAs(9))).toContain('only members may forward');
   await forwardAs(1);

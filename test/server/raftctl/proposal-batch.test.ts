@@ -1,8 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RaftctlError } from '../../../src/base/errors.js';
+import { MESSAGE_PROPOSALS_MAX } from '../../../src/base/limits.js';
 import { Command, CommandKind, ProposeStreamRequest } from '../../../src/gen/raftctl/v1/proposal.js';
-import { commandsMax, decodeProposalBatch } from '../../../src/server/raftctl/proposal-batch.js';
+import { decodeProposalBatch } from '../../../src/server/raftctl/proposal-batch.js';
 
 const session = fc.record({
   clientId: fc.string({ minLength: 1, maxLength: 16 }),
@@ -82,8 +83,10 @@ describe('proposals of a stream', () => {
     const message = (count: number, ...command: number[]) =>
       Buffer.from(Array.from({ length: count }, () => [0x12, command.length, ...command]).flat());
     const raw = [0x08, CommandKind.RAW];
-    expect(decodeProposalBatch(message(commandsMax, ...raw)).commands).toHaveLength(commandsMax);
-    expect(() => decodeProposalBatch(message(commandsMax + 1, ...raw))).toThrow('more than 1024 commands in one');
+    expect(decodeProposalBatch(message(MESSAGE_PROPOSALS_MAX, ...raw)).commands).toHaveLength(MESSAGE_PROPOSALS_MAX);
+    expect(() => decodeProposalBatch(message(MESSAGE_PROPOSALS_MAX + 1, ...raw))).toThrow(
+      'more than 1024 commands in one',
+    );
     expect(decodeProposalBatch(message(64)).commands).toHaveLength(64);
     expect(() => decodeProposalBatch(message(65))).toThrow(
       'more than 64 commands that cannot be taken, the last as kind: must be RAW or MACHINE',

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Sessions } from '../../src/client/routing/sessions.js';
+import { Sessions } from '../../src/proposals/sessions.js';
 
 const hello = () => Buffer.from('hello');
 
