@@ -5,6 +5,8 @@ import { Ticket } from '../proposals/sessions.js';
 import { type Attempt, callLeader, callNearest, sessionWrite, unary } from './routing/calls.js';
 import type { Connection, Method } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
+import { limitAttempt } from './routing/limit-attempt.js';
+import { timeoutError } from './routing/status-error.js';
 import type { KvTxn } from './store/types.js';
 
 /** `quorum` is linearizable, `leader` relies on the leader's lease, and `local` asks the nearest node and may be stale. */
@@ -34,6 +36,13 @@ export async function proposeOnce<Fields, Response extends { duplicate: boolean 
   );
   const alone: Attempt<Response> = async (node, deadlineMs, signal) => {
     ticket.renew();
+    const room = Promise.withResolvers<void>();
+    if (!ticket.hasRoom(room.resolve)) {
+      const release = limitAttempt(node, deadlineMs, signal, () => room.reject(timeoutError(node.address, 'no')));
+      await room.promise.finally(release);
+      if (performance.now() >= deadlineMs) throw timeoutError(node.address, 'no');
+      return alone(node, deadlineMs, signal);
+    }
     const session = ticket.beginAttempt();
     try {
       return ticket.onApplied(await node.unary(method, { session, ...fields }, deadlineMs, signal));

@@ -20,8 +20,8 @@ export class Sessions {
   /** The session's name in the cluster. The first proposal determines it. */
   #name: string | undefined;
   #isRenewed = false;
-  /** Called once, when the lowest pending number may have changed. */
-  readonly #roomListeners = new Set<() => void>();
+  /** By the sequence for which they wait. */
+  readonly #roomListeners = new Map<number, Set<() => void>>();
   /** The sessions that no stream uses now. The first has the id of this client, so that another run can repeat it. */
   #idle: Sessions[] | undefined;
 
@@ -50,23 +50,24 @@ export class Sessions {
     this.#name ??= nameOf(this.clientId, this.#isRenewed ? randomBytes(16) : content());
     this.#last += 1;
     this.#pending.add(this.#last);
-    return this.updated({ clientId: this.#name, sequence: this.#last, lowestPending: 1 });
+    return { clientId: this.#name, sequence: this.#last, lowestPending: this.#known ? this.#lowestPending : 1 };
   }
 
-  /** The session of a pending proposal, with the lowest number that is pending now. */
+  /** A proposal that has waited for room reports the lowest number that is pending now. Any other stays as it is. */
   updated(session: Session): Session {
-    if (!this.#known || !this.isCurrent(session)) return session;
-    return { clientId: session.clientId, sequence: session.sequence, lowestPending: this.#lowestPending };
+    const hasWaited = session.sequence - session.lowestPending >= SESSION_RESULTS_MAX;
+    if (!hasWaited || !this.#known || !this.isCurrent(session)) return session;
+    return { ...session, lowestPending: this.#lowestPending };
   }
 
   isCurrent({ clientId }: Session): boolean {
     return clientId === this.#name;
   }
 
-  /** Whether this proposal can displace no pending result. If it can, `onRoom` is called when that may have changed. */
+  /** Whether this proposal can displace no pending result. If it can, `onRoom` is called once when that has changed. */
   hasRoom(session: Session, onRoom: () => void): boolean {
     if (!this.isCurrent(session) || session.sequence - this.#lowestPending < SESSION_RESULTS_MAX) return true;
-    this.#roomListeners.add(onRoom);
+    this.#roomListeners.getOrInsert(session.sequence, new Set()).add(onRoom);
     return false;
   }
 
@@ -74,8 +75,9 @@ export class Sessions {
     if (!this.isCurrent(session)) return;
     this.#pending.delete(session.sequence);
     this.#known ||= applied;
-    while (this.#lowestPending <= this.#last && !this.#pending.has(this.#lowestPending)) this.#lowestPending += 1;
-    this.#announceRoom();
+    while (this.#lowestPending <= this.#last && !this.#pending.has(this.#lowestPending)) {
+      this.#announceRoom(this.#lowestPending++ + SESSION_RESULTS_MAX);
+    }
   }
 
   /**
@@ -91,7 +93,7 @@ export class Sessions {
     this.#pending.clear();
     this.#last = 0;
     this.#lowestPending = 1;
-    this.#announceRoom();
+    for (const sequence of this.#roomListeners.keys()) this.#announceRoom(sequence);
     return true;
   }
 
@@ -106,10 +108,9 @@ export class Sessions {
     this.#idle?.push(lent);
   }
 
-  #announceRoom(): void {
-    if (this.#roomListeners.size === 0) return;
-    for (const onRoom of this.#roomListeners) onRoom();
-    this.#roomListeners.clear();
+  #announceRoom(sequence: number): void {
+    for (const onRoom of this.#roomListeners.get(sequence) ?? []) onRoom();
+    this.#roomListeners.delete(sequence);
   }
 }
 

@@ -64,7 +64,7 @@ export type Telling = AsyncIterable<object | RaftctlError>;
 
 /** A scripted node on loopback. Tests set handlers by method name; other methods are unimplemented. */
 export class FakeNode {
-  readonly calls: { method: string; request: unknown }[] = [];
+  readonly calls: { method: string; request: unknown; peer: string }[] = [];
   readonly handlers: Handlers = {};
   readonly tellers = new Map<string, (request: never) => Telling>();
   /** The handler for proposal streams. */
@@ -155,14 +155,14 @@ export class FakeNode {
 
   #unary(name: string): handleUnaryCall<object, object> {
     return (call, callback) => {
-      this.calls.push({ method: name, request: call.request });
+      this.calls.push({ method: name, request: call.request, peer: call.getPeer() });
       void this.#answer(name, call.request as never, callback);
     };
   }
 
   #stream(name: string): handleServerStreamingCall<object, object> {
     return async (call) => {
-      this.calls.push({ method: name, request: call.request });
+      this.calls.push({ method: name, request: call.request, peer: call.getPeer() });
       const teller = this.tellers.get(name);
       if (teller === undefined) {
         call.emit('error', { code: status.UNIMPLEMENTED, details: `not told what to say to ${name}` });

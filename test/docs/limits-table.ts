@@ -1,6 +1,6 @@
 /** The table of docs/limits.md. Every number in it comes from the constant that enforces it. */
 import * as kv from '../../src/base/kv-limits.js';
-import { TIMEOUT_MS_MAX } from '../../src/base/limits.js';
+import { SESSION_RESULTS_MAX, TIMEOUT_MS_MAX } from '../../src/base/limits.js';
 import { documentBytesMax } from '../../src/cli/files/read-file.js';
 import * as yaml from '../../src/cli/files/yaml-file.js';
 import { payloadBytesMax } from '../../src/cli/kv/payload.js';
@@ -19,6 +19,7 @@ import { defaultNodeConfig as node, PROPOSAL_BYTES_LIMIT } from '../../src/node/
 import { HISTORY_EVENTS_MAX } from '../../src/node/state/history-records.js';
 import { SESSIONS_MAX } from '../../src/node/state/sessions.js';
 import { MEMBERS_MAX } from '../../src/planning/members/target.js';
+import { windowBytesMax } from '../../src/proposals/window.js';
 import { pendingAuditMax } from '../../src/server/callers/audit-trail.js';
 import * as tokens from '../../src/server/callers/tokens.js';
 import * as admission from '../../src/server/calls/admission.js';
@@ -49,6 +50,7 @@ const topics: Record<string, Record<string, string>> = {
     'a transaction with its nested ones': `${count(TOTAL_OPS_MAX)} items`,
     'keys that one write deletes or compares, or that one lease has': `${count(kv.KV_COMMAND_KEYS_MAX)}; [at times](#large-operations) ${count(kv.KV_COMMAND_KEYS_BASIC_MAX)}`,
     'values that the writes in flight on a node copy with `ignore_value`': size(COPIED_BYTES_MAX),
+    "a get, in raftctl's own API": `${count(kv.KV_GET_KEYS_MAX)} keys; it answers the first, and further ones up to ${size(kv.KV_GET_BYTES_MAX)}`,
     "a page of a list, in raftctl's own API": `${count(kv.KV_LIST_LIMIT_MAX)} keys, and about ${size(kv.KV_LIST_BYTES_MAX)}`,
     "a response, in etcd's API": size(kv.KV_ANSWER_BYTES_MAX),
   },
@@ -56,6 +58,7 @@ const topics: Record<string, Record<string, string>> = {
     members: count(MEMBERS_MAX),
     'node ids': '1 to 2^53-1',
     'client sessions': `${count(SESSIONS_MAX)}; the least recently used is evicted`,
+    'writes in flight of one Node.js client, or of the relay of a node': `${count(SESSION_RESULTS_MAX)}, and ${size(windowBytesMax)} in batches; further ones wait`,
     'events in the history, with the audit records': count(HISTORY_EVENTS_MAX),
     'audit records of one caller that wait on a node': `${count(pendingAuditMax)}; then its changes are refused`,
     'entries kept when a node compacts its log': `${count(node.keepEntries)} by default`,

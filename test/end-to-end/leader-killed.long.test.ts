@@ -1,4 +1,11 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { seededRandom } from '../../src/base/random.js';
+import { createClient } from '../../src/client/index.js';
+import { afterThisTest } from '../clean-up.js';
+import { checkHistory } from '../linearizability/check-history.js';
+import { Workload } from '../linearizability/workload.js';
+import { Clients } from '../torture/clients.js';
+import { waitUntil } from '../wait-until.js';
 import type { ClusterStatus } from './documents.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
@@ -32,4 +39,38 @@ test('the leader is killed under load: writes continue, no write is lost, and th
     );
     expect(missing).toEqual([]);
   }
+});
+
+test('the batched calls of one client are each applied once and linearizable, while two leaders are killed', async () => {
+  const endpoints = [1, 2, 3].map((id) => cluster.address(id));
+  const client = createClient({ endpoints, timeoutMs: 60_000 });
+  const clients = new Clients(endpoints, 'kv');
+  afterThisTest(() => {
+    client.close();
+    clients.close();
+  });
+  const revision = async () => (await client.kv.list({ limit: 1 })).revision;
+  const before = await revision();
+  const workload = new Workload(seededRandom(1), { keyPrefix: 'shared/', keysAtOnce: 64, thinkMs: [0, 2] });
+  const ask = clients.open({ timeoutMs: 60_000 });
+  const stop = new AbortController();
+  const running = Promise.all(Array.from({ length: 200 }, () => workload.client(ask, stop.signal)));
+  const progress = (goal = workload.counts.ok + 1000) => waitUntil(() => workload.counts.ok >= goal);
+  for (let kills = 0; kills < 2; kills++) {
+    await progress();
+    const { id } = await client.leader();
+    await cluster.kill(id);
+    await progress();
+    await cluster.startNode(id);
+  }
+  stop.abort();
+  await running;
+
+  expect(workload.counts.info).toBe(0);
+  expect(checkHistory(workload.history)).toBeUndefined();
+  const writes = workload.history.flatMap((step) =>
+    step.type === 'ok' && (step.f === 'write' || step.swapped) ? [step.index] : [],
+  );
+  expect((await revision()) - before).toBe(writes.length);
+  expect(new Set(writes).size).toBeLessThan(writes.length / 2);
 });

@@ -1,5 +1,4 @@
 /** The calls on one key. Concurrent ones share requests. An invalid one goes alone, so that only it is refused. */
-import { codeOf } from '../../base/errors.js';
 import { keyProblem } from '../../base/kv-limits.js';
 import { type GetResponse, KvCommand, KvResult, KvServiceService as KvService } from '../../gen/raftctl/v1/kv.js';
 import type { Consistency, Session } from '../../gen/raftctl/v1/proposal.js';
@@ -42,8 +41,8 @@ export function writeKey<
       const applied = await writes.propose(payload, ...limits);
       return toResponse(applied, KvResult.decode(applied.result));
     } catch (thrown) {
-      // Watches may have taken all streams of the node.
-      isAlone = codeOf(thrown) === 'E_OVERLOADED';
+      // A node at its limit of streams still takes single calls.
+      isAlone = writes.loss?.code === 'E_OVERLOADED';
       throw thrown;
     }
   };

@@ -3,9 +3,9 @@ import { CommandKind, type ProposeResponse } from '../../gen/raftctl/v1/proposal
 import type { Ticket } from '../../proposals/sessions.js';
 import { type Outcome, Window, type Write } from '../../proposals/window.js';
 import type { Connection } from '../routing/connection.js';
+import { limitAttempt } from '../routing/limit-attempt.js';
 import { NodeStream } from '../routing/node-stream.js';
 import { timeoutError } from '../routing/status-error.js';
-import { limitAttempt } from './limit.js';
 
 interface Attempt extends Write {
   readonly settle: (outcome: Outcome) => void;
@@ -16,8 +16,10 @@ interface Attempt extends Write {
  * retries by itself. The stream ends when no write waits, so it keeps neither a program nor a node running.
  */
 export class SharedWrites {
+  /** Why the node or the connection has last ended a stream. Cleared by the next stream. */
+  loss: RaftctlError | undefined;
   readonly #window = new Window<Attempt>({
-    route: () => (this.#stream ??= new NodeStream(this.node, (failure) => this.#onLost(failure))),
+    route: () => (this.#stream ??= this.#open()),
     onOutcome: (attempt, outcome) => attempt.settle(outcome),
     defer: setImmediate,
   });
@@ -42,9 +44,15 @@ export class SharedWrites {
     });
   }
 
+  #open(): NodeStream {
+    this.loss = undefined;
+    return new NodeStream(this.node, (failure) => this.#onLost(failure));
+  }
+
   /** The unsent writes look for the leader again too. */
   #onLost(failure: RaftctlError): void {
     this.#stream = undefined;
+    this.loss = failure;
     const unsent = failure.with({ changed: 'no' });
     for (const { settle } of this.#window.takeQueued()) settle(unsent);
   }

@@ -169,6 +169,12 @@ export class Admission {
     return this.#isMemoryFull ? this.#counted(this.#errors.memoryFull) : undefined;
   }
 
+  /** For a message of a stream that stands for single writes. It is refused when they would be. */
+  refusalOfWrites(): RaftctlError | undefined {
+    const refusal = this.#refusalOfData();
+    return refusal && this.#counted(refusal);
+  }
+
   /** Resolves when all calls except streams of requests are answered, or after the timeout. */
   async untilAnswered(timeoutMs: number): Promise<void> {
     const isAnswered = () => [...this.#calls.values()].every(({ phase }) => phase === 'streaming');
@@ -179,9 +185,13 @@ export class Admission {
     if (rank === 'stranger') return undefined;
     const { callsMax, adminCalls } = this.limits;
     if (this.#calls.size >= callsMax + (rank === 'admin' ? adminCalls : 0)) return this.#errors.tooMany;
-    if (this.#isMemoryFull && isDataMethod(path)) return this.#errors.memoryFull;
-    if (this.options.pacer.isRefusing && isDataMethod(path)) return this.#errors.tooFast;
-    return undefined;
+    const refusal = this.#refusalOfData();
+    return refusal && isDataMethod(path) ? refusal : undefined;
+  }
+
+  #refusalOfData(): RaftctlError | undefined {
+    if (this.#isMemoryFull) return this.#errors.memoryFull;
+    return this.options.pacer.isRefusing ? this.#errors.tooFast : undefined;
   }
 
   #counted(refusal: RaftctlError): RaftctlError {

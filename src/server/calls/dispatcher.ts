@@ -117,6 +117,10 @@ export class Dispatcher {
     return this.#entries.get(path);
   }
 
+  refusalOfWrites(): RaftctlError | undefined {
+    return this.options.admission.refusalOfWrites();
+  }
+
   get takesTokens(): boolean {
     return this.options.callers.takesTokens;
   }

@@ -8,20 +8,24 @@ import type {
 import type { NodeApi, Proposal, ProposalResult } from '../../node/api.js';
 import { instanceKey } from '../callers/audit-trail.js';
 import type { Call } from '../calls/call.js';
+import type { Dispatcher } from '../calls/dispatcher.js';
 import { toErrorDetail } from '../calls/error-status.js';
 import { type Handlers, stream, unary } from '../calls/handler.js';
 import { decodeRequest, readConsistency } from '../calls/request-checks.js';
 import { checkProposal, decodeProposalBatch, type ProposalBatch } from './proposal-batch.js';
 
-/** Proposals and queries as bytes, for any state machine. @param timeoutMs for each proposal of a stream */
-export function proposalService(node: NodeApi, timeoutMs: number): Handlers<ProposalServiceService> {
+/** Each proposal of a stream has the default timeout and the admission of a single call. */
+type Rules = Pick<Dispatcher, 'limits' | 'refusalOfWrites'>;
+
+/** Proposals and queries as bytes, for any state machine. */
+export function proposalService(node: NodeApi, rules: Rules): Handlers<ProposalServiceService> {
   return {
     propose: unary('changes', (request) => {
       checkProposal(request);
       return node.propose(request);
     }),
-    proposeStream: stream('changes', (_, call) => new ProposeStream(call, node, timeoutMs).run()),
-    forward: stream('changes', (_, call) => new ProposeStream(call, node, timeoutMs, true).run()),
+    proposeStream: stream('changes', (_, call) => new ProposeStream(call, node, rules).run()),
+    forward: stream('changes', (_, call) => new ProposeStream(call, node, rules, true).run()),
     query: unary('reads', ({ query, consistency }, call) => node.query(query, readConsistency(consistency), call)),
   };
 }
@@ -56,7 +60,7 @@ class ProposeStream {
   constructor(
     private readonly call: Call<ProposeStreamResponse>,
     private readonly node: NodeApi,
-    private readonly timeoutMs: number,
+    private readonly rules: Rules,
     /** Whether the caller is another node. Its stream ends if it is not a member. */
     private readonly isForwarded = false,
   ) {}
@@ -101,10 +105,13 @@ class ProposeStream {
   #propose(firstTag: number, commands: readonly Proposal[], isOrdered: boolean): void {
     if (commands.length === 0) return;
     if (this.isForwarded) requireMember(this.call, this.node);
-    if (isOrdered && this.#retried !== undefined) {
-      for (const position of commands.keys()) this.#report(firstTag + position, this.#retried);
+    // The origin has admitted forwarded proposals, and back-pressure alone slows an ordered stream.
+    const refusal = isOrdered ? this.#retried : this.isForwarded ? undefined : this.rules.refusalOfWrites();
+    if (refusal !== undefined) {
+      for (const position of commands.keys()) this.#report(firstTag + position, refusal);
       return;
     }
+    const timeoutMs = this.rules.limits.unaryDefaultMs;
     const bytes = commands.reduce((sum, { payload }) => sum + payload.length, 0);
     const isSettled = commands.map(() => false);
     let waiting = commands.length;
@@ -119,9 +126,9 @@ class ProposeStream {
       this.#report(firstTag + position, outcome);
     };
     const timer = setTimeout(() => {
-      const error = outcomeUnknown(`the proposal has no outcome after ${this.timeoutMs} ms`);
+      const error = outcomeUnknown(`the proposal has no outcome after ${timeoutMs} ms`);
       for (const position of isSettled.keys()) settle(error, position);
-    }, this.timeoutMs).unref();
+    }, timeoutMs).unref();
     this.#outstanding += waiting;
     this.#outstandingBytes += bytes;
     this.node.proposeMany(commands, settle, { isForwarded: this.isForwarded, isOrdered });

@@ -46,7 +46,7 @@ export function addControlServices(
   dispatcher.add(HistoryServiceService, historyService(node));
   dispatcher.add(LogServiceService, logService(node));
   dispatcher.add(SnapshotServiceService, snapshotService(node, trail));
-  dispatcher.add(ProposalServiceService, proposalService(node, dispatcher.limits.unaryDefaultMs));
+  dispatcher.add(ProposalServiceService, proposalService(node, dispatcher));
   dispatcher.add(kvDefinition, kvService(node));
   dispatcher.add(RegisterServiceService, registerService(node));
   dispatcher.add(AuthServiceService, authService(node, certifiedId));

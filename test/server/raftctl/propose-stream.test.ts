@@ -1,7 +1,7 @@
-import { type ClientDuplexStream, status } from '@grpc/grpc-js';
+import { type ClientDuplexStream, type ServiceError, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../../src/base/errors.js';
-import { Changed } from '../../../src/gen/raftctl/v1/errors.js';
+import { Changed, ErrorDetail } from '../../../src/gen/raftctl/v1/errors.js';
 import {
   type Command,
   CommandKind,
@@ -12,8 +12,9 @@ import {
 } from '../../../src/gen/raftctl/v1/proposal.js';
 import type { Proposal, ProposalResult } from '../../../src/node/api.js';
 import { defaultCallLimits } from '../../../src/server/calls/dispatcher.js';
+import { errorDetailKey } from '../../../src/server/calls/error-status.js';
 import { outstandingMax, unreadBytesMax } from '../../../src/server/raftctl/propose-stream.js';
-import { ControlServer } from '../control-server.js';
+import { ControlServer, unloaded } from '../control-server.js';
 import { FakeNode } from '../fake-node.js';
 
 type Stream = ClientDuplexStream<ProposeStreamRequest, ProposeStreamResponse>;
@@ -262,4 +263,27 @@ test('a malformed message ends the stream, because its tags are unknown', async 
   stream.resume();
   stream.end();
   expect(await end).toBe(status.OK);
+});
+
+test('an overloaded node refuses the proposals of an open stream, as it does single calls', async () => {
+  stream.on('data', (answer) => answers.push(answer));
+  stream.write({ firstTag: 0, commands: [command(1)] });
+  await until(() => asked.length === 1);
+  const isRefusing = vi.spyOn(unloaded.pacer, 'isRefusing', 'get').mockReturnValue(true);
+  stream.write({ firstTag: 1, commands: [command(2), command(3)] });
+  await until(() => answers.length === 1).finally(() => isRefusing.mockRestore());
+  expect(answers[0]?.failed).toMatchObject([
+    { firstTag: 1, count: 2, error: { code: 'E_OVERLOADED', changed: Changed.NO, retryable: true } },
+  ]);
+  stream.write({ firstTag: 3, commands: [command(4)] });
+  await until(() => asked.length === 2);
+});
+
+test('a stream that the node ends with proposals in flight does not say that nothing changed', async () => {
+  const failure = new Promise<ServiceError>((resolve) => stream.on('error', resolve).resume());
+  stream.write({ firstTag: 0, commands: [command(1)] });
+  await until(() => asked.length === 1);
+  control.services.endStreams();
+  const [detail] = (await failure).metadata.get(errorDetailKey);
+  expect(ErrorDetail.decode(detail as Buffer)).toMatchObject({ code: 'E_STOPPED', changed: Changed.UNKNOWN });
 });
