@@ -83,13 +83,13 @@ export interface Slice {
   workLeft: number;
 }
 
-/** What a command that may pause needs in addition. */
+/** The additional arguments of a command that may pause. */
 export interface Slicing {
   /** The applier refills it during each pause. */
   readonly slice: Slice;
   /** Whether the entry has the limits of the feature `large-commands`. */
   readonly mayBeLarge: boolean;
-  /** What the command yielded before the state was stored, if an earlier process has begun to write it. */
+  /** The value that the command yielded before the state was stored, if an earlier process has begun to write it. */
   readonly progress?: Uint8Array | undefined;
 }
 

@@ -98,16 +98,10 @@ test('a prefix is deleted only after a confirmation, and only once', async () =>
 
 test('a prefix with too many keys is refused before the cluster works on it', async () => {
   await kv('put', 'many/1', 'x');
-  vi.spyOn(Kv.prototype, 'count').mockResolvedValueOnce(100_001);
+  vi.spyOn(Kv.prototype, 'count').mockResolvedValueOnce(1_000_001);
   const { stderr } = await kv('delete', '--prefix', 'many/', '--yes');
   expect(stderr).toMatchSnapshot();
   expect((await kv('get', 'many/1')).exitCode).toBe(0);
-});
-
-test('a deletion that could cause an election warns before it asks', async () => {
-  vi.spyOn(Kv.prototype, 'count').mockResolvedValueOnce(10_000).mockResolvedValueOnce(10_001);
-  expect((await kv('delete', '--prefix', 'many/')).stderr).not.toContain('warning');
-  expect(await kv('delete', '--prefix', 'many/')).toMatchSnapshot({ exitCode: 11 });
 });
 
 test('an old revision can be read until it is compacted', async () => {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { KV_COMMAND_KEYS_BASIC_MAX } from '../../src/base/kv-limits.js';
+import { KV_COMMAND_KEYS_BASIC_MAX, KV_COMMAND_KEYS_MAX } from '../../src/base/kv-limits.js';
 import { silentLogger } from '../../src/base/logger.js';
 import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { ConfChangeTransition, ConfChangeType, ConfChangeV2, Entry, EntryType } from '../../src/gen/raft/v1/raft.js';
@@ -40,7 +40,7 @@ const golden: Record<number, object> = {
     members: 'f3c8b273618bb703',
     trimming: '12c2dd00389e1deb',
     stamps: 'e0ce7d8a16a71437',
-    limits: [100_000, 4096, 100_000],
+    limits: [100_000, 4096, 100_000, 1_000_000],
   },
 };
 
@@ -54,7 +54,7 @@ test('the golden logs have the effect that is recorded for this data format', as
     trimming: await digestOf(trimmingLog()),
     stamps: await digestOf(stampLog(), stampMachine),
     // A log that reaches these would take too long.
-    limits: [SESSIONS_MAX, TOMBSTONES_MAX, KV_COMMAND_KEYS_BASIC_MAX],
+    limits: [SESSIONS_MAX, TOMBSTONES_MAX, KV_COMMAND_KEYS_BASIC_MAX, KV_COMMAND_KEYS_MAX],
   };
   expect(effects, 'entries are applied differently: undo that, or raise DATA_FORMAT').toEqual(golden[DATA_FORMAT]);
 });

@@ -1,9 +1,12 @@
 import { readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
+import { KvCommand } from '../../src/gen/raftctl/v1/kv.js';
+import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { KvMachine } from '../../src/kv/machine/index.js';
 import { applyWholeLog } from '../../src/node/loop/applier.js';
+import { encodeCommands } from '../../src/node/loop/proposals.js';
 import {
   offlineCheck,
   offlineCompact,
@@ -14,6 +17,7 @@ import {
 } from '../../src/offline/index.js';
 import { DirectoryLock } from '../../src/storage/directory/lock.js';
 import { openStore } from '../../src/storage/index.js';
+import { remove, txnCommand } from '../kv/machine/kv-requests.js';
 import { put, stoppedNode, temporaryFolder } from './offline-fixture.js';
 
 /** A stopped node with applied keys and a snapshot file. */
@@ -131,6 +135,24 @@ describe('hashing', () => {
     expect(first.state).toEqual(second.state);
     expect(first.state).toMatchObject({ index: 5, hash: expect.stringMatching(/^[0-9a-f]{64}$/) });
     expect((await offlineHash(await nodeWith(3))).state?.hash).not.toBe(first.state?.hash);
+  });
+
+  test('is not hashed in the middle of an entry, which a later run finishes', async () => {
+    const keys = Array.from({ length: 1500 }, (_, at) => put(at + 2, 1));
+    const payload = KvCommand.encode({ op: txnCommand({ success: [remove('key', '\0')] }) }).finish();
+    const deletion = { ...put(keys.length + 2, 1), data: encodeCommands([{ kind: CommandKind.MACHINE, payload }]) };
+    const finish = async (dataDir: string, isInterrupted = false) => {
+      const store = await openStore({ dataDir, nodeId: 1, stateMachine: 'kv', logger: silentLogger });
+      if (isInterrupted) vi.spyOn(store, 'settled').mockResolvedValueOnce().mockRejectedValueOnce(new Error('killed'));
+      await applyWholeLog(store, new KvMachine(), silentLogger).finally(() => store.close());
+      return (await offlineHash(dataDir)).state;
+    };
+    const newNode = () => stoppedNode(1, { terms: [], more: [...keys, deletion], commit: 1, term: 1 });
+    const dataDir = await newNode();
+    await expect(finish(dataDir, true)).rejects.toThrow('killed');
+    await expect(offlineHash(dataDir)).rejects.toThrow(`in the middle of entry ${deletion.index}`);
+    expect((await offlineInfo(dataDir)).hardState.commit).toBe(deletion.index);
+    expect(await finish(dataDir)).toEqual(await finish(await newNode()));
   });
 });
 

@@ -81,12 +81,12 @@ export class KvMachine implements StateMachine {
   }
 }
 
-/** What one command works with. */
+/** The context of one command. */
 interface Job {
   readonly writer: Writer;
   readonly slice: Slice;
   readonly keysMax: number;
-  /** What an earlier process has written for the command. */
+  /** The outcome so far, if an earlier process has begun to write the command. */
   readonly begun: KvTxnOutcome | undefined;
 }
 

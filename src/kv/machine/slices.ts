@@ -1,7 +1,7 @@
 import type { Slice } from '../../node/ports.js';
 import type { Found } from './history.js';
 
-/** What a key costs a `Slice`. */
+/** The cost of a key, in the units of `Slice`. */
 export const Work = { read: 1, write: 4 } as const;
 
 /** Work that yields when its slice is used up, and continues in the next one. No cursor is open during a pause. */
