@@ -44,7 +44,7 @@ export const storageMutants: readonly Mutant[] = [
       },
       {
         file: 'storage/database/meta-records',
-        from: 'commit: Math.max(hardState.commit, applied.index)',
+        from: 'commit: Math.max(hardState.commit, begun)',
         to: 'commit: hardState.commit',
       },
       {
