@@ -1,9 +1,12 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ServerDuplexStream } from '@grpc/grpc-js';
 import { describe, expect, test } from 'vitest';
 import { overloaded, RaftctlError } from '../../src/base/errors.js';
 import { SESSION_RESULTS_MAX } from '../../src/base/limits.js';
 import { type ClientOptions, createClient } from '../../src/client/index.js';
+import { newToken, tokenLine } from '../../src/credentials/index.js';
 import type { DaemonOptions } from '../../src/daemon/index.js';
 import { Changed, ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import { type GetRequest, GetResponse, KvCommand, KvResult, PutResponse } from '../../src/gen/raftctl/v1/kv.js';
@@ -11,6 +14,7 @@ import { Consistency, type ProposeStreamRequest, ProposeStreamResponse } from '.
 import { toStatus } from '../../src/server/calls/error-status.js';
 import { afterThisTest } from '../clean-up.js';
 import { RunningDaemons } from '../daemon/running-daemons.js';
+import { TestAuthority } from '../daemon/test-certificates.js';
 import { waitUntil } from '../wait-until.js';
 import { startTrio } from './fake-node.js';
 
@@ -102,6 +106,26 @@ describe('on a real node', () => {
     for (const [at, key] of keysOf(5).entries()) {
       expect(await later.kv.put(key, '1')).toEqual({ ...first[at], duplicate: true });
     }
+  });
+
+  test('with TLS, a token has the same rights on the stream and on the second connection', async () => {
+    const running = new RunningDaemons();
+    afterThisTest(() => running.close());
+    const authority = new TestAuthority();
+    const clientTokens = join(running.folder, 'tokens');
+    const [operator, viewer] = [newToken(), newToken()];
+    const lines = [tokenLine('operator', 'o', operator), tokenLine('viewer', 'v', viewer)];
+    writeFileSync(clientTokens, `${lines.join('\n')}\n`, { mode: 0o600 });
+    const tls = authority.issueNode(join(running.folder, 'tls'), 1);
+    const { address } = await running.start(1, { tls, clientTokens, bootstrap: true });
+    const callsOf = async (token: string) => {
+      const { kv } = connect({ endpoints: [address], tls: { ca: authority.cert }, token });
+      await kv.get('a');
+      const calls = [kv.put('a', ''), kv.delete('b'), kv.put('c', 'x'.repeat(100_000)), kv.get('a'), kv.get('b')];
+      return Promise.all(calls.map((call) => call.then(() => 'ok').catch(({ code, changed }) => `${code} ${changed}`)));
+    };
+    expect(await callsOf(operator)).toEqual(['ok', 'ok', 'ok', 'ok', 'ok']);
+    expect(await callsOf(viewer)).toEqual([...Array(3).fill('E_PERMISSION no'), 'ok', 'ok']);
   });
 
   test('no command of the store reaches another state machine', async () => {

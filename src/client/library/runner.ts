@@ -16,7 +16,7 @@ interface StreamTraits {
   readonly isRead?: boolean;
 }
 
-/** What is known of a call's effect if it ends early. */
+/** The known effect of a call that ends early. */
 type Effect = Exclude<Changed, 'yes'>;
 
 /** Running calls with the same signal and effect. They end together, so they share a controller, which is costly. */
