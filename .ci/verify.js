@@ -12,6 +12,7 @@ const checks = {
   'protos are clean': () => tool('buf', 'lint'),
   'protos are formatted': () => tool('buf', 'format', '--diff', '--exit-code'),
   'sources are formatted and clean': () => tool('biome', 'check', '--error-on-warnings', '.'),
+  ...(run('go', ['version']) === '' && { 'the Go code of the benchmarks is formatted and clean': lintGo }),
   'nothing is unused': () => tool('knip'),
   'man pages say what the commands say': () => node('man/generate.js', '--check'),
   'public types are exported and documented': () => node('.ci/api-pages.js', '--check'),
@@ -32,6 +33,11 @@ for (const [name, check] of Object.entries(checks)) {
 if (failed.length > 0) {
   process.stdout.write(`${failed.length} of ${Object.keys(checks).length} checks failed\n`);
   process.exitCode = 1;
+}
+
+function lintGo() {
+  const folder = 'bench/wide/driver';
+  return run('gofmt', ['-d', folder]) || run('go', ['-C', folder, 'vet', '.']);
 }
 
 /** The output of a command if it fails; otherwise empty. */

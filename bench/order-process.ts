@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 
@@ -20,6 +21,11 @@ export class OrderProcess<Order extends object> {
     });
     // The pending job reports the failure.
     this.#ended.catch(() => {});
+  }
+
+  get processId(): number {
+    assert(this.#child.pid !== undefined, 'the process has started');
+    return this.#child.pid;
   }
 
   /** Runs a job and returns its result. The result type is not checked. */

@@ -7,13 +7,3 @@ export interface MeasuredNode {
 
 /** The system under test. */
 export type System = 'raftctl' | 'etcd';
-
-/** A cluster of real processes on loopback, of either system. */
-export interface MeasuredCluster {
-  readonly system: System;
-  nodes(): readonly MeasuredNode[];
-  /** Address of the node that leads now. */
-  leader(): Promise<string>;
-  /** Ends all processes and removes their data. */
-  stop(): Promise<void>;
-}

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { LocalCluster } from '../../src/cli/node/playground.js';
 import type { NodeStatus } from '../../src/client/index.js';
 import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
-import type { MeasuredCluster, MeasuredNode } from './measured-cluster.js';
+import type { MeasuredNode } from './measured-cluster.js';
 
 /** The options of a benchmark cluster. All other settings have their defaults. */
 export interface RaftctlClusterOptions {
@@ -23,7 +23,6 @@ export interface RaftctlClusterOptions {
   readonly build?: string | undefined;
 }
 
-const lookMs = 20;
 /** Poll rarely: each response takes CPU time that the node needs to catch up. */
 const lookWhileBehindMs = 200;
 const thisBuild = fileURLToPath(new URL('../../..', import.meta.url));
@@ -45,15 +44,12 @@ export async function startCluster(options: RaftctlClusterOptions): Promise<Raft
 }
 
 /** A cluster of real processes on loopback. */
-export class RaftctlCluster implements MeasuredCluster {
-  readonly system = 'raftctl';
+export class RaftctlCluster {
   readonly adapter: RaftctlAdapter;
   readonly endpoints: readonly string[];
   readonly #ids: readonly number[];
   readonly #dir: string;
   readonly #local: LocalCluster;
-  /** How long the log of each node was when it was last started. */
-  readonly #logBytes = new Map<number, number>();
 
   constructor({ nodes, portBase, flags, dir = tmpdir(), build = thisBuild }: RaftctlClusterOptions) {
     this.#dir = mkdtempSync(join(dir, 'raftctl-bench-'));
@@ -86,15 +82,7 @@ export class RaftctlCluster implements MeasuredCluster {
     const onExit = (id: number) => {
       throw new Error(`node ${id} ended: ${this.#local.describe(id).logFile}`);
     };
-    for (const id of ids) this.#logBytes.set(id, statSync(this.#logFile(id), { throwIfNoEntry: false })?.size ?? 0);
     await Promise.all(ids.map((id) => this.#local.start(id, onExit)));
-  }
-
-  /** Waits until all nodes have finished their start-up scan, which uses up to half a core each. */
-  async untilVerified(): Promise<void> {
-    const isVerified = (id: number) =>
-      readFileSync(this.#logFile(id)).subarray(this.#logBytes.get(id)).includes('the database is verified');
-    while (!this.#ids.every(isVerified)) await pause(lookMs);
   }
 
   /** Resolves when that node has applied all that the leader has now. */
@@ -115,18 +103,9 @@ export class RaftctlCluster implements MeasuredCluster {
     return this.#local.kill(id);
   }
 
-  /** Stops all nodes gracefully, and keeps their data. */
-  rest(): Promise<void> {
-    return this.#local.stop();
-  }
-
   async stop(): Promise<void> {
     this.adapter.close();
     await this.#local.stop();
     rmSync(this.#dir, { recursive: true, force: true });
-  }
-
-  #logFile(id: number): string {
-    return this.#local.describe(id).logFile;
   }
 }

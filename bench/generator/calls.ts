@@ -1,11 +1,10 @@
+import * as etcd from '../../src/gen/etcdserverpb/etcd.js';
 import { GetRequest, KvServiceService, PutRequest } from '../../src/gen/raftctl/v1/kv.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
-import { etcdPaths, putRequest, rangeRequest } from '../clusters/etcd-messages.js';
 import type { System } from '../clusters/measured-cluster.js';
 
-/** The kind of request. Reads are linearizable, lease-based or local. */
-export const callKinds = ['write', 'read', 'read-lease', 'read-local'] as const;
-export type CallKind = (typeof callKinds)[number];
+/** Reads are linearizable or local. */
+type CallKind = 'write' | 'read' | 'read-local';
 
 /** How one kind of call is made to one system. */
 export interface CallForm {
@@ -23,20 +22,24 @@ const get = (consistency: Consistency): CallForm => ({
   message: (key) => GetRequest.encode({ key, consistency }).finish(),
 });
 const range = (serializable: boolean): CallForm => ({
-  path: etcdPaths.range,
-  message: (key) => rangeRequest(key, serializable),
+  path: etcd.KVService.range.path,
+  message: (key) =>
+    etcd.RangeRequest.encode(etcd.RangeRequest.create({ key: Buffer.from(key), serializable })).finish(),
 });
 
-/** The calls that each system has: etcd has no reads within a lease. */
-export const callForms: Readonly<Record<System, Partial<Record<CallKind, CallForm>>>> = {
+/** The same calls in both systems. */
+export const callForms: Readonly<Record<System, Record<CallKind, CallForm>>> = {
   raftctl: {
     write: put,
     read: get(Consistency.LINEARIZABLE),
-    'read-lease': get(Consistency.LEASE),
     'read-local': get(Consistency.LOCAL),
   },
   etcd: {
-    write: { path: etcdPaths.put, message: putRequest },
+    write: {
+      path: etcd.KVService.put.path,
+      message: (key, value) =>
+        etcd.PutRequest.encode(etcd.PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) })).finish(),
+    },
     read: range(false),
     'read-local': range(true),
   },

@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import type { System } from '../../bench/clusters/measured-cluster.js';
 import { processorMs } from '../../bench/figures/process-usage.js';
 import { callForms } from '../../bench/generator/calls.js';
-import { assert } from '../../src/base/assert.js';
 import { retry } from '../../src/base/poll.js';
 import { type Client, createClient, type TlsOptions } from '../../src/client/index.js';
 import { Channel } from '../../src/clusters/etcd/channel.js';
@@ -82,7 +81,6 @@ export class RegionCluster {
   /** Sends one request to one node, without retries. */
   call(id: number, kind: 'write' | 'read' | 'read-local', key: string, value = ''): Promise<Buffer> {
     const form = callForms[this.system][kind];
-    assert(form !== undefined, 'both systems have these calls');
     const asItIs = (bytes: Buffer) => bytes;
     const method = { path: form.path, requestSerialize: asItIs, responseDeserialize: asItIs };
     return this.channel(id).unary(method, Buffer.from(form.message(key, value)), timeoutMs);

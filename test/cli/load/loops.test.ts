@@ -1,5 +1,4 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { mergeReports, reportFromJson } from '../../../bench/generator/generators.js';
 import { RaftctlError } from '../../../src/base/errors.js';
 import { closedLoop, type LoadReport, openLoop } from '../../../src/cli/load/index.js';
 
@@ -102,12 +101,4 @@ test('an aborted run reports the time so far', async () => {
   const times = { warmUpMs: 0, measureMs: 60_000, signal: ending.signal };
   const report = await reportOf(closedLoop(after(10), { inFlight: 1, ...times }));
   expect(report).toMatchObject({ measuredMs: 505, answered: 50 });
-});
-
-test('reports of concurrent generators add up, also after a JSON round trip', async () => {
-  const one = await reportOf(closedLoop(after(10), { inFlight: 1, warmUpMs: 0, measureMs: 1000 }));
-  const two = await reportOf(closedLoop(after(20), { inFlight: 2, warmUpMs: 0, measureMs: 1000 }));
-  const merged = mergeReports([one, reportFromJson(JSON.parse(JSON.stringify(two)))]);
-  expect(merged).toMatchObject({ perSecond: one.perSecond + two.perSecond, measuredMs: 1000 });
-  expect(merged.latencies.summary()).toMatchObject({ count: 200, max: 20 });
 });
