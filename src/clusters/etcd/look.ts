@@ -1,6 +1,7 @@
 /** Collects what a status alone does not show: metrics, reads, revisions and peer ports. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Certificate } from '../observation.js';
+import { reachesIndex } from '../progress.js';
 import type { EtcdConnection } from './connection.js';
 import { type Divergence, findDivergence } from './divergence.js';
 import { fetchMetrics, type Metrics } from './metrics.js';
@@ -81,12 +82,7 @@ async function testProgress(member: SurveyedMember, { leader, members }: Survey,
   if (url === undefined || leader === undefined || status?.leader !== leader.id) return undefined;
   if (!isLearner) return connection.servesReads(url);
   const commit = Math.max(...members.map((other) => other.status?.commit ?? 0));
-  if (status.applied >= commit) return true;
-  for (const waitMs of heartbeatWaitsMs) {
-    await sleep(waitMs);
-    if (((await connection.statusOf(member))?.applied ?? 0) >= commit) return true;
-  }
-  return false;
+  return reachesIndex(commit, status.applied, async () => (await connection.statusOf(member))?.applied);
 }
 
 /**

@@ -5,6 +5,7 @@ import type { Automation, Finding, NotChecked } from '../observation.js';
 import type { Api } from './api.js';
 import { countAt, durationMsAt, flagAt, listAt, textAt } from './fields.js';
 import { entriesOf, gossipOf, outsiders } from './gossip.js';
+import { testProgress } from './progress.js';
 import {
   heardAgain,
   type Peer,
@@ -87,6 +88,7 @@ export async function surveyAgents(api: Api, dialect: Dialect, { signal, isThoro
       silence: witness ? undefined : silenceOf(id),
       port: ports.get(id),
       isHeard: heard.has(id),
+      reportedIndex: countAt(judged, 'LastIndex'),
       missedBy: isGivenUp ? 'peers' : flagAt(judged, 'Healthy') === false ? 'leader' : undefined,
     };
   });
@@ -104,7 +106,7 @@ export async function surveyAgents(api: Api, dialect: Dialect, { signal, isThoro
       ? [{ check: 'gossip', reason: `it needs: ${needs.gossip}` }]
       : []),
   ];
-  return {
+  const survey: Survey = {
     cluster: { id: '', name: scope },
     servers,
     leader: leading && !isLeader(leading) ? undefined : claimed?.id,
@@ -115,6 +117,17 @@ export async function surveyAgents(api: Api, dialect: Dialect, { signal, isThoro
     findings: [...outsiders(servers, gossip), ...unjoined.map(({ url }) => notJoined(url, peerAt(url, peers)))],
     notChecked,
   };
+  return testProgress(survey, {
+    async indexes({ id }, url) {
+      const witness = witnessOf(id);
+      const self = dialect.self(await get(url, 'agent/self', needs.self));
+      // A load balancer may lead to another server each time.
+      if (witness === undefined || textAt(self.member, 'Tags', 'id') !== id) return undefined;
+      return ownWordOf({ ...witness, ...self }, claimed, leading);
+    },
+    reportedIndex: async (id) => countAt(autopilotOf(await readHealth()).get(id), 'LastIndex'),
+    reportMs: autopilotRoundMs,
+  });
 }
 
 function autopilotOf(health: unknown): Map<string, unknown> {

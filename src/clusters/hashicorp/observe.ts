@@ -2,7 +2,7 @@
 import { majority } from '../../base/majority.js';
 import { compareIds } from '../../base/member-id.js';
 import type { Target } from '../model.js';
-import type { Finding, Member, NotChecked, Observation } from '../observation.js';
+import type { Finding, Member, NotChecked, Observation, Outage } from '../observation.js';
 import { certificatesIn } from '../port-probe.js';
 import { type Server, type Survey, uninitialized } from './survey.js';
 
@@ -14,17 +14,18 @@ export function observationOf(survey: Survey, target: Target): Observation {
   );
   const members = servers.map((server) => memberOf(server, leader, survey));
   const voters = members.filter(({ role }) => role === 'voter');
+  const quorum = quorumOf(voters, leader !== undefined, survey);
   return {
     cluster: survey.cluster,
     leader: leader && { id: leader.id, term: leader.own?.term },
-    quorum: quorumOf(voters, leader !== undefined, survey),
-    outage: survey.outage,
+    quorum,
+    outage: survey.outage ?? (leader && quorum !== 'proven' ? stallOutage(voters, leader, survey) : undefined),
     isPartial: survey.isPartial,
     voterSets: [voters.map(({ id }) => id)],
     members,
     automation: survey.automation,
     certificates: [...certificatesIn(target.tls?.cert, 'client'), ...certificatesIn(target.tls?.ca, 'authority')],
-    findings: [...survey.findings, ...strayFindings(survey)],
+    findings: [...survey.findings, ...stallFindings(voters), ...strayFindings(survey)],
     notChecked: [...survey.notChecked, ...unasked(members)],
     details: {},
   };
@@ -33,16 +34,57 @@ export function observationOf(survey: Survey, target: Target): Observation {
 /**
  * Vault and Nomad have no read that confirms the leadership: their leaders answer alone until a lease ends. So this
  * client does what the leader would: it counts the voters that have confirmed the leader during this look.
+ * Consul has such a read, but a voter that stores nothing confirms it too. After any sign of that, the count decides.
  */
 function quorumOf(voters: readonly Member[], hasLeader: boolean, survey: Survey): Observation['quorum'] {
   const isMajority = (test: (voter: Member) => boolean) => voters.filter(test).length >= majority(voters.length);
   if (hasLeader) {
+    if (survey.isVerified === false || survey.commits === false) return 'unknown';
+    const isDoubted = survey.servers.some(
+      ({ role, isStalled, missedBy }) => role === 'voter' && (isStalled || missedBy === 'leader'),
+    );
     const isConfirmed =
-      survey.isLeaderHeard && !survey.isPartial && isMajority(({ replicates }) => replicates === true);
-    return (survey.isVerified ?? isConfirmed) ? 'proven' : 'unknown';
+      survey.isLeaderHeard &&
+      !survey.isPartial &&
+      isMajority(({ replicates, isStalled }) => replicates === true && !isStalled);
+    return isConfirmed || (survey.isVerified && !isDoubted) ? 'proven' : 'unknown';
   }
   const hasWitness = voters.some(({ seenBy }) => seenBy === 'itself');
   return hasWitness && !survey.isPartial && !isMajority(survives) ? 'lost' : 'unknown';
+}
+
+/** The outage of a cluster whose leader still has a majority for its heartbeats, but none for its entries. */
+function stallOutage(voters: readonly Member[], leader: Server, { commits }: Survey): Outage | undefined {
+  if (commits !== false && !voters.some(({ isStalled }) => isStalled)) return undefined;
+  const able = voters.filter(({ liveness, isStalled }) => liveness !== 'down' && !isStalled);
+  const unable = voters.filter((voter) => !able.includes(voter));
+  const hasStopped = commits === false || able.length < majority(voters.length);
+  return {
+    what: `no majority ${hasStopped ? 'stores' : 'is known to store'} the entries of the leader ${leader.name}`,
+    effect: hasStopped ? 'writes have stopped' : undefined,
+    evidence: unable.map(({ name, isStalled }) => `${name} ${isStalled ? 'is stalled' : 'is down'}`),
+    next: ['start the voters that are down, and check the disks of the others'],
+    nodes: unable.map(({ id }) => id),
+  };
+}
+
+function* stallFindings(voters: readonly Member[]): Generator<Finding> {
+  for (const { id, name, lag } of voters.filter(({ isStalled }) => isStalled)) {
+    yield {
+      id: 'stalled-node',
+      code: 'W_STALLED',
+      severity: 'acts-now',
+      what: `${name} follows the leader, but does not store its entries in time`,
+      evidence: [`${lag ? `it lacks ${lag} of them, and ` : 'it '}does not count for writes`],
+      next: [
+        'if it has just started, let it catch up: raftctl wait healthy',
+        `otherwise check the disk and the log of ${name}`,
+      ],
+      nodes: [id],
+      explains: ['W_LAG'],
+      checks: { replication: 'fail' },
+    };
+  }
 }
 
 /** Whether a server may still run with its data. */
@@ -84,6 +126,7 @@ function memberOf(server: Server, leader: Server | undefined, survey: Survey): M
     peerAddresses: address === undefined ? [] : [address],
     error: own ? undefined : silence?.error,
     replicates: replicates(),
+    isStalled: server.isStalled,
     state: own?.state,
     term: own?.term,
     commit: own?.commit,

@@ -16,6 +16,8 @@ export interface Survey {
   readonly isLeaderHeard: boolean;
   /** The result of a read for which the leader asks a majority, if the product has one. */
   readonly isVerified?: boolean | undefined;
+  /** Whether the leader has committed the end of its log in time, if it tells both indexes. */
+  readonly commits?: boolean | undefined;
   /** Other voters may exist, so their absence proves nothing. */
   readonly isPartial?: boolean | undefined;
   readonly outage?: Outage | undefined;
@@ -45,6 +47,10 @@ export interface Server extends Peer {
   readonly isHeard?: boolean | undefined;
   /** The source that calls it unhealthy or failed. Good news from autopilot or gossip may be 40 s old, so only bad news counts. */
   readonly missedBy?: 'leader' | 'peers' | undefined;
+  /** Its index in the log, as autopilot had it at the start of the look. */
+  readonly reportedIndex?: number | undefined;
+  /** It follows the leader, but has not stored its entries in time. */
+  readonly isStalled?: boolean | undefined;
   readonly version?: string | undefined;
 }
 

@@ -1,11 +1,13 @@
-import { agentAdvice, recoveryCommands, survivorsOf } from '../hashicorp/advice.js';
+import { agentAdvice, survivorsOf } from '../hashicorp/advice.js';
 import { Api } from '../hashicorp/api.js';
 import { moveLeadership } from '../hashicorp/leadership.js';
 import { observationOf } from '../hashicorp/observe.js';
 import type { Cluster, LookOptions, Target } from '../model.js';
 import type { Advice } from '../observation.js';
+import { unsealFirst } from './findings.js';
 import { vaultMembership } from './membership.js';
 import { vault } from './product.js';
+import { recoverySteps } from './recovery.js';
 import { vaultSnapshots } from './snapshots.js';
 import { type Memory, surveyVault } from './survey.js';
 
@@ -19,21 +21,10 @@ const advice: Advice = {
   grow: () => ['start one more server whose retry_join names the others, and unseal it'],
   handOver: () => 'raftctl leader step-down',
   recover(seen) {
+    const sealed = seen.members.flatMap(({ state, address }) => (state === 'sealed' && address) || []);
+    if (sealed.length > 0) return unsealFirst(sealed);
     const [best] = survivorsOf(seen).sort((a, b) => (b.commit ?? -1) - (a.commit ?? -1));
-    if (best === undefined) return [];
-    const {
-      id,
-      name,
-      peerAddresses: [address],
-    } = best;
-    const commands = recoveryCommands('PATH', [address ? [String(id), address] : ['NODE_ID', 'HOST:PORT']]);
-    const blanks = address ? 'PATH is path' : 'PATH, NODE_ID and HOST:PORT are path, node_id and cluster_addr';
-    return [
-      'only if no other server exists, and these are gone for good (the last writes may be lost): stop every server',
-      `${blanks} in the configuration of ${name}`,
-      ...commands.map((line) => `on ${name}: ${line}`),
-      `start and unseal ${name}, and then the other servers with empty data directories`,
-    ];
+    return best ? recoverySteps({ id: String(best.id), name: best.name, address: best.peerAddresses[0] }) : [];
   },
 };
 

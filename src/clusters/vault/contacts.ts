@@ -74,7 +74,11 @@ export function ownWordOf(contact: Contact, leader: Peer | undefined, isMissed: 
     state: stateOf(contact),
     // Older versions do not tell whether they reach the active server.
     follows: namesLeader && (flagAt(healthOf(contact), 'ha_connection_healthy') ?? !isMissed),
-    commit: countAt(said, 'raft_committed_index'),
-    applied: countAt(said, 'raft_applied_index'),
+    ...indexesOf(said),
   };
+}
+
+/** The indexes in an answer of `sys/leader`. Vault calls an entry committed as soon as this server has stored it. */
+export function indexesOf(said: unknown) {
+  return { commit: countAt(said, 'raft_committed_index'), applied: countAt(said, 'raft_applied_index') };
 }

@@ -1,10 +1,15 @@
 /** Vault's own findings: servers that run, but take no part in Raft. */
+import { startAdvice } from '../../base/lost-quorum.js';
 import { majority } from '../../base/majority.js';
 import { shellWord } from '../../base/shell-word.js';
-import type { Server } from '../hashicorp/survey.js';
+import { type Server, uninitialized } from '../hashicorp/survey.js';
 import type { Finding, Outage } from '../observation.js';
+import { recoverySteps } from './recovery.js';
 
 const unsealCommand = (url: string) => `vault operator unseal -address=${shellWord(url)}`;
+
+/** A sealed server may know members that this client does not, so nothing else is advised before it is unsealed. */
+export const unsealFirst = (urls: readonly string[]) => [...urls.map(unsealCommand), 'then look again: raftctl doctor'];
 
 export function* stateFindings(servers: readonly Server[]): Generator<Finding> {
   for (const { id, name, role, own } of servers) {
@@ -41,26 +46,76 @@ export function* stateFindings(servers: readonly Server[]): Generator<Finding> {
   }
 }
 
-/** Why no server is active, if the liveness of the servers does not show it. */
-export function outageOf(servers: readonly Server[], isPartial: boolean): Outage | undefined {
+/**
+ * Why no server is active, if the liveness of the servers does not show it.
+ * @param mayBeActive some address neither answers nor refuses
+ */
+export function outageOf(servers: readonly Server[], isPartial: boolean, mayBeActive: boolean): Outage | undefined {
   const voters = servers.filter(({ role }) => role === 'voter');
-  const sealed = voters.flatMap(({ id, own }) => (own?.state === 'sealed' ? { id, url: own.url } : []));
-  const unseal = sealed.map(({ url }) => unsealCommand(url));
-  if (isPartial) {
-    const what =
-      sealed.length > 0 ? 'the server is sealed' : 'no server that answers is active, or reaches an active one';
-    return { what, effect: 'the leader is unknown', next: [...unseal, 'name every server with -e'] };
-  }
-  const working = voters.filter(({ own }) => own && own.state === undefined).length;
-  const needed = majority(voters.length);
-  if (working >= needed || working + sealed.length < needed) return undefined;
-  return {
+  const sealed = voters.flatMap(({ id, name, own }) => (own?.state === 'sealed' ? { id, name, url: own.url } : []));
+  const are = sealed.length === 1 ? 'is' : 'are';
+  const unseal = {
     id: 'sealed',
-    what: `${sealed.length} of ${voters.length} voters ${sealed.length === 1 ? 'is' : 'are'} sealed`,
-    effect: 'writes have stopped',
-    evidence: [`${needed} unsealed voters are needed; no data is lost`],
-    next: unseal,
+    next: unsealFirst(sealed.map(({ url }) => url)),
     nodes: sealed.map(({ id }) => id),
     explains: ['W_SEALED'],
+  } as const;
+  if (!isPartial) {
+    const working = voters.filter(isStandby).length;
+    const needed = majority(voters.length);
+    if (working >= needed || working + sealed.length < needed) return undefined;
+    const evidence = [`${needed} unsealed voters are needed; no data is lost`];
+    return { ...unseal, what: `${sealed.length} of ${voters.length} voters ${are} sealed`, evidence };
+  }
+  const evidence = ['only an active server tells the members, so others may exist: name every server with -e'];
+  if (sealed.length > 0) return { ...unseal, what: `${namesOf(sealed)} ${are} sealed`, evidence };
+  const what = 'no server that answers is active, or reaches an active one';
+  const loss = mayBeActive ? undefined : lossOf(servers);
+  if (loss === undefined) return { what, next: ['name every server with -e', 'raftctl wait leader --timeout 30s'] };
+  const { gone, count } = loss;
+  return {
+    id: 'no-quorum',
+    what,
+    effect: 'the quorum seems lost',
+    evidence,
+    next: [
+      `${startAdvice([{ names: gone.map(({ name }) => name), count }])}, and unseal what you start; that loses no data`,
+    ],
+    nodes: gone.map(({ id }) => id),
   };
+}
+
+/** The recovery for a cluster whose members are not known. Only the operator can tell that no others run. */
+export function* recoveryFindings(servers: readonly Server[]): Generator<Finding> {
+  const loss = lossOf(servers);
+  if (loss === undefined) return;
+  const { gone, best } = loss;
+  const names = `${namesOf(gone)} ${gone.length === 1 ? 'is' : 'are'}`;
+  yield {
+    id: 'peers-file',
+    code: 'W_PEERS_FILE',
+    severity: 'warning',
+    what: `if these are all the servers, and ${names} gone for good, peers.json recovers the cluster`,
+    evidence: ['beside servers that still run, a recovery makes a second cluster'],
+    next: [
+      `check that these are all: compare with your inventory, and with retry_join and the log of ${best.name}`,
+      'check that the others are gone: look on their machines, because a firewall refuses connections too',
+      ...recoverySteps(best),
+    ],
+  };
+}
+
+const isStandby = ({ own }: Server) => own !== undefined && own.state === undefined;
+const namesOf = (servers: readonly { name: string }[]) => servers.map(({ name }) => name).join(' and ');
+
+/** Set if the standbys are no majority of the servers that were asked, and all others refuse or have lost their data. */
+function lossOf(servers: readonly Server[]) {
+  const voters = servers.filter(({ role }) => role === 'voter');
+  const standbys = voters.filter(isStandby);
+  const gone = voters.filter(
+    ({ own, silence }) => own?.state === uninitialized || silence?.error.code === 'E_CONN_REFUSED',
+  );
+  const [best] = standbys.toSorted((a, b) => (b.own?.commit ?? -1) - (a.own?.commit ?? -1));
+  const count = majority(voters.length) - standbys.length;
+  return best && count > 0 && standbys.length + gone.length === voters.length ? { best, gone, count } : undefined;
 }

@@ -6,6 +6,7 @@ import { withoutScheme } from '../../base/address.js';
 import { orError, RaftctlError } from '../../base/errors.js';
 import { type Api, type Contact, originOf } from '../hashicorp/api.js';
 import { countAt, durationMsAt, fieldAt, flagAt, listAt, serversMax, textAt } from '../hashicorp/fields.js';
+import { testProgress } from '../hashicorp/progress.js';
 import {
   heardAgain,
   type Peer,
@@ -16,11 +17,13 @@ import {
   uninitialized,
 } from '../hashicorp/survey.js';
 import type { LookOptions } from '../model.js';
-import { isActive, ownWordOf, place, sealOf, standIn, standIns, stateOf } from './contacts.js';
-import { outageOf, stateFindings } from './findings.js';
+import { indexesOf, isActive, ownWordOf, place, sealOf, standIn, standIns, stateOf } from './contacts.js';
+import { outageOf, recoveryFindings, stateFindings } from './findings.js';
 
 /** A standby calls the active server every 5 s. */
 const echoMs = 5500;
+/** Autopilot copies the figures of these calls every 2 s. */
+const reportMs = echoMs + 2000;
 
 /** Facts from earlier looks. A command that watches thus keeps the names when the active server is lost. */
 export interface Memory {
@@ -82,6 +85,7 @@ export async function surveyVault(api: Api, memory: Memory, { signal }: LookOpti
       silence: contact?.error && !isExcused ? { url: contact.url, error: contact.error } : undefined,
       port: ports.get(peer.id),
       isHeard,
+      reportedIndex: countAt(judged, 'last_index'),
       missedBy: isMissed ? 'leader' : undefined,
       version: textAt(sealOf(contact), 'version') ?? textAt(judged, 'version'),
     };
@@ -94,34 +98,42 @@ export async function surveyVault(api: Api, memory: Memory, { signal }: LookOpti
     ...unplaced.filter(stateOf).map((contact) => serverOf({ ...standIn(contact), role: 'none' }, contact)),
   ];
   const seal = sealOf(contacts.find(({ isOwn }) => isOwn));
-  // Three endpoints are taken for all servers. Fewer are too often only some of them.
-  const isPartial = memory.peers === undefined && (leader !== undefined || api.endpoints.length < 3);
+  const isPartial = memory.peers === undefined;
+  // An address that a standby names may be the active server of a cluster that works.
+  const mayBeActive = contacts.some(({ error }) => error !== undefined && error.code !== 'E_CONN_REFUSED');
   const unlisted = {
     check: 'the list of members',
     reason: 'only an active server tells it; the endpoints are shown instead',
   };
-  return {
+  const survey: Survey = {
     cluster: { id: textAt(seal, 'cluster_id') ?? '', name: textAt(seal, 'cluster_name') ?? 'vault' },
     servers,
     leader: leader?.id,
     isLeaderHeard: leader !== undefined,
     isPartial,
-    outage: leader ? undefined : outageOf(servers, isPartial),
+    outage: leader ? undefined : outageOf(servers, isPartial, mayBeActive),
     automation: {
       promotesAfterMs: durationMsAt(settings, 'server_stabilization_time'),
       removesDead: flagAt(settings, 'cleanup_dead_servers'),
       votersMin: countAt(settings, 'min_quorum') || undefined,
     },
     strays: unplaced.flatMap(({ url, error }) => (error ? { url, error } : [])),
-    findings: [...stateFindings(servers)],
+    findings: [...stateFindings(servers), ...(isPartial && !leader && !mayBeActive ? recoveryFindings(servers) : [])],
     notChecked: [
-      ...(memory.peers === undefined ? [unlisted] : []),
+      ...(isPartial ? [unlisted] : []),
       ...(status instanceof RaftctlError ? [prevented('the HTTP addresses of the servers', status)] : []),
       ...[autopilot, settings]
         .filter((answer) => answer instanceof RaftctlError)
         .map((error) => prevented('autopilot', error)),
     ],
   };
+  return testProgress(survey, {
+    indexes: async (_, url) =>
+      indexesOf((await api.ask(url, { path: '/v1/sys/leader', needs: 'no right', signal })).json),
+    reportedIndex: async (id) => countAt(await fromLeader('storage/raft/autopilot/state'), 'servers', id, 'last_index'),
+    reportMs,
+    reportsApplied: true,
+  });
 }
 
 /** Asks the active server, or else the standbys, which forward the call. @throws RaftctlError E_PERMISSION */

@@ -59,6 +59,10 @@ export class ConsulServers extends Servers {
     );
   }
 
+  write(on: string): Promise<unknown> {
+    return this.api('PUT', 'kv/filler', crypto.randomUUID(), on);
+  }
+
   async tokenWith(rules: string): Promise<string> {
     const Name = crypto.randomUUID();
     await this.api('PUT', 'acl/policy', { Name, Rules: rules });

@@ -7,6 +7,7 @@ import {
   oneEndpointIsEnough,
   peersFileRecovers,
   raftPortsShowCertificates,
+  stalledVoterDoesNotCount,
   status,
   untilHealthy,
 } from '../hashicorp/stories.js';
@@ -36,6 +37,7 @@ describeWith('consul', 'a Consul cluster', () => {
 
   test('the certificates of the Raft ports are read', () => raftPortsShowCertificates(consul));
   test('frozen followers prove no quorum', () => frozenFollowersProveNothing(consul));
+  test('a voter that cannot write does not count', () => stalledVoterDoesNotCount(consul));
   test('one endpoint is enough', () => oneEndpointIsEnough(consul));
   test('the peers.json of doctor recovers a lost quorum', () => peersFileRecovers(consul));
 

@@ -126,7 +126,8 @@ function contract(start: () => Promise<Subject>, isWhole = true): void {
     const { one, other } = await roles();
     await Promise.all([one, other].map(cluster.kill));
     expect((await status()).json.data?.health).not.toBe('healthy');
-    await poll(async () => (await status()).json.data?.quorum.state === 'lost');
+    await poll(async () => (await doctor())[0]?.id === 'no-quorum');
+    expect((await status()).json.data?.quorum.state).toBe(cluster.hidesMembers ? 'unknown' : 'lost');
     expect(await exitOf('status')).toBe(6);
     const [finding] = await doctor();
     expect(finding).toMatchObject({ id: 'no-quorum', severity: 'acts-now', nodes: { length: 2 } });

@@ -10,6 +10,8 @@ import type { Servers } from '../hashicorp/servers.js';
 /** Three voters that need TLS and credentials. */
 export interface Subject {
   readonly names: readonly string[];
+  /** Only a leader tells the members, so a quorum is never known to be lost. */
+  readonly hidesMembers?: boolean;
   /** Runs raftctl, by default with all members as endpoints and with all rights. */
   run<Data>(args: readonly string[], options?: RunOptions): Promise<CommandResult<Data>>;
   /** Waits for a leader, and returns its name. */
@@ -89,6 +91,7 @@ export async function hashicorp(servers: Servers, weakPolicy: string): Promise<S
   const names = servers.members.map(({ name }) => name);
   return {
     names,
+    hidesMembers: servers.program === 'vault',
     run: (args, { via = names, isWeak } = {}) =>
       servers.raftctl([...args, '-e', via.map((name) => servers.member(name).url).join(',')], isWeak ? weak : {}),
     leader: () => servers.leader(),

@@ -13,8 +13,10 @@ import { nomad } from '../../../src/clusters/nomad/product.js';
 import { openCluster as openVault } from '../../../src/clusters/vault/cluster.js';
 import { vault } from '../../../src/clusters/vault/product.js';
 import { CertificateAuthority } from '../../../src/credentials/index.js';
+import { assess } from '../../../src/diagnosis/assess.js';
 import { afterThisTest } from '../../clean-up.js';
 import { temporaryFolder } from '../../end-to-end/binary.js';
+import { freePorts } from '../../end-to-end/ports.js';
 
 type Handler = (response: ServerResponse, request: IncomingMessage) => unknown;
 
@@ -165,6 +167,46 @@ describe('Vault without a Raft cluster', () => {
   ])('%j is an error, and no verdict', async (seal, message) => {
     const server = await mock({ '/v1/sys/seal-status': seal }, answer(404, '{"errors":[]}'));
     await expect(openVault(targetOf([server])).observe()).rejects.toThrow(message);
+  });
+});
+
+describe('Vault whose members cannot be read', () => {
+  const sealed = { '/v1/sys/seal-status': { sealed: true, initialized: true } };
+  const noActive = answer(503, '{"errors":["active cluster node not found"]}');
+  async function look(...running: { url: string }[]) {
+    const gone = (await freePorts(2)).map((port) => ({ url: `http://127.0.0.1:${port}` }));
+    const cluster = openVault(targetOf([...running, ...gone]));
+    const seen = await cluster.observe();
+    expect(seen).toMatchObject({ quorum: 'unknown', isPartial: true });
+    const { causes } = assess(seen, cluster.advice);
+    expect(JSON.stringify(causes)).not.toContain('writes have stopped');
+    return causes;
+  }
+
+  test.each([false, true])(
+    'a sealed server gets its key and no recovery (beside a standby: %s)',
+    async (hasStandby) => {
+      const server = await mock(sealed);
+      const causes = await look(server, ...(hasStandby ? [await mock(vaultPages('a'), noActive)] : []));
+      expect(causes[0]?.next).toEqual([
+        `vault operator unseal -address=${server.url}`,
+        'then look again: raftctl doctor',
+      ]);
+      expect(JSON.stringify(causes)).not.toContain('peers.json');
+    },
+  );
+
+  test('a lone standby gets the servers to start, and a recovery that begins with its condition', async () => {
+    const causes = await look(await mock(vaultPages('a'), noActive));
+    expect(causes[0]).toMatchObject({ id: 'no-quorum', next: [expect.stringMatching(/^start \S+ or /)] });
+    const { what, next = [] } = causes.find(({ id }) => id === 'peers-file') ?? {};
+    expect(what).toMatch(/^if these are all the servers, and .* are gone for good/);
+    expect(next.join('\n')).toMatch(/^check that these are all.*raft\/peers\.json/s);
+  });
+
+  test('there is no recovery while the address that a standby names as active does not refuse', async () => {
+    const named = await mock({}, answer(502, 'Bad Gateway'));
+    expect(JSON.stringify(await look(await mock(vaultPages('a', named.url), noActive)))).not.toContain('peers.json');
   });
 });
 

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -85,6 +85,8 @@ export abstract class Servers {
   protected abstract initialize(): Promise<void>;
   /** The Raft configuration, as the leader has it. @throws Error without a leader */
   abstract peers(): Promise<Peer[]>;
+  /** Adds an entry to the log through this server. */
+  abstract write(on: string): Promise<unknown>;
   /** Makes a token with this policy, in the product's syntax. */
   abstract tokenWith(rules: string): Promise<string>;
 
@@ -184,6 +186,11 @@ export abstract class Servers {
   thaw(name: string): void {
     this.#frozen.delete(name);
     this.#running.get(name)?.kill('SIGCONT');
+  }
+
+  /** Makes every write of a server to a file fail, as on a broken disk. It lasts until the server is restarted. */
+  breakDisk(name: string): void {
+    execFileSync('prlimit', ['--pid', String(this.#running.get(name)?.pid), '--fsize=1:unlimited']);
   }
 
   /** Waits until a running server leads, and returns its name. */

@@ -47,6 +47,37 @@ export async function oneEndpointIsEnough(servers: Servers): Promise<void> {
   await untilHealthy(servers);
 }
 
+/** A follower with a broken disk still answers heartbeats. It lacks so few entries that autopilot calls it healthy. */
+export async function stalledVoterDoesNotCount(servers: Servers): Promise<void> {
+  const [leader, [broken = '', sound = '']] = [await servers.leader(), await servers.followers()];
+  const stalled = async (...args: string[]) => {
+    const { json } = await servers.raftctl<DoctorData>(['doctor', '--json', ...args]);
+    return json.data?.findings.filter(({ id }) => id === 'stalled-node').map(({ what }) => what.split(' ')[0]);
+  };
+  // The second look has only the figures of autopilot.
+  const looks = () =>
+    Promise.all([stalled('-e', servers.endpoints), stalled('-e', servers.member(leader).url, '--no-discover')]);
+  let isWriting = true;
+  const writer = poll(() => servers.write(leader).then(() => !isWriting));
+  const underWrites = await looks().finally(() => (isWriting = false));
+  await writer;
+  expect(underWrites).toEqual([[], []]);
+
+  const exitOf = async (...args: string[]) => (await run(servers, servers.endpoints, ...args)).exitCode;
+  // Vault exits if it cannot apply an entry that it has stored.
+  expect(await exitOf('wait', `node=${broken}:caught-up`, '--timeout', '45s')).toBe(0);
+  servers.breakDisk(broken);
+  await servers.write(leader);
+  expect(await looks()).toEqual([[broken], [broken]]);
+  expect(await status(servers)).toMatchObject({ health: 'degraded', quorum: { state: 'proven', tolerates: 0 } });
+  const stops = [sound, broken].map((name) => exitOf('node', 'ok-to-stop', name));
+  expect(await Promise.all([...stops, exitOf('member', 'remove', sound, '--yes')])).toEqual([5, 0, 9]);
+  await servers.kill(sound);
+  expect(await exitOf('status')).toBe(6);
+  await Promise.all([broken, sound].map((name) => servers.restart(name)));
+  await untilHealthy(servers);
+}
+
 /** The servers' certificates are about to expire. Those that are not endpoints show theirs on the Raft port. */
 export async function raftPortsShowCertificates(servers: Servers): Promise<void> {
   const found = (await findings(servers, servers.members[0]?.url)).map(({ what }) => what).join();
@@ -57,7 +88,8 @@ export async function raftPortsShowCertificates(servers: Servers): Promise<void>
 export async function peersFileRecovers(servers: Servers, fill = (command: string, _survivor: string) => command) {
   const [survivor = '', follower = ''] = await servers.followers();
   await Promise.all([await servers.leader(), follower].map((name) => servers.kill(name)));
-  const { next } = await poll(async () => (await findings(servers)).find(({ id }) => id === 'no-quorum'));
+  const hasRecipe = ({ next }: DoctorData['findings'][number]) => next.join().includes('peers.json');
+  const { next } = await poll(async () => (await findings(servers)).find(hasRecipe));
   const commands = next.flatMap((step) => /^on \S+: (.*)/.exec(step)?.[1] ?? []);
   expect(commands).toEqual([expect.stringMatching(/^cp -a /), expect.stringMatching(/peers\.json$/)]);
   await servers.kill(survivor);

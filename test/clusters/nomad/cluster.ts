@@ -63,6 +63,10 @@ export class NomadServers extends Servers {
     );
   }
 
+  write(on: string): Promise<unknown> {
+    return this.api('PUT', 'var/filler', { Items: { value: crypto.randomUUID() } }, on);
+  }
+
   async tokenWith(rules: string): Promise<string> {
     const name = crypto.randomUUID();
     await this.api('POST', `acl/policy/${name}`, { Name: name, Rules: rules });

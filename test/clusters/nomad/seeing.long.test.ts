@@ -6,6 +6,7 @@ import {
   oneEndpointIsEnough,
   peersFileRecovers,
   raftPortsShowCertificates,
+  stalledVoterDoesNotCount,
   untilHealthy,
 } from '../hashicorp/stories.js';
 import { type NomadServers, startNomad } from './cluster.js';
@@ -57,6 +58,7 @@ describeWith('nomad', 'a Nomad cluster', () => {
 
   test('the certificates of the Raft ports are read', () => raftPortsShowCertificates(nomad));
   test('frozen followers prove no quorum', () => frozenFollowersProveNothing(nomad));
+  test('a voter that cannot write does not count', () => stalledVoterDoesNotCount(nomad));
   test('one endpoint is enough', () => oneEndpointIsEnough(nomad));
   test('the peers.json of doctor recovers a lost quorum', () => peersFileRecovers(nomad));
 });

@@ -69,6 +69,10 @@ export class VaultServers extends Servers {
     return servers.map(({ node_id: id, voter, leader }) => ({ id, name: id, isVoter: voter, isLeader: leader }));
   }
 
+  write(on: string): Promise<unknown> {
+    return this.api('PUT', 'sys/policies/acl/filler', { policy: `# ${crypto.randomUUID()}` }, on);
+  }
+
   async tokenWith(rules: string): Promise<string> {
     const name = crypto.randomUUID();
     await this.api('PUT', `sys/policies/acl/${name}`, { policy: rules });

@@ -6,6 +6,7 @@ import {
   frozenFollowersProveNothing,
   oneEndpointIsEnough,
   peersFileRecovers,
+  stalledVoterDoesNotCount,
   status,
   untilHealthy,
 } from '../hashicorp/stories.js';
@@ -52,15 +53,15 @@ describeWith('vault', 'a Vault cluster', () => {
   test('a sealed majority needs its keys, and no recovery', async () => {
     const names = await vault.followers();
     await Promise.all(names.map(seal));
-    const { next } = await poll(async () =>
-      (await findings(vault)).find(({ what }) => what.includes('2 of 3 voters are sealed')),
-    );
-    expect(next).toEqual(names.map(() => expect.stringMatching(/^vault operator unseal /)));
+    const { next } = await poll(async () => (await findings(vault)).find(({ what }) => what.endsWith('are sealed')));
+    const unseal = names.map(() => expect.stringMatching(/^vault operator unseal /));
+    expect(next).toEqual([...unseal, expect.stringMatching(/^then look again: raftctl doctor/)]);
     await Promise.all(names.map((name) => vault.unseal(name)));
     await untilHealthy(vault);
   });
 
   test('frozen followers prove no quorum', () => frozenFollowersProveNothing(vault));
+  test('a voter that cannot write does not count', () => stalledVoterDoesNotCount(vault));
   test('one endpoint is enough', () => oneEndpointIsEnough(vault));
   test('the peers.json of doctor recovers a lost quorum', () =>
     peersFileRecovers(vault, (command, name) => {
