@@ -114,6 +114,7 @@ export class ClusterSimulation {
     this.#jointChance = this.#fork();
     this.profile = drawProfile(this.#fork(), options.profile, options.chaosMs);
     this.network = new SimulatedNetwork(this.time, this.#fork(), this.counters);
+    this.network.oldNodes = new Set(this.profile.oldNodes);
     this.dialect = this.profile.machine === 'kv' ? kvDialect : registerDialect;
     this.nodes = this.#newNodes();
     install(this.nodes.map(({ machine }) => machine));
@@ -182,6 +183,11 @@ export class ClusterSimulation {
   quieten(): void {
     this.#quietUntilMs = this.time.nowMs + QUIET_ELECTIONS * this.electionMs;
     this.#repair();
+  }
+
+  /** Whether the later steps of a fault may still be injected. */
+  get mayInject(): boolean {
+    return this.#isOpen && this.time.nowMs >= this.#quietUntilMs;
   }
 
   /** Records a failure. The first one ends the run. */

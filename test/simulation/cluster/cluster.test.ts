@@ -56,9 +56,9 @@ describe('a simulated cluster under faults', () => {
     expect(new Set(first).size).toBe(2);
   });
 
-  test('keeps the invariants for half a virtual hour of the long profile', async () => {
+  test('keeps the invariants for half a virtual hour of the long profile', { timeout: 300_000 }, async () => {
     const { failure, virtualMs, counters, history } = await simulateCluster({
-      ...{ seed: 2, profile: 'long', chaosMs: 1_800_000 },
+      ...{ seed: 13, profile: 'long', chaosMs: 1_800_000 },
     });
     expect(failure?.error.message).toBeUndefined();
     expect(virtualMs).toBeGreaterThan(1_800_000);

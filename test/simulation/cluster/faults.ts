@@ -1,5 +1,6 @@
 import { type Random, randomInt } from '../../../src/base/random.js';
 import type { ClusterSimulation } from './cluster-simulation.js';
+import { LEASE_FAULTS } from './lease-faults.js';
 import type { SimulatedNode } from './node.js';
 
 /** Injects a fault. Returns a short description, or undefined if it was not possible. */
@@ -87,6 +88,13 @@ export const FAULTS = {
     network.cut(from, to);
     return `cut ${from}>${to}`;
   },
+  'link refuses': ({ random, nodes, network }) => {
+    const [left, right] = [randomInt(random, 1, nodes.length + 1), randomInt(random, 1, nodes.length + 1)];
+    if (left === right) return undefined;
+    network.refuse(left, right);
+    return `refuse ${left}-${right}`;
+  },
+  ...LEASE_FAULTS,
   'link clogged': ({ random, nodes, network, electionMs }) => {
     const [from, to] = [randomInt(random, 1, nodes.length + 1), randomInt(random, 1, nodes.length + 1)];
     network.clog(from, to, random() * 5 * electionMs);

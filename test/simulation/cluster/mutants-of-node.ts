@@ -15,6 +15,36 @@ export const nodeMutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'X3-promise',
+    profile: 'leases',
+    what: 'a follower forgets a leader to which it has promised a lease',
+    changes: [{ file: 'node/leadership/failover', from: 'ticks < this.#promiseEndTick || ', to: '' }],
+  },
+  {
+    name: 'X3-round',
+    profile: 'leases',
+    what: 'a lease starts from a round that did not ask for it',
+    changes: [{ file: 'node/calls/reading', from: 'message.wantsLease = ', to: 'message.wantsLease = false && ' }],
+  },
+  {
+    name: 'X3-old',
+    profile: 'leases',
+    what: 'a follower forgets a leader of a release that takes a lease without asking',
+    changes: [{ file: 'node/leadership/failover', from: 'wantsLease !== false', to: 'wantsLease === true' }],
+  },
+  {
+    name: 'X3-restart',
+    profile: 'leases',
+    what: 'a restart ends a promise',
+    changes: [{ file: 'node/loop/core', from: 'leaseOutlivesRestart: true', to: 'leaseOutlivesRestart: false' }],
+  },
+  {
+    name: 'X3-joint',
+    profile: 'leases',
+    what: 'a lease outlasts a change of the configuration',
+    changes: [{ file: 'node/calls/reading', from: ' || lease.confIndex !== pendingConfIndex', to: '' }],
+  },
+  {
     name: 'X18',
     profile: 'snapshots',
     what: 'a snapshot is staged while another one is being installed',

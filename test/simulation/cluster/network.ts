@@ -37,6 +37,9 @@ export const GOOD_NETWORK: NetworkQuality = {
 const REPLAYABLE_MAX = 300;
 /** The maximum of a long delay. */
 const LATE_MS_MAX = 5000;
+/** The refused dials that are reported. By the last one, an election timeout has usually replaced the leader. */
+const REFUSED_DIALS = 6;
+const REDIAL_MS_MAX = 500;
 /** From this latency on, the network reports two regions. */
 const SLOW_LATENCY_MS = 10;
 /** Long enough for a leader to treat its quorum as distant, and to fit its windows to the send buffer. */
@@ -60,6 +63,8 @@ export class SimulatedNetwork {
   readonly ends = new Map<number, SimulatedTransport>();
   /** The time at which each link was cut, by `linkOf`. */
   readonly #cuts = new Map<number, number>();
+  /** The nodes that act like a release without promises: they use no `wantsLease`, and never forget a leader. */
+  oldNodes: ReadonlySet<number> = new Set();
   readonly #clogs = new Map<number, number>();
   readonly #past: { readonly from: number; readonly to: number; readonly bytes: Uint8Array }[] = [];
   /** Rises with each change of the links. Nodes then repeat their handshakes. */
@@ -79,7 +84,8 @@ export class SimulatedNetwork {
   send(message: Message): void {
     this.onSend(message);
     const { from, to } = message;
-    const bytes = Message.encode(message).finish();
+    const isOld = this.oldNodes.has(from) || this.oldNodes.has(to);
+    const bytes = Message.encode(isOld ? { ...message, wantsLease: undefined } : message).finish();
     const { lose, duplicate, replay } = this.quality;
     if (this.random() < replay) this.#replay();
     if (message.msgType !== MessageType.SNAPSHOT) {
@@ -138,6 +144,28 @@ export class SimulatedNetwork {
   isolate(left: number, right: number): void {
     this.cut(left, right);
     this.cut(right, left);
+  }
+
+  /** Cuts a link as a firewall does that rejects: both ends notice at once, and each takes the other for crashed. */
+  refuse(left: number, right: number): void {
+    for (const [from, to] of [
+      [left, right],
+      [right, left],
+    ] as const) {
+      this.cut(from, to);
+      this.#cuts.set(linkOf(from, to), Number.NEGATIVE_INFINITY);
+      this.reportGone(from, to, () => !this.passes(from, to));
+    }
+  }
+
+  /** Tells node `to` that its dials to node `id` are refused, for as long as `lasts` holds. */
+  reportGone(id: number, to: number, lasts: () => boolean, dials = REFUSED_DIALS): void {
+    if (dials === 0 || this.oldNodes.has(to)) return;
+    this.time.in(this.latencyMs(id, to), () => {
+      if (!lasts()) return;
+      this.ends.get(to)?.hearGone(id);
+      this.time.in(this.random() * REDIAL_MS_MAX, () => this.reportGone(id, to, lasts, dials - 1));
+    });
   }
 
   /** Holds back messages for a while, then delivers them all. */

@@ -83,6 +83,10 @@ export class SimulatedNode {
     if (!this.machine.isOn) return;
     this.running = undefined;
     this.machine.powerOff();
+    // If only the process has ended, its kernel refuses connections. Otherwise the machine is silent.
+    if (this.random() < 0.5) return;
+    const { network, id } = this;
+    for (const peer of network.ends.keys()) network.reportGone(id, peer, () => network.passes(id, peer) && !this.isUp);
   }
 
   /** Bootstraps this node as one of a cluster, once it runs. */

@@ -1,6 +1,6 @@
 import { messageOf, RaftctlError } from '../../../src/base/errors.js';
 import { type Random, randomInt } from '../../../src/base/random.js';
-import { ConfChangeTransition, ConfChangeType } from '../../../src/gen/raft/v1/raft.js';
+import { type ConfChangeSingle, ConfChangeTransition, ConfChangeType } from '../../../src/gen/raft/v1/raft.js';
 import { ChangeMembersRequest, MembershipContext } from '../../../src/gen/raftctl/v1/member.js';
 import type { RaftNode } from '../../../src/node/raft-node.js';
 import { newConfChangeSingle } from '../../../src/raft/conf-change.js';
@@ -106,8 +106,7 @@ export class Operator {
   /** Proposes a configuration change directly to the core, which must be safe without the executor. */
   async proposeBareChange(node: RaftNode): Promise<void> {
     const { random, simulation } = this;
-    const { core, applied } = node['context'];
-    const { voters, learners } = applied.confState;
+    const { voters, learners } = node['context'].applied.confState;
     const whole = simulation.nodes.filter(({ damage }) => damage === undefined).map(({ id }) => id);
     const { ADD_NODE, ADD_LEARNER_NODE, REMOVE_NODE } = ConfChangeType;
     const changes = Array.from({ length: randomInt(random, 1, 4) }, () => {
@@ -119,14 +118,7 @@ export class Operator {
       return newConfChangeSingle(id, type);
     });
     const transition = random() < 0.7 ? ConfChangeTransition.AUTO : ConfChangeTransition.IMPLICIT;
-    const told = MembershipContext.fromPartial({ members: simulation.nodes.map(({ member }) => member) });
-    const change = { transition, changes, context: MembershipContext.encode(told).finish() };
-    try {
-      core.proposeConfChange(new Uint8Array(), change);
-    } catch (thrown) {
-      throw new RaftctlError('E_REFUSED', messageOf(thrown));
-    }
-    node['context'].wake();
+    await proposeToCore(simulation, node, transition, changes);
   }
 
   #draw(): (typeof TASKS)[number] {
@@ -141,4 +133,21 @@ export class Operator {
     }
     throw new Error('no task was drawn');
   }
+}
+
+/** Proposes a configuration change without a plan. Rejects with E_REFUSED if the core drops it. */
+export async function proposeToCore(
+  { nodes }: ClusterSimulation,
+  node: RaftNode,
+  transition: ConfChangeTransition,
+  changes: ConfChangeSingle[],
+): Promise<void> {
+  const { core, wake } = node['context'];
+  const told = MembershipContext.fromPartial({ members: nodes.map(({ member }) => member) });
+  try {
+    core.proposeConfChange(new Uint8Array(), { transition, changes, context: MembershipContext.encode(told).finish() });
+  } catch (thrown) {
+    throw new RaftctlError('E_REFUSED', messageOf(thrown));
+  }
+  wake();
 }

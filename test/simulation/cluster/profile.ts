@@ -11,6 +11,8 @@ export interface Profile {
   /** Voters at the beginning, with the ids from 1 on. */
   readonly voters: number;
   readonly nodes: number;
+  /** See `SimulatedNetwork.oldNodes`. */
+  readonly oldNodes: readonly number[];
   readonly clients: number;
   /** Clients that mostly read, from any node. */
   readonly readers: number;
@@ -37,6 +39,8 @@ const NETWORK_FAULTS = {
   'leader cut off': 3,
   'one-way partition': 2,
   'link cut': 3,
+  'link refuses': 2,
+  'leader refuses': 2,
   'link clogged': 2,
   heal: 8,
   'link healed': 3,
@@ -61,6 +65,13 @@ const FAULTS_OF = {
   disk: { ...DISK_FAULTS, ...PROCESS_FAULTS },
   clock: { ...CLOCK_FAULTS, 'process pause': 4, 'leader cut off': 2, heal: 4 },
   reads: { 'leader cut off': 4, 'leader silenced': 3, 'leader pause': 2, 'disk stall': 1, heal: 6 },
+  leases: {
+    'leader refuses': 2,
+    'link refuses': 1,
+    'followers restart under a lease': 3,
+    'voters change under a lease': 3,
+    heal: 8,
+  },
   members: { ...NETWORK_FAULTS, ...PROCESS_FAULTS, ...WIPE },
   snapshots: {
     'leader cut off': 2,
@@ -98,6 +109,7 @@ const MIX: readonly ProfileName[] = [
   'clock',
   'reads',
   'snapshots',
+  'leases',
 ];
 
 /** The default duration of the fault phase, in virtual seconds. */
@@ -110,6 +122,7 @@ export function drawProfile(random: Random, name: ProfileName, chaosMs: number):
   const profile = drawAny(random, name, chaosMs);
   if (name === 'long') return forMonths(profile, random);
   if (name === 'snapshots') return forSnapshots(profile);
+  if (name === 'leases') return forLeases(profile);
   return name === 'reads' ? forReads(profile) : profile;
 }
 
@@ -195,6 +208,23 @@ function forReads(profile: Profile): Profile {
   };
 }
 
+/** Many lease reads. The network and the disks are fast, so that an election fits into a lease. */
+function forLeases(profile: Profile): Profile {
+  const voters = profile.voters <= 3 ? 3 : 5;
+  return {
+    ...profile,
+    voters,
+    nodes: voters,
+    readers: 4,
+    faultEveryMs: 1000,
+    operatorEveryMs: 0,
+    network: { ...GOOD_NETWORK, replay: profile.network.replay },
+    disk: { writeMs: 0.1, flushMs: 2 },
+    clockRates: [0.96, 1.05],
+    client: { ...profile.client, thinkMs: 100, leaseReads: true, lose: 0 },
+  };
+}
+
 function drawAny(random: Random, name: ProfileName, chaosMs: number): Profile {
   const chance = (probability: number) => random() < probability;
   const oneOf = <T>(...choices: readonly T[]): T => choices[randomInt(random, 0, choices.length)] as T;
@@ -205,6 +235,7 @@ function drawAny(random: Random, name: ProfileName, chaosMs: number): Profile {
     machine: chance(0.25) ? 'register' : 'kv',
     voters,
     nodes: Math.min(8, voters + (name === 'members' ? 3 : oneOf(0, 1, 2, 3))),
+    oldNodes: oneOf<number[]>([], [], [], [1], [2, 3]),
     clients: oneOf(2, 3, 4),
     readers: oneOf(0, 1, 2),
     chaosMs,

@@ -22,6 +22,7 @@ const SOMETIMES: readonly string[] = [
   'node stopped by E_DISK',
   'node stopped by E_CORRUPT',
   'said: stepped down since quorum is not active',
+  'said: the leader is gone',
   'said: ignores a configuration change',
   'said: the store accepts no more writes',
   'leader transfer done',
@@ -44,6 +45,9 @@ const SOMETIMES: readonly string[] = [
   'fault: wall clock jump',
   'fault: process pause',
   'fault: one-way partition',
+  'fault: link refuses',
+  'fault: followers restart under a lease',
+  'fault: voters change under a lease',
 ];
 
 /** Returns the rare paths that were never reached. */

@@ -106,6 +106,10 @@ export class SimulatedTransport implements Transport {
     });
   }
 
+  hearGone(id: number): void {
+    if (this.isAlive) this.machine.now(() => this.events?.onGone?.(id));
+  }
+
   async sendSnapshot(message: Message, source: SnapshotSource, onSent: (bytes: number) => void): Promise<void> {
     const { counters, random, time } = this.network;
     const { to } = message;

@@ -217,7 +217,7 @@ export class ClusterWatch {
     hold(now.applied <= now.commit, 'I6 applied <= commit', facts);
   }
 
-  /** Checks I1, I3 and I8 on a leader. */
+  /** Checks I1, I3, I7 and I8 on a leader. */
   #checkLeader(node: SimulatedNode, raft: Readonly<Raft>, last: Progress | undefined): void {
     this.ledger.leads(node.id, raft.term);
     this.#checkContact(node, raft, last);
@@ -236,6 +236,11 @@ export class ClusterWatch {
       () => `leader ${node.id} of ${raft.term}`,
     );
     this.ledger.isComplete(node.id, raft);
+    for (const { id, running, damage } of this.nodes) {
+      if (running === undefined || damage === 'foreign' || running.node.term() >= raft.term) continue;
+      const facts = () => `leader ${node.id} of ${raft.term}, lease of node ${id}`;
+      hold(!running.node['parts'].reading.hasLease(), 'I7 no election during a lease', facts);
+    }
   }
 
   #sinceTick({ running }: SimulatedNode, raft: Readonly<Raft>, last: Progress | undefined): number {
