@@ -30,7 +30,8 @@ export async function attempt<T>(
   const node = nodes[target];
   const timedOut: Failure = { kind: 'unknown', leader: undefined, isFinal: false };
   await time.sleep(1 + random() * 2);
-  const running = node?.running;
+  // A node of another cluster may be a quorum alone. Its answers do not belong to this history.
+  const running = node?.damage === 'foreign' ? undefined : node?.running;
   if (node === undefined || running === undefined || random() < settings.lose) {
     await time.sleep(random() * 50);
     return { kind: 'refused', leader: undefined, isFinal: false };
