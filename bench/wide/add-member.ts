@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { retry } from '../../src/base/poll.js';
 import type { Contender } from './contender.js';
 import { post } from './gateway.js';
@@ -22,9 +24,8 @@ async function addToRaftctl(contender: Contender, build: string): Promise<number
     await client.leader();
     const startedMs = performance.now();
     await contender.ask({ job: 'start spare', id });
-    // The change is refused until the node listens.
-    const change = { voters: [...voters, id], peers: [{ id, address }] };
-    await retry(() => client.changeMembers(change), pace);
+    await retry(() => connectOnce(address), pace);
+    await client.changeMembers({ voters: [...voters, id], peers: [{ id, address }] });
     await contender.ask({ job: 'await spare' });
     const elapsedMs = performance.now() - startedMs;
     if (!(await client.listMembers()).voters.includes(id)) throw new Error('wrong result: the node is not a voter');
@@ -33,6 +34,12 @@ async function addToRaftctl(contender: Contender, build: string): Promise<number
   } finally {
     client.close();
   }
+}
+
+async function connectOnce(address: string): Promise<void> {
+  const { hostname, port } = new URL(`http://${address}`);
+  const socket = connect(Number(port), hostname);
+  await once(socket, 'connect').finally(() => socket.destroy());
 }
 
 async function addToEtcd(contender: Contender): Promise<number> {
