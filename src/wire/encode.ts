@@ -5,8 +5,23 @@ export interface MessageCodec<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
 }
 
+/** Writes small 64-bit integers without the `BigInt` that the library makes for each. The bytes are the same. */
+class NumberWriter extends BinaryWriter {
+  override int64(value: string | number | bigint): this {
+    return isUint32(value) ? this.uint32(value) : super.int64(value);
+  }
+
+  override uint64(value: string | number | bigint): this {
+    return isUint32(value) ? this.uint32(value) : super.uint64(value);
+  }
+}
+
+function isUint32(value: unknown): value is number {
+  return typeof value === 'number' && value >>> 0 === value;
+}
+
 /** Reused, because a new writer would have to grow its buffer for each message. */
-let writer = new BinaryWriter();
+let writer = new NumberWriter();
 /** A writer keeps its largest buffer, so it is replaced after a larger message. */
 const reusedBytesMax = 16 * 1024 * 1024;
 
@@ -14,11 +29,11 @@ const reusedBytesMax = 16 * 1024 * 1024;
 export function encode<T>(codec: MessageCodec<T>, message: T): Uint8Array {
   try {
     const bytes = codec.encode(message, writer).finish();
-    if (bytes.length > reusedBytesMax) writer = new BinaryWriter();
+    if (bytes.length > reusedBytesMax) writer = new NumberWriter();
     return bytes;
   } catch (thrown) {
     // Discard the partial output.
-    writer = new BinaryWriter();
+    writer = new NumberWriter();
     throw thrown;
   }
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { KeyValue } from '../../src/gen/etcdserverpb/etcd.js';
 import { KvRecord } from '../../src/gen/raftctl/v1/kv.js';
 import { encode } from '../../src/wire/index.js';
 
@@ -10,6 +11,16 @@ test.each([1, 20, 62, 200, 5000])(
     const first = encode(KvRecord, record('a'.repeat(bytes)));
     for (const other of ['b', 'c']) encode(KvRecord, record(other.repeat(bytes)));
     expect([...first]).toEqual([...KvRecord.encode(record('a'.repeat(bytes))).finish()]);
+  },
+);
+
+test.each([127, 128, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1, -1])(
+  '%d encodes as in the generated code',
+  (number) => {
+    const pair = KeyValue.create({ version: number, lease: String(number) });
+    expect(encode(KeyValue, pair)).toEqual(KeyValue.encode(pair).finish());
+    const unsigned = { ...record(''), version: Math.abs(number) };
+    expect(encode(KvRecord, unsigned)).toEqual(KvRecord.encode(unsigned).finish());
   },
 );
 

@@ -1,13 +1,14 @@
 import { KV_KEY_BYTES_MAX } from '../../base/kv-limits.js';
 import { type Event, Event_EventType, type KeyValue } from '../../gen/etcdserverpb/etcd.js';
 import { KvRefusal } from '../../gen/raftctl/v1/kv.js';
-import { KvPosition, type KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
+import { KvPosition, type KvRevisions, type KvVersion } from '../../gen/raftctl/v1/store.js';
 import type { StateCount, StateRange, StateView } from '../../node/ports.js';
 import { decode } from '../../wire/index.js';
 import {
   type Change,
   changeKey,
   decodeChange,
+  decodeVersion,
   endedKey,
   readChange,
   readRevisions,
@@ -74,7 +75,7 @@ export function* liveKeys(view: StateView, range: KeyRange): Generator<Found, un
     return;
   }
   for (const { key, value } of recordsIn(view, Table.live, range)) {
-    yield { key: key.subarray(1), at: decode(KvVersion, value) };
+    yield { key: key.subarray(1), at: decodeVersion(value) };
   }
 }
 
@@ -150,7 +151,7 @@ export function* changesBetween(view: StateView, from: KvPosition, to: KvPositio
 function versionBefore(view: StateView, { key, at: live }: Visited, position: KvPosition, read: Read) {
   if (live !== undefined && isBefore(live, position)) return live;
   const [ended] = view.range({ start: endedKey(key, position), end: endedKey(key, endOf(Infinity)), limit: 1 });
-  const entry = ended === undefined ? live : decode(KvVersion, ended.value);
+  const entry = ended === undefined ? live : decodeVersion(ended.value);
   if (entry === undefined || isBefore(entry, position)) return entry;
   if (entry.createRevision > position.revision) return undefined;
   let change: Change | undefined = read(entry);

@@ -2,6 +2,9 @@ import { assert } from '../../base/assert.js';
 import { KvChange, KvLease, type KvPosition, KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
 import type { StateRange, StateTxn, StateView } from '../../node/ports.js';
 import { decode, encode, encodeSharing } from '../../wire/index.js';
+import { type Change, decodeChange, decodeVersion } from './record-codec.js';
+
+export { type Change, decodeChange, decodeVersion };
 
 /**
  * The first byte of each record of the store. A value is stored once, in its change. A put adds one change, and replaces
@@ -87,7 +90,7 @@ export function writeRevisions(txn: StateTxn, revisions: KvRevisions): void {
 /** The current version of a key; undefined if the key does not exist. */
 export function readVersion(view: StateView, key: Uint8Array): KvVersion | undefined {
   const bytes = view.get(recordKey(Table.live, key));
-  return bytes && decode(KvVersion, bytes);
+  return bytes && decodeVersion(bytes);
 }
 
 /** Stores a change, and makes it the key's current one. Version 0 is a deletion. */
@@ -95,15 +98,6 @@ export function writeVersion(txn: StateTxn, key: Uint8Array, value: Uint8Array, 
   txn.put(changeKey(at), encodeSharing(KvChange, { key, value, at, prev }, value));
   if (at.version === 0) txn.delete(recordKey(Table.live, key));
   else txn.put(recordKey(Table.live, key), encode(KvVersion, at));
-}
-
-/** A stored change. */
-export type Change = KvChange & { readonly at: KvVersion };
-
-export function decodeChange(bytes: Uint8Array): Change {
-  const { key, value, at, prev } = decode(KvChange, bytes);
-  assert(at !== undefined, 'a change has a version');
-  return { key, value, at, prev };
 }
 
 /** The change must not be swept yet. */
