@@ -250,7 +250,9 @@ class Answer {
       count++;
       first ??= key;
       if (!passes(request, at)) return;
-      pairs.push(this.#hold({ key, at, value: request.sortTarget === Target.VALUE ? this.#read(at).value : NO_BYTES }));
+      // A copy, because the few values that stay would each keep a whole buffer of the pool alive.
+      const value = request.sortTarget === Target.VALUE ? new Uint8Array(this.#read(at).value) : NO_BYTES;
+      pairs.push(this.#hold({ key, at, value }));
       if (pairs.length <= 2 * (limit + 1)) return;
       for (const dropped of pairs.sort(order).splice(limit + 1)) this.#bytes -= bytesOf(dropped);
     };

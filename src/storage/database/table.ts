@@ -53,10 +53,13 @@ export class Table {
     else void this.#handle.put(key, value);
   }
 
+  /** A small value is in Node's buffer pool, which is faster. Copy it before you keep it for long. */
   get(key: Uint8Array, held?: HeldTransaction): Uint8Array | undefined {
     this.guard?.(key);
     try {
-      return this.#handle.get(key, held?.readOptions());
+      if (held !== undefined) return this.#handle.get(key, held.readOptions());
+      const reused = this.#handle.getBinaryFast(key);
+      return reused && Buffer.from(reused.subarray(0, reused.length));
     } catch (thrown) {
       throw unreadable(thrown);
     }

@@ -14,7 +14,8 @@ export class ApplyTxn implements StateTxn {
   ) {}
 
   get(key: Uint8Array): Uint8Array | undefined {
-    const over = this.overlay.get(key);
+    // Without recent writes, the overlay's cache costs a range more than it saves.
+    const over = this.overlay.isEmpty ? undefined : this.overlay.get(key);
     return over === undefined ? this.flushed.get(key) : over.value;
   }
 
@@ -61,6 +62,11 @@ export class ApplyTxn implements StateTxn {
     const fromOverlay = (key: Uint8Array) => ({ key, value: this.overlay.get(key)?.value });
     let passed: string | undefined;
     for (const record of this.flushed.range(range)) {
+      if (this.overlay.isEmpty) {
+        yield record;
+        if (!this.overlay.isEmpty) passed = keyText(record.key);
+        continue;
+      }
       const text = keyText(record.key);
       let over = next(passed);
       while (over !== undefined && (range.reverse === true ? over > text : over < text)) {

@@ -30,6 +30,11 @@ export class Overlay {
   /** Cache of recently settled values. Most writes read the old value first, which is slow in LMDB. */
   readonly #settled = new RecentMap<Held>(RECENT_STATE_BYTES);
 
+  /** Whether the database has every write. */
+  get isEmpty(): boolean {
+    return this.#held.size === 0;
+  }
+
   /** Whether something was set since the last `mark`. */
   get hasOpenWrites(): boolean {
     return this.#open.size > 0;

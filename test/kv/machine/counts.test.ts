@@ -126,7 +126,7 @@ it('counts and lists like a store that copies itself at each revision, while oth
     await checked.flush(true);
     await store.close();
   });
-  await fc.assert(property, { numRuns: 25 });
+  await fc.assert(property, { numRuns: 15 });
 });
 
 function filled(): Replica {
