@@ -8,15 +8,18 @@ import type { Sample } from './table.js';
 
 const pace = { intervalMs: 10, timeoutMs: 300_000 };
 
-/** The time in which an empty node starts, becomes a voter and serves a linearizable read. It is removed afterwards. */
-export async function addMember(contender: Contender): Promise<Sample> {
+/** The ms from the start of an empty node until it is a voter, and until it also serves a linearizable read. */
+type Times = Record<'votes' | 'serves', number>;
+
+/** Adds a voter, and removes it again. */
+export async function addMember(contender: Contender, until: keyof Times): Promise<Sample> {
   const { build } = contender.options;
-  const figure = await (build === undefined ? addToEtcd(contender) : addToRaftctl(contender, build));
+  const times = await (build === undefined ? addToEtcd(contender) : addToRaftctl(contender, build));
   await contender.ask({ job: 'kill spare' });
-  return { figure, failedCalls: 0 };
+  return { figure: times[until], failedCalls: 0 };
 }
 
-async function addToRaftctl(contender: Contender, build: string): Promise<number> {
+async function addToRaftctl(contender: Contender, build: string): Promise<Times> {
   const { id, address } = contender.nextSpare();
   const voters = (await contender.voters()).map((voter) => voter.id);
   const client = libraryOf(build, 'client').createClient({ endpoints: [(await contender.leader()).address] });
@@ -26,11 +29,12 @@ async function addToRaftctl(contender: Contender, build: string): Promise<number
     await contender.ask({ job: 'start spare', id });
     await retry(() => connectOnce(address), pace);
     await client.changeMembers({ voters: [...voters, id], peers: [{ id, address }] });
+    const votes = performance.now() - startedMs;
     await contender.ask({ job: 'await spare' });
-    const elapsedMs = performance.now() - startedMs;
+    const serves = performance.now() - startedMs;
     if (!(await client.listMembers()).voters.includes(id)) throw new Error('wrong result: the node is not a voter');
     await client.changeMembers({ voters, learners: [] });
-    return elapsedMs;
+    return { votes, serves };
   } finally {
     client.close();
   }
@@ -42,7 +46,7 @@ async function connectOnce(address: string): Promise<void> {
   await once(socket, 'connect').finally(() => socket.destroy());
 }
 
-async function addToEtcd(contender: Contender): Promise<number> {
+async function addToEtcd(contender: Contender): Promise<Times> {
   const { id, peerAddress } = contender.nextSpare();
   const { address } = await contender.leader();
   type Member = { ID: string; isLearner?: boolean };
@@ -56,12 +60,13 @@ async function addToEtcd(contender: Contender): Promise<number> {
   }, pace);
   await contender.ask({ job: 'start spare', id });
   await retry(() => call('promote', { ID: member.ID }), pace);
+  const votes = performance.now() - startedMs;
   await contender.ask({ job: 'await spare' });
-  const elapsedMs = performance.now() - startedMs;
+  const serves = performance.now() - startedMs;
   const { members } = await call('list', {});
   if (!members.some(({ ID, isLearner }) => ID === member.ID && !isLearner)) {
     throw new Error('wrong result: the node is not a voter');
   }
   await retry(() => call('remove', { ID: member.ID }), pace);
-  return elapsedMs;
+  return { votes, serves };
 }
