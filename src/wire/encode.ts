@@ -40,7 +40,12 @@ export function encode<T>(codec: MessageCodec<T>, message: T): Uint8Array {
 
 /** The encoded size of a length-delimited field with a one-byte tag. */
 export function fieldBytes(length: number): number {
-  let bytes = 2 + length;
+  return fieldHeadBytes(length) + length;
+}
+
+/** The size of what `writeFieldHead` writes. */
+export function fieldHeadBytes(length: number): number {
+  let bytes = 2;
   for (let rest = length; rest >= 0x80; rest = Math.floor(rest / 0x80)) bytes++;
   return bytes;
 }

@@ -4,6 +4,6 @@
  */
 export { decodeBatch, encodeBatch, entryBytes } from './batch-codec.js';
 export { decode, limitedReader, type MessageInput, SharingReader, tryDecode } from './decode.js';
-export { encode, fieldBytes, type MessageCodec, writeFieldHead } from './encode.js';
+export { encode, fieldBytes, fieldHeadBytes, type MessageCodec, writeFieldHead } from './encode.js';
 export { MessageReader, messagePrefixBytes, withMessagePrefix, writeMessagePrefix } from './grpc-message.js';
 export { type Bytes, buffersOf, copyBytes, crc32Of, encodeSharing, joined, Pieces } from './pieces.js';

@@ -15,11 +15,12 @@ import { type Handlers, unary } from '../calls/handler.js';
 import { serverCodecs } from '../raftctl/kv-service.js';
 import type { EtcdContext } from './context.js';
 import { etcdError } from './errors.js';
+import { encodeRange } from './range-codec.js';
 
 /** The frequent methods use the codecs of src/wire. */
 export const kvDefinition: KVService = {
   ...KVService,
-  range: { ...KVService.range, ...serverCodecs(RangeRequest, RangeResponse) },
+  range: { ...KVService.range, ...serverCodecs(RangeRequest, RangeResponse), responseSerialize: encodeRange },
   put: { ...KVService.put, ...serverCodecs(PutRequest, PutResponse) },
   deleteRange: { ...KVService.deleteRange, ...serverCodecs(DeleteRangeRequest, DeleteRangeResponse) },
   txn: { ...KVService.txn, ...serverCodecs(TxnRequest, TxnResponse) },
