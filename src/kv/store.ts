@@ -15,7 +15,7 @@ import { KvAnswer, KvCommand, KvQuery, KvResult, type KvTxnOutcome } from '../ge
 import { Consistency, type Session } from '../gen/raftctl/v1/proposal.js';
 import { type NodeApi, type ProposalResult, type QueryResult, turnOf } from '../node/api.js';
 import type { StateView } from '../node/ports.js';
-import { decode, encode } from '../wire/index.js';
+import { encode } from '../wire/index.js';
 import type { KeyWrite } from '../wire/key-writes.js';
 import {
   answerLeaseKeys,
@@ -148,7 +148,7 @@ export class KvStore {
   /** One of raftctl's own reads: a get, or a page of a list. */
   async query(op: KvQuery['op'], consistency: Consistency, call?: StoreCall) {
     const { index, result } = await this.route.query(encode(KvQuery, { op }), consistency, call);
-    return { index, answer: decode(KvAnswer, result) };
+    return { index, answer: KvAnswer.decode(result) };
   }
 
   /** Returns the revision of the store, as `grant` and `revoke` do. */
@@ -229,7 +229,7 @@ export class KvStore {
       duplicate,
       result: bytes,
     } = await this.route.propose(encode(KvCommand, { op }), call, session);
-    const result = decode(KvResult, bytes);
+    const result = KvResult.decode(bytes);
     if (result.refusal !== undefined) throw new KvError(result.refusal);
     try {
       await this.node.untilApplied(index, call);

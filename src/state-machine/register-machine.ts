@@ -6,7 +6,7 @@ import {
   RegisterValue,
 } from '../gen/raftctl/v1/register.js';
 import type { AppliedCommand, StateMachine, StateTxn, StateView } from '../node/ports.js';
-import { decode, encode, tryDecode } from '../wire/index.js';
+import { encode, tryDecode } from '../wire/index.js';
 import { describeBytes } from './describe-bytes.js';
 
 const KEY = new TextEncoder().encode('register');
@@ -29,7 +29,7 @@ export class RegisterMachine implements StateMachine {
   }
 
   shorten(result: Uint8Array): Uint8Array {
-    return encode(RegisterResult, withoutValue(decode(RegisterResult, result)));
+    return encode(RegisterResult, withoutValue(RegisterResult.decode(result)));
   }
 
   read(view: StateView, query: Uint8Array): Uint8Array {
@@ -77,7 +77,7 @@ function matches(expect: RegisterExpectation | undefined, before: RegisterValue)
 
 function current(view: StateView): RegisterValue {
   const bytes = view.get(KEY);
-  return bytes === undefined ? neverWritten : decode(RegisterValue, bytes);
+  return bytes === undefined ? neverWritten : RegisterValue.decode(bytes);
 }
 
 function describeExpectation({ condition }: RegisterExpectation): string {

@@ -1,6 +1,5 @@
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { Entry, Message } from '../gen/raft/v1/raft.js';
-import { decode } from './decode.js';
 import { encode, fieldBytes, writeFieldHead } from './encode.js';
 import { type Bytes, buffersOf, copyBytes, encodeSharing, Pieces, SHARED_BYTES_MIN } from './pieces.js';
 
@@ -116,7 +115,7 @@ export function entryBytes(entry: Entry): Bytes {
 }
 
 function decodeEntry(bytes: Uint8Array): Entry {
-  const entry = decode(Entry, bytes);
+  const entry = Entry.decode(bytes);
   encodings.set(entry, bytes);
   return entry;
 }

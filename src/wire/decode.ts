@@ -6,13 +6,8 @@ import { SHARED_BYTES_MIN } from './pieces.js';
 export type MessageInput = BinaryReader | Uint8Array;
 
 /** The decoder of a generated message type. */
-interface MessageDecoder<T> {
+export interface MessageDecoder<T> {
   decode(input: MessageInput, length?: number): T;
-}
-
-/** Decodes a message. @throws Error for malformed bytes */
-export function decode<T>(codec: MessageDecoder<T>, input: MessageInput): T {
-  return codec.decode(input);
 }
 
 /** A reader that throws a RangeError after `numbersMax` varints. Each tag, length and integer is one. */
@@ -29,10 +24,10 @@ export function limitedReader(bytes: Uint8Array, numbersMax: number): BinaryRead
   return Object.assign(reader, { uint32: counted(uint32), uint64: counted(uint64), int64: counted(int64) });
 }
 
-/** Like `decode`, but returns undefined for invalid bytes. */
+/** Decodes a message. Returns undefined for invalid bytes. */
 export function tryDecode<T>(codec: MessageDecoder<T>, input: MessageInput): T | undefined {
   try {
-    return decode(codec, input);
+    return codec.decode(input);
   } catch {
     return undefined;
   }

@@ -3,7 +3,7 @@
  * those same bytes (`batch-codec.ts`). This folder does no I/O. bench/README.md gives the reasons.
  */
 export { decodeBatch, encodeBatch, entryBytes } from './batch-codec.js';
-export { decode, limitedReader, type MessageInput, SharingReader, tryDecode } from './decode.js';
+export { limitedReader, type MessageDecoder, type MessageInput, SharingReader, tryDecode } from './decode.js';
 export { encode, fieldBytes, fieldHeadBytes, type MessageCodec, writeFieldHead } from './encode.js';
 export { MessageReader, messagePrefixBytes, withMessagePrefix, writeMessagePrefix } from './grpc-message.js';
 export { type Bytes, buffersOf, copyBytes, crc32Of, encodeSharing, joined, Pieces } from './pieces.js';

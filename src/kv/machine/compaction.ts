@@ -1,7 +1,6 @@
 import { KvRefusal } from '../../gen/raftctl/v1/kv.js';
 import { KvPosition, type KvRevisions } from '../../gen/raftctl/v1/store.js';
 import type { StateTxn } from '../../node/ports.js';
-import { decode } from '../../wire/index.js';
 import { endOf } from './history.js';
 import {
   type Change,
@@ -77,7 +76,7 @@ function removeReplaced(txn: StateTxn, { key, at, prev }: Change, swept: number)
   if (at.version > 0) return;
   const deletedKey = recordKey(Table.deleted, key);
   const last = txn.get(deletedKey);
-  if (last !== undefined && decode(KvPosition, last).revision === at.revision) txn.delete(deletedKey);
+  if (last !== undefined && KvPosition.decode(last).revision === at.revision) txn.delete(deletedKey);
   // A watch may start at the compacted revision, and must see its deletions.
   if (at.revision < swept) txn.delete(changeKey(at));
 }

@@ -1,6 +1,5 @@
 import { type KvPosition, KvVersion } from '../../gen/raftctl/v1/store.js';
 import type { StateView } from '../../node/ports.js';
-import { decode } from '../../wire/index.js';
 import { endOf } from './history.js';
 import { changeKey, decodeChange, readRevisions, restOfTable, Table } from './records.js';
 
@@ -92,7 +91,7 @@ function countLive(view: StateView, start: Buffer): { bytes: number; next?: Buff
   let [keys, bytes] = [0, 0];
   for (const { key, value } of view.range(restOfTable(start))) {
     if (keys++ === STEP_CHANGES_MAX || bytes >= STEP_BYTES_MAX) return { bytes, next: Buffer.from(key) };
-    bytes += view.get(changeKey(decode(KvVersion, value)))?.length ?? 0;
+    bytes += view.get(changeKey(KvVersion.decode(value)))?.length ?? 0;
   }
   return { bytes };
 }

@@ -3,7 +3,6 @@ import { type Event, Event_EventType, type KeyValue } from '../../gen/etcdserver
 import { KvRefusal } from '../../gen/raftctl/v1/kv.js';
 import { KvPosition, type KvRevisions, type KvVersion } from '../../gen/raftctl/v1/store.js';
 import type { StateCount, StateRange, StateView } from '../../node/ports.js';
-import { decode } from '../../wire/index.js';
 import {
   type Change,
   changeKey,
@@ -122,7 +121,7 @@ export function* keysBefore(view: StateView, range: KeyRange, position: KvPositi
       const gone = { key: record.key.subarray(1), at: undefined };
       for (; next !== undefined && Buffer.compare(next.key, gone.key) < 0; next = live.next().value) yield past(next);
       if (next !== undefined && Buffer.compare(next.key, gone.key) === 0) continue;
-      yield isBefore(decode(KvPosition, record.value), position) ? gone : past(gone);
+      yield isBefore(KvPosition.decode(record.value), position) ? gone : past(gone);
     }
     for (; next !== undefined; next = live.next().value) yield past(next);
   } finally {

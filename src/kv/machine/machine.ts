@@ -13,7 +13,7 @@ import {
 import type { KvVersion } from '../../gen/raftctl/v1/store.js';
 import type { AppliedCommand, Slice, Slicing, StateMachine, StateTxn, StateView, Steps } from '../../node/ports.js';
 import { describeBytes, oneLine, quoted } from '../../state-machine/describe-bytes.js';
-import { decode, encode, SharingReader, tryDecode } from '../../wire/index.js';
+import { encode, SharingReader, tryDecode } from '../../wire/index.js';
 import { compact, sweep } from './compaction.js';
 import { answerQuery, readPair, withoutValue } from './pairs.js';
 import { NO_BYTES, NO_LEASE, readChange, readVersion } from './records.js';
@@ -44,7 +44,7 @@ export class KvMachine implements StateMachine {
 
   *applyInSlices(txn: StateTxn, command: AppliedCommand, { slice, mayBeLarge, progress }: Slicing): Steps<Uint8Array> {
     if (command.kind === 'raw') return NO_BYTES;
-    const begun = progress && decode(KvTxnOutcome, progress);
+    const begun = progress && KvTxnOutcome.decode(progress);
     if (begun === undefined && slice.workLeft <= 0) yield;
     const changes = begun?.changes.reduce((sum, count) => sum + count, 0);
     const writer = new Writer(txn, command.index, changes);
@@ -67,7 +67,7 @@ export class KvMachine implements StateMachine {
   }
 
   shorten(result: Uint8Array): Uint8Array {
-    const { prev, ...outcome } = decode(KvResult, result);
+    const { prev, ...outcome } = KvResult.decode(result);
     return encode(KvResult, { ...outcome, prev: prev && withoutValue(prev) });
   }
 
@@ -148,7 +148,7 @@ function* write({ slice, begun }: Job, work: number, writes: Paused, outcome: Kv
 /** All faults count alike, because a very deep request may overflow the decoder's stack on only some replicas. */
 function validTxn(bytes: Uint8Array): TxnRequest | undefined {
   try {
-    const request = decode(TxnRequest, bytes);
+    const request = TxnRequest.decode(bytes);
     checkTxn(request);
     return request;
   } catch {

@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.js';
 import { KvChange, KvLease, type KvPosition, KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
 import type { StateRange, StateTxn, StateView } from '../../node/ports.js';
-import { decode, encode, encodeSharing } from '../../wire/index.js';
+import { encode, encodeSharing } from '../../wire/index.js';
 import { type Change, decodeChange, decodeVersion } from './record-codec.js';
 
 export { type Change, decodeChange, decodeVersion };
@@ -80,7 +80,7 @@ export function leaseKey(table: number, id: string, key?: Uint8Array): Buffer {
 /** The counters of the store. An empty store is at revision 1. */
 export function readRevisions(view: StateView): KvRevisions {
   const bytes = view.get(REVISIONS_KEY);
-  return bytes === undefined ? KvRevisions.create({ revision: 1 }) : decode(KvRevisions, bytes);
+  return bytes === undefined ? KvRevisions.create({ revision: 1 }) : KvRevisions.decode(bytes);
 }
 
 export function writeRevisions(txn: StateTxn, revisions: KvRevisions): void {
@@ -110,7 +110,7 @@ export function readChange(view: StateView, at: KvPosition): Change {
 /** Undefined if the lease does not exist. */
 export function readLease(view: StateView, id: string): KvLease | undefined {
   const bytes = view.get(leaseKey(Table.leases, id));
-  return bytes && decode(KvLease, bytes);
+  return bytes && KvLease.decode(bytes);
 }
 
 export function writeLease(txn: StateTxn, lease: KvLease): void {

@@ -5,7 +5,7 @@
 import type { KvRetain } from '../../gen/raftctl/v1/kv.js';
 import { type KvMark, KvMarks } from '../../gen/raftctl/v1/store.js';
 import type { StateTxn, StateView } from '../../node/ports.js';
-import { decode, encode } from '../../wire/index.js';
+import { encode } from '../../wire/index.js';
 import { compact } from './compaction.js';
 import { readRevisions, Table } from './records.js';
 
@@ -30,7 +30,7 @@ export function retain(txn: StateTxn, command: KvRetain): void {
 function plan(view: StateView, { timeMs, historyMs }: KvRetain): Record<'old' | 'young' | 'added', KvMark[]> {
   const { revision, compacted } = readRevisions(view);
   const bytes = view.get(MARKS_KEY);
-  const stored = bytes === undefined ? [] : decode(KvMarks, bytes).marks;
+  const stored = bytes === undefined ? [] : KvMarks.decode(bytes).marks;
   // A mark from the future shows a wrong clock. It is dropped, because it would stop all compaction until then.
   const marks = stored.filter((mark) => mark.revision > compacted && mark.timeMs <= timeMs);
   const last = marks.at(-1) ?? { revision: Math.max(compacted, 1), timeMs: -Infinity };

@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import { Command, CommandBatch, CommandKind } from '../../gen/raftctl/v1/proposal.js';
 import { EntryProgress } from '../../gen/raftctl/v1/storage.js';
 import type { EntryId } from '../../gen/raftctl/v1/transport.js';
-import { decode, encode, tryDecode } from '../../wire/index.js';
+import { encode, tryDecode } from '../../wire/index.js';
 import type { ProposalResult } from '../api.js';
 import type { AppliedCommand, AppliedMark, Slice, Slicing, StateMachine, StateTxn, StateView } from '../ports.js';
 import { applyControl, decodeControl, newerEntry } from './control-commands.js';
@@ -62,7 +62,7 @@ export class ReplicatedState {
       const control = decodeControl(command.payload);
       return { outcomes: [firstResult(at, applyControl(txn, at, control))], control: control.command };
     }
-    const begun = progress && decode(EntryProgress, progress);
+    const begun = progress && EntryProgress.decode(progress);
     const outcomes = yield* this.#applyProposals(txn, machineTxn, at, command, slice, begun);
     machineTxn.finish();
     return { outcomes };

@@ -1,5 +1,5 @@
 import { BatchResults } from '../../gen/raftctl/v1/proposal.js';
-import { decode, encode } from '../../wire/index.js';
+import { encode } from '../../wire/index.js';
 import type { ProposalResult } from '../api.js';
 import type { StateRecord, StateTxn, StateView } from '../ports.js';
 import { concatBytes, prefixed, readU64, u64Bytes } from './keyspace.js';
@@ -86,7 +86,7 @@ export function writeBatchResults(txn: StateTxn, client: Uint8Array, first: numb
 /** The results of the batch that ends with this sequence. */
 export function readBatch(view: StateView, client: Uint8Array, last: number): BatchResults | undefined {
   const bytes = view.get(batchKey(client, last));
-  return bytes && decode(BatchResults, bytes);
+  return bytes && BatchResults.decode(bytes);
 }
 
 /** The stored result of a sequence, whether it was applied alone or in a batch. */

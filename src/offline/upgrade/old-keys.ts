@@ -4,7 +4,7 @@ import type { KvRecord } from '../../gen/raftctl/v1/kv.js';
 import { KvChange, type KvPosition, KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
 import { changeKey, NO_LEASE, readVersion, recordKey, Table, writeRevisions } from '../../kv/machine/records.js';
 import type { StateTxn } from '../../node/ports.js';
-import { decode, encode } from '../../wire/index.js';
+import { encode } from '../../wire/index.js';
 
 type OldChange = KvChange & { readonly at: KvVersion };
 
@@ -72,7 +72,7 @@ export class OldKeys {
   #read(position: KvPosition): OldChange | undefined {
     const bytes = this.txn.get(changeKey(position));
     if (bytes === undefined) return undefined;
-    const { at, ...change } = decode(KvChange, bytes);
+    const { at, ...change } = KvChange.decode(bytes);
     assert(at !== undefined, 'a change has a version');
     return { ...change, at };
   }

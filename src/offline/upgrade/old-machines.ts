@@ -5,7 +5,7 @@ import { KvMachine } from '../../kv/machine/index.js';
 import { NO_BYTES } from '../../kv/machine/records.js';
 import type { AppliedCommand, StateTxn } from '../../node/ports.js';
 import { RegisterMachine } from '../../state-machine/index.js';
-import { decode, encode, tryDecode } from '../../wire/index.js';
+import { encode, tryDecode } from '../../wire/index.js';
 import { isJson, sameJson } from './old-json.js';
 import { OldKeys } from './old-keys.js';
 
@@ -23,7 +23,7 @@ export class UpgradedKvMachine extends KvMachine {
 /** The register, with the rules for old entries. */
 export class UpgradedRegisterMachine extends RegisterMachine {
   applyOld(txn: StateTxn, command: AppliedCommand, oldFormat: number): Uint8Array {
-    const revision = oldFormat > 1 ? command.revision : decode(RegisterValue, this.read(txn, NO_BYTES)).version + 1;
+    const revision = oldFormat > 1 ? command.revision : RegisterValue.decode(this.read(txn, NO_BYTES)).version + 1;
     return this.apply(txn, { ...command, revision });
   }
 }

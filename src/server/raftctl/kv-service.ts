@@ -21,7 +21,7 @@ import {
 import { KvError } from '../../kv/machine/index.js';
 import { KvStore, type Route } from '../../kv/store.js';
 import type { NodeApi } from '../../node/api.js';
-import { decode, encode, type MessageCodec, type MessageInput } from '../../wire/index.js';
+import { encode, type MessageCodec, type MessageDecoder, type MessageInput } from '../../wire/index.js';
 import { compareAndSetKey, deleteKey, putKey } from '../../wire/key-writes.js';
 import type { Call } from '../calls/call.js';
 import { type Handlers, unary } from '../calls/handler.js';
@@ -35,9 +35,9 @@ export const kvDefinition: KvServiceService = {
 };
 
 /** The server's half of a method definition, with the codecs of src/wire. */
-export function serverCodecs<In, Out>(request: Parameters<typeof decode<In>>[0], response: MessageCodec<Out>) {
+export function serverCodecs<In, Out>(request: MessageDecoder<In>, response: MessageCodec<Out>) {
   return {
-    requestDeserialize: (input: MessageInput) => decode(request, input),
+    requestDeserialize: (input: MessageInput) => request.decode(input),
     responseSerialize: (message: Out) => {
       const bytes = encode(response, message);
       return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -83,7 +83,7 @@ export function kvService(node: NodeApi): Handlers<KvServiceService> {
 const txnResponseBytesMax = 15 * 1024 * 1024;
 
 async function transact(store: KvStore, { request, session }: TransactRequest, call: Call): Promise<TransactResponse> {
-  const txn = decodeRequest((input) => decode(TxnRequest, input), Buffer.from(request));
+  const txn = decodeRequest((input) => TxnRequest.decode(input), Buffer.from(request));
   const { answer, duplicate } = await store.txnOnce(txn, session, call).catch(rethrowAsFinal);
   const response = encode(TxnResponse, answer);
   if (response.length <= txnResponseBytesMax) return { response, duplicate };
@@ -129,13 +129,13 @@ export function registerService(node: NodeApi): Handlers<RegisterServiceService>
   const route = directRoute(node, 'register');
   const command = async (wanted: RegisterCommand, session: Session | undefined) => {
     const { index, term, result, duplicate } = await route.propose(encode(RegisterCommand, wanted), undefined, session);
-    return { index, term, duplicate, result: decode(RegisterResult, result) };
+    return { index, term, duplicate, result: RegisterResult.decode(result) };
   };
 
   return {
     read: unary('reads', async ({ consistency }, call) => {
       const { index, result } = await route.query(readQuery, consistency, call);
-      return { value: decode(RegisterValue, result), index };
+      return { value: RegisterValue.decode(result), index };
     }),
     write: unary('changes', async ({ value, session }) => {
       const { index, term, duplicate, result } = await command({ value, expect: undefined }, session);
