@@ -155,7 +155,7 @@ describe('check net', () => {
     const view = linked(steady(), 250);
     const data = toCheckNetData([view]);
     const advice =
-      'restart the nodes one at a time with --tick 300ms; a failover then takes 3.0s to 6.0s instead of 1.0s to 2.0s';
+      'restart the nodes one at a time with --tick 300ms; a silent leader is then replaced after 3.0s to 6.0s instead of 1.0s to 2.0s';
     const { findings, health } = assessNodes(view);
     expect([checkNetError(data), health]).toEqual([undefined, 'healthy']);
     expect(findings).toMatchObject([{ severity: 'warning', next: [advice] }]);

@@ -48,6 +48,8 @@ const SOMETIMES: readonly string[] = [
   'fault: link refuses',
   'fault: followers restart under a lease',
   'fault: voters change under a lease',
+  'read during a long entry',
+  'restart during a long entry',
 ];
 
 /** Returns the rare paths that were never reached. */

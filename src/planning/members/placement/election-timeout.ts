@@ -38,7 +38,7 @@ export function tickAdvice(rttMs: number, { tickMs, electionTimeoutMs }: Timing)
   for (let ms = tickMs * tickFactorMax; ms < newTickMs; ms *= tickFactorMax) steps.push(ms);
   const flags = [...steps, newTickMs].map((ms) => `--tick ${ms}ms`).join(', then again with ');
   const failover = (ms: number) => `${formatDuration(ms)} to ${formatDuration(2 * ms)}`;
-  const price = `a failover then takes ${failover(newTickMs * ticks)} instead of ${failover(electionTimeoutMs)}`;
+  const price = `a silent leader is then replaced after ${failover(newTickMs * ticks)} instead of ${failover(electionTimeoutMs)}`;
   return `restart the nodes one at a time with ${flags}; ${price}`;
 }
 
