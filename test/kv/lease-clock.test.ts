@@ -118,9 +118,9 @@ test('after a renewal was stuck in the leader, other leases have three election 
   await grant('2');
   await leasesAt(0);
   await leasesAt(8);
-  const { query } = node;
+  const { readIndex } = node;
   const disk = Promise.withResolvers<void>();
-  vi.spyOn(node, 'query').mockImplementationOnce((...asked) => disk.promise.then(() => query(...asked)));
+  vi.spyOn(node, 'readIndex').mockImplementationOnce((...asked) => disk.promise.then(() => readIndex(...asked)));
   const renewal = check(true);
   expect([await leasesAt(9), await leasesAt(12)]).toEqual([2, 2]);
   disk.resolve();
