@@ -16,25 +16,10 @@ export class LatencyHistogram {
   #totalMs = 0;
   #maxMs = 0;
 
-  static fromJSON({ maxMs, totalMs, micros }: HistogramJson): LatencyHistogram {
-    const histogram = new LatencyHistogram();
-    for (const [from, count] of micros) for (let left = count; left > 0; left--) histogram.#micros.record(from);
-    histogram.#maxMs = maxMs;
-    histogram.#totalMs = totalMs;
-    return histogram;
-  }
-
   record(latencyMs: number): void {
     this.#micros.record(Math.max(1, Math.round(latencyMs * 1000)));
     this.#totalMs += latencyMs;
     this.#maxMs = Math.max(this.#maxMs, latencyMs);
-  }
-
-  /** Adds the latencies of another histogram. */
-  merge(other: LatencyHistogram): void {
-    this.#micros.add(other.#micros);
-    this.#totalMs += other.#totalMs;
-    this.#maxMs = Math.max(this.#maxMs, other.#maxMs);
   }
 
   /** A percentile (0 to 1) in milliseconds; 0 if the histogram is empty. */
