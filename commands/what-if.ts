@@ -3,7 +3,7 @@ import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { inputFlag, memberGroupsFlag, memberSetFlag, numberFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
 import { readPlanDocument, toSavedPlan } from '../src/cli/health/saved-plan.js';
 import { resolveFailures, whatIfText } from '../src/cli/health/what-if.js';
-import { ofOneCluster } from '../src/diagnosis/members.js';
+import { ofOneCluster, requireMembers } from '../src/diagnosis/members.js';
 import { toWhatIfData, whatIfError } from '../src/diagnosis/what-if.js';
 
 export default class WhatIf extends ClusterCommand<typeof WhatIf> {
@@ -34,6 +34,7 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
     const file = this.flags.during;
     const plan = file === undefined ? undefined : await readPlanDocument(file);
     const seen = ofOneCluster(await this.observe());
+    requireMembers(seen);
     const during = file === undefined ? undefined : toSavedPlan(file, plan, seen);
     const assumption = { ...resolveFailures(down, groups, seen, during), zones, leaderLost, addDead, during };
     const data = toWhatIfData(seen, assumption, { matrix, requireTolerance });

@@ -1,6 +1,8 @@
+import { findMember } from '../../src/base/member-id.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { memberArg } from '../../src/cli/command/flags.js';
 import { memberOutput, readMembers } from '../../src/cli/status/member-list.js';
+import { requireMembers } from '../../src/diagnosis/members.js';
 
 export default class MemberShow extends ClusterCommand<typeof MemberShow> {
   static override summary = 'show a member, or a removed voter';
@@ -14,7 +16,8 @@ export default class MemberShow extends ClusterCommand<typeof MemberShow> {
   static override kind = 'Member';
 
   async execute() {
-    const { list, warning } = await readMembers(await this.open());
+    const { seen, list, warning } = await readMembers(await this.open());
+    if (seen.isPartial && findMember(this.args.id, seen.members) === undefined) requireMembers(seen);
     if (warning) this.caution(warning);
     return memberOutput(list, this.args.id);
   }

@@ -28,7 +28,7 @@ export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
 
   async execute() {
     const seen = ofOneCluster(await this.observe({ isFresh: true }));
-    const ids = this.args.ids.map((word) => resolveMember(word, seen.members));
+    const ids = seen.isPartial ? [] : this.args.ids.map((word) => resolveMember(word, seen.members));
     const data = toOkToStopData(seen, (await this.open()).advice, ids, this.flags['require-tolerance']);
     if (!data.ok) this.answer(new RaftctlError('E_UNHEALTHY', 'not ok to stop', { facts: data.reasons }));
     const verdict = [data.ok ? 'ok to stop' : 'NOT ok to stop', ...data.reasons.map(escapeControl)].join('\n  ');

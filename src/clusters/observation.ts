@@ -95,10 +95,12 @@ export interface Member<Id extends MemberId = MemberId> {
   readonly peerAddresses: readonly string[];
   /** Whether its process runs. A timeout of this client alone proves nothing. */
   readonly liveness: 'live' | 'down' | 'unknown';
-  /** The source of `liveness`. `port`: its peer port accepts or refuses a connection of this client. */
+  /** The source of `liveness`. `port`: its peer port refuses this client, or accepts it, which leaves it `unknown`. */
   readonly seenBy: 'itself' | 'leader' | 'peers' | 'port' | 'nobody';
   /** Why it does not answer this client. A member answers if it is seen by `itself` and has no error. */
   readonly error?: RaftctlError | undefined;
+  /** Its address has timed out, and nothing shows that the network is the cause: a known peer port is open. */
+  readonly mayHang?: boolean | undefined;
   /**
    * Whether it leads, or follows the leader. If false, it counts for no majority, like a member that is sealed or cut
    * off. Without a leader, it is absent for a member that could vote.

@@ -52,16 +52,22 @@ export const clusterRules: Rules = {
     yield { id: 'tolerance', code: 'W_TOLERANCE', severity: 'note', what, checks: { tolerance: 'fail' } };
   },
 
-  *shrunk({ seen, advice }) {
+  *shrunk({ seen, members, advice }) {
     if (!hasShrunk(seen)) return;
-    const { votersExpected, removesDead } = seen.automation ?? {};
+    const { votersExpected = 0, removesDead } = seen.automation ?? {};
+    const learners = members.filter(({ role, liveness }) => role === 'learner' && liveness !== 'down');
+    const next = [
+      ...(learners.length > 0 ? [`wait for the promotion of ${namesOf(learners, seen)}: raftctl wait healthy`] : []),
+      ...(votersOf(seen).length + learners.length < votersExpected ? advice.grow(seen) : []),
+    ];
     yield {
       id: 'shrunk',
       code: 'W_SHRUNK',
       severity: 'warning',
       what: `the cluster has ${counted(votersOf(seen).length, 'voter')}, but was set up for ${votersExpected}`,
       evidence: removesDead ? ['it removes dead members by itself, and then counts only the rest'] : [],
-      next: advice.grow(seen),
+      // No member can join without a quorum.
+      next: seen.quorum === 'proven' ? next : [],
       checks: { quorum: 'warn' },
     };
   },

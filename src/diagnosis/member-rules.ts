@@ -35,7 +35,9 @@ export const memberRules: Rules = {
       const reach = `add an address that reaches ${name} to the endpoints`;
       if (liveness === 'unknown') {
         const what = `cannot tell whether ${name} runs${reason}`;
-        const next = [`${reach}, or run the command nearer to it`];
+        const next = member.mayHang
+          ? [`${name} may hang: check its process and its disk`, 'if it works, check the network between here and it']
+          : [`${reach}, or run the command nearer to it`];
         // No verdict counts on a learner.
         yield {
           ...finding,

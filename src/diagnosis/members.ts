@@ -1,6 +1,15 @@
 /** Questions about the members of an observation. */
+import { RaftctlError } from '../base/errors.js';
 import { type MemberId, memberName } from '../base/member-id.js';
 import type { Member, Observation } from '../clusters/observation.js';
+
+/** The answer to a question about members, if their list could not be read. */
+export const unknownMembersText = 'cannot tell: the members are not known';
+
+/** @throws RaftctlError E_UNHEALTHY if the list of members could not be read, so that no name can be looked up */
+export function requireMembers({ isPartial }: Observation): void {
+  if (isPartial) throw new RaftctlError('E_UNHEALTHY', unknownMembersText, { hint: 'raftctl doctor' });
+}
 
 /** Whether a member has answered this client. */
 export function answers({ liveness, seenBy, error }: Member): boolean {

@@ -4,7 +4,7 @@ import type { Advice, Member, Observation } from '../clusters/observation.js';
 import { STOPPED, tolerance } from '../planning/members/tolerance.js';
 import { isUnsteady, judgeSituation, without } from '../planning/members/what-if.js';
 import { requireNodes, uncheckedVoters } from './assumption.js';
-import { answers, cannotBeAsked, leaderOf, namesOf, votersOf } from './members.js';
+import { answers, cannotBeAsked, leaderOf, namesOf, unknownMembersText, votersOf } from './members.js';
 import { situationOf, unknownVoters, withLive, writeSituationOf } from './quorum.js';
 import { toOutcomeData } from './what-if.js';
 
@@ -13,6 +13,17 @@ import { toOutcomeData } from './what-if.js';
  * @throws RaftctlError E_NOT_FOUND for an unknown member
  */
 export function toOkToStopData(seen: Observation, advice: Advice, ids: readonly MemberId[], requireTolerance = 0) {
+  if (seen.isPartial) {
+    const reasons = [`${unknownMembersText}; see raftctl doctor`];
+    return {
+      ok: false,
+      reasons,
+      toleratesNow: null,
+      toleratesThen: null,
+      movesLeader: false,
+      notChecked: seen.notChecked,
+    };
+  }
   requireNodes(seen, ids);
   const now = writeSituationOf(seen);
   const toleratesThen = toOutcomeData(without(now, ids)).tolerates;

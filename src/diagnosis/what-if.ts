@@ -5,6 +5,7 @@ import { STOPPED } from '../planning/members/tolerance.js';
 import { isUnsteady, judgeSituation, type Situation, smallLosses, without } from '../planning/members/what-if.js';
 import { type Assumption, applyAssumption, describeAssumption } from './assumption.js';
 import { isUncertain } from './cluster-rules.js';
+import { requireMembers } from './members.js';
 import { unknownVoters } from './quorum.js';
 
 export type WhatIfData = ReturnType<typeof toWhatIfData>;
@@ -17,9 +18,7 @@ export const uncertainElectionText = 'An election fails if a voter with broken l
 
 /** `data` of `what-if`. `tolerates` is null if writes stop. @throws RaftctlError as `applyAssumption` */
 export function toWhatIfData(seen: Observation, assumption: Assumption, { matrix = false, requireTolerance = 0 } = {}) {
-  if (seen.isPartial) {
-    throw new RaftctlError('E_NO_LEADER', 'cannot tell: the voters are not known', { hint: 'raftctl doctor' });
-  }
+  requireMembers(seen);
   const phases = applyAssumption(seen, assumption);
   // At most one side of a partition has a quorum, and that side decides the result.
   const deciding = phases.flatMap((sides) => sides.find((side) => judgeSituation(side).writes) ?? sides.slice(0, 1));

@@ -218,6 +218,14 @@ describe.each(products)('the exported token of %s', (product) => {
     expect(pair.secrets()).toEqual(product === 'vault' ? [] : ['secret']);
   });
 
+  test('does not go to a cluster that shares only one address with its own', async () => {
+    const at = (...ports: number[]) => serve(product, { marks: ports.map((port) => `127.0.0.1:${port}`) });
+    const [own, other, changed] = await Promise.all([at(1, 2, 3), at(3, 4, 5), at(1, 2, 4)]);
+    exportAll({ [address]: own.url });
+    for (const { url } of [other, changed]) await status('-e', url);
+    expect([other.secrets(), changed.secrets()]).toEqual([[], ['secret']]);
+  });
+
   test('goes to a majority of the endpoints that agree, if the dead server is named among them', async () => {
     const dead = `http://127.0.0.1:${(await freePorts(1))[0]}`;
     const servers = [await serve(product), await serve(product)];
@@ -327,6 +335,13 @@ describe('a variable', () => {
     expect(local.headers.at(-1)?.authorization).toBe(`Basic ${btoa('a:b:c')}`);
     expect((await status('-e', other.url)).stderr).toContain('CONSUL_HTTP_AUTH is not sent');
     expect(other.headers.filter(({ authorization }) => authorization)).toEqual([]);
+  });
+
+  test.each(['MAX_RETRIES', 'RATE_LIMIT', 'MFA', 'WRAP_TTL'])('only gets a warning: VAULT_%s', async (name) => {
+    const server = await serve('vault');
+    exportAll({ VAULT_ADDR: server.url, VAULT_TOKEN: 'secret', [`VAULT_${name}`]: '5' });
+    expect((await status()).stderr).toContain(`VAULT_${name} is not supported, and has no effect`);
+    expect(server.secrets()).toEqual(['secret']);
   });
 
   test.each(['ADDR', 'TOKEN', 'CAPATH', 'CACERT_BYTES', 'CLIENT_CERT', 'SKIP_VERIFY', 'CLIENT_TIMEOUT', 'PROXY_ADDR'])(

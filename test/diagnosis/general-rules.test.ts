@@ -120,6 +120,15 @@ describe('the quorum', () => {
     }
   });
 
+  test('no member is called absent if the list of members is not known', async () => {
+    const seen = cluster({}, { ...leaderless, isPartial: true });
+    const text = expect.stringMatching(/^cannot tell/);
+    expect(stop(seen, 'd')).toMatchObject({ ok: false, reasons: [text], toleratesThen: null });
+    expect(() => toWhatIfData(seen, { down: ['d'] })).toThrow(expect.objectContaining({ message: text, exitCode: 5 }));
+    for (const condition of ['node=d:ready', 'version=1.0', 'index>=1@all'])
+      expect(await waited(seen, condition)).toEqual({ met: false, detail: text });
+  });
+
   test('is known to be missing if a majority answers and has no leader', () => {
     const assessment = judged(cluster({}, leaderless));
     expect(assessment.causes.map(({ what }) => what)).toEqual([
@@ -258,6 +267,20 @@ describe('the size of a cluster', () => {
     });
     expect(judged(cluster({}, { automation: { votersExpected: 3 } })).findings).toEqual([]);
   });
+});
+
+test('a member that may hang is not said to lack an address', () => {
+  const step = (mayHang: boolean) => judged(cluster({ c: { ...unknown, mayHang } })).causes[0]?.next?.[0];
+  expect([step(true), step(false)]).toEqual([expect.stringMatching(/^c may hang/), expect.stringMatching(/^add an/)]);
+});
+
+test('a shrunk cluster is told to grow only with a quorum, and only beyond its learners', () => {
+  const steps = (votersExpected: number, whole = {}) =>
+    judged(cluster({ d: { role: 'learner' } }, { automation: { votersExpected }, ...whole })).findings.find(
+      ({ id }) => id === 'shrunk',
+    )?.next;
+  const wait = 'wait for the promotion of d: raftctl wait healthy';
+  expect([steps(4), steps(5), steps(5, leaderless)]).toEqual([[wait], [wait, 'GROW'], []]);
 });
 
 test('different versions are reported, and an unknown one is not different', () => {

@@ -6,7 +6,7 @@ import { phaseNames, resultNames } from '../../client/wire-names.js';
 import type { Cluster } from '../../clusters/model.js';
 import type { Member } from '../../clusters/observation.js';
 import { type Assessment, assess, degrades } from '../../diagnosis/assess.js';
-import { answers, commitOf, leaderOf, namesOf, termText } from '../../diagnosis/members.js';
+import { answers, commitOf, leaderOf, namesOf, termText, unknownMembersText } from '../../diagnosis/members.js';
 import { phaseText } from '../../diagnosis/status-data.js';
 import { parseId } from '../command/flag-values.js';
 import type { Follow } from '../status/observations.js';
@@ -70,6 +70,8 @@ function unmetError(unmet: readonly (State & { text: string })[], timeoutMs: num
   const data = last instanceof RaftctlError ? undefined : last?.data;
   const never = unmet.filter(({ impossible }) => impossible).map(({ text }) => text);
   if (never.length > 0) return new RaftctlError('E_UNHEALTHY', `can no longer be met: ${never.join(', ')}`, { facts });
+  if (unmet.every(({ detail }) => detail === unknownMembersText))
+    return new RaftctlError('E_UNHEALTHY', unknownMembersText, { hint: 'raftctl doctor' });
   const within = timeoutMs === 0 ? '' : ` within ${formatDuration(timeoutMs)}`;
   // `doctor` does not list a change that runs normally.
   const awaitsChange = data?.leader && data.change && unmet.every(({ text }) => /^(config|change)=/.test(text));
@@ -111,6 +113,7 @@ const grammar: readonly [RegExp, (...parameters: string[]) => Check][] = [
 ];
 
 const noLeader: State = { met: false, detail: 'no leader' };
+const unknownMembers: State = { met: false, detail: unknownMembersText };
 
 /** The state of any condition that needs a leader, if no quorum confirms one. */
 function withoutLeader({ seen }: Assessment): State | undefined {
@@ -161,6 +164,7 @@ function onMember(word: string, check: (member: Member, cluster: Assessment) => 
     const typedId = hasNumbers && !isNodeName(word) ? parseId(word) : undefined;
     const member = findMember(String(typedId ?? word), members);
     if (member === undefined) {
+      if (cluster.seen.isPartial) return unknownMembers;
       return { met: false, detail: typedId === undefined ? `there is no node named "${word}"` : 'not a member' };
     }
     const findings = cluster.findings.filter(({ nodes }) => nodes?.includes(member.id));
@@ -215,8 +219,13 @@ function caughtUp(word: string): Check {
 }
 
 function applied(index: number, onAll: boolean): Check {
-  return ({ members, seen }) =>
-    hasApplied(onAll ? members : seen.members.filter(({ id }) => id === seen.leader?.id), index);
+  return ({ members, seen }) => {
+    if (onAll) return seen.isPartial ? unknownMembers : hasApplied(members, index);
+    return hasApplied(
+      seen.members.filter(({ id }) => id === seen.leader?.id),
+      index,
+    );
+  };
 }
 
 function hasApplied(members: readonly Member[], index: number): State {
@@ -229,6 +238,7 @@ function hasApplied(members: readonly Member[], index: number): State {
 
 function runsVersion(version: string): Check {
   return ({ members, seen }) => {
+    if (seen.isPartial) return unknownMembers;
     const others = members.filter((member) => member.version !== version);
     const detail = others
       .map((member) => `${namesOf([member], seen)} ${member.version ?? 'does not answer'}`)

@@ -135,9 +135,9 @@ is the default port on 127.0.0.1. An address may be unix://PATH.
 
 Without a token, Vault and OpenBao use ~/.vault-token. A token_helper is not
 run. BAO_* falls back to VAULT_*, unless their addresses differ. Settings for
-proxies, SRV records, headers, MFA, wrapping, retries and redirects are refused
-by name. A name and password go only to the address in the variable. Raft
-belongs to no namespace or partition, so those variables select nothing.
+proxies, SRV records, headers and redirects are refused. Those for retries,
+rates, MFA and wrapping get a warning. A name and password go only to the
+address in the variable. Namespaces and partitions do not apply to Raft.
 
 An endpoint without a scheme uses the one that answers. Beyond this machine, a
 token goes in plain text only if you write http://. That of --token-file needs

@@ -5,7 +5,7 @@ import { type Access, type ChosenCluster, firstOf, hasTlsSettings } from '../cho
 import { commonOptions, refusePlainText } from '../client-options.js';
 import { readOpenSecret, tokenPattern } from '../credential-files.js';
 import { type EtcdOptions, isEtcd, isRaftctl } from './channel.js';
-import { etcdctlFiles, readEtcdctlLimits, refuseEtcdOnlyVariables } from './variables.js';
+import { etcdctlFiles, etcdOnlyLimits, readEtcdctlLimits, refuseSkippedCheck } from './variables.js';
 
 /** A token of raftctl is not even read. etcdctl accepts a key that other users can read, and installers leave them so. */
 export async function targetOf(access: Access): Promise<EtcdOptions> {
@@ -38,7 +38,8 @@ export async function settle(access: Access): Promise<ChosenCluster> {
   if (chosen.secrets === undefined) return withEtcdctlFiles(access);
   const target = await withoutSecrets(access);
   if (!(await isRaftctl(target))) return chosen;
-  refuseEtcdOnlyVariables(env, chosen.credentials.cacert !== undefined);
+  for (const name of etcdOnlyLimits(env)) access.warn('W_IGNORED', `${name} does not apply to raftctl's own nodes`);
+  refuseSkippedCheck(env, chosen.credentials.cacert !== undefined);
   const { login, token = login && (await passwordOf(login, access)) } = chosen.secrets;
   if (token !== undefined && !tokenPattern.test(token)) throw usageError('the password of ETCDCTL_USER is not a token');
   return { ...chosen, kind: 'raftctl', asShared: { token, isPlain: !target.endpoints.some(isSecureUrl) } };

@@ -142,10 +142,13 @@ function readEtcdctlCredentials(env: Env) {
   };
 }
 
-/** @throws RaftctlError E_USAGE if a variable is set that the client of raftctl's own nodes cannot follow */
-export function refuseEtcdOnlyVariables(env: Env, hasAuthority: boolean): void {
-  const [limit] = exportedOf(['KEEPALIVE_TIME', 'KEEPALIVE_TIMEOUT', 'MAX_REQUEST_BYTES', 'MAX_RECV_BYTES'], env);
-  if (limit !== undefined) throw usageError(`${limit} does not apply to raftctl's own nodes`, `unset ${limit}`);
+/** The exported limits that the client of raftctl's own nodes does not follow. */
+export function etcdOnlyLimits(env: Env): string[] {
+  return exportedOf(['KEEPALIVE_TIME', 'KEEPALIVE_TIMEOUT', 'MAX_REQUEST_BYTES', 'MAX_RECV_BYTES'], env);
+}
+
+/** @throws RaftctlError E_USAGE if the variables skip a check that the client of raftctl's own nodes always makes */
+export function refuseSkippedCheck(env: Env, hasAuthority: boolean): void {
   if (hasAuthority || !read('INSECURE_SKIP_TLS_VERIFY', env, parseBoolean)) return;
   const message = "ETCDCTL_INSECURE_SKIP_TLS_VERIFY does not apply to raftctl's own nodes";
   throw usageError(message, 'name their authority: ETCDCTL_CACERT=FILE');

@@ -16,7 +16,7 @@ import { commonOptions, refusePlainText } from '../client-options.js';
 import { readAuthorities, readOpenSecret, readSecret } from '../credential-files.js';
 import type { Target } from '../model.js';
 import { parseBoolean, parseLogin, parseToken, readVariable } from '../variables.js';
-import type { Identity, Product } from './api.js';
+import { type Identity, marksAgree, type Product } from './api.js';
 import { send } from './http.js';
 import { exportedUrl, urlOf, type VariableNames } from './variables.js';
 
@@ -45,6 +45,8 @@ export async function targetOf(request: Request): Promise<Target> {
   const { env, names, chosen } = request;
   const refused = names.refused?.find((name) => env[name] && !/^(?:0|f|false)$/i.test(env[name]));
   if (refused !== undefined) throw usageError(`${refused} is not supported`, `unset ${refused}`);
+  for (const name of names.ignored ?? [])
+    if (env[name]) request.warn('W_IGNORED', `${name} is not supported, and has no effect`);
   if (names.namespace && env[names.namespace])
     request.warn('W_NAMESPACE', `${names.namespace} does not apply: Raft belongs to the root namespace`);
   const base = await withoutSecrets(request);
@@ -217,7 +219,7 @@ async function doubtAbout(marks: readonly string[], home: string, { product, nam
   const identify = (url: string) => orError(product.identify((path) => send(target, url, { path }), target));
   const marksOf = (said: Identity | RaftctlError | undefined) =>
     said instanceof RaftctlError ? [] : (said?.marks ?? []);
-  const agrees = (said: Identity | RaftctlError | undefined) => marksOf(said).some((mark) => marks.includes(mark));
+  const agrees = (said: Identity | RaftctlError | undefined) => marksAgree(marksOf(said), marks);
   const others = target.endpoints.includes(home) ? target.endpoints.filter((url) => url !== home).map(identify) : [];
   const identity = await identify(home);
   if (agrees(identity)) return undefined;

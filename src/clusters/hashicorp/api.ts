@@ -1,6 +1,7 @@
 /** The HTTP API of one cluster of Vault, Nomad or Consul. This file alone decides which server gets the token. */
 import { isSecureUrl, normalizeAddress } from '../../base/address.js';
 import { orError, RaftctlError, twoClusters, usageError } from '../../base/errors.js';
+import { majority } from '../../base/majority.js';
 import { retry } from '../../base/poll.js';
 import type { Target } from '../model.js';
 import type { Certificate } from '../observation.js';
@@ -19,12 +20,22 @@ export interface Product {
 
 /** The facts that a server tells without a token. */
 export interface Identity {
-  /** Servers that share a mark are in one cluster. A server without marks, such as a sealed one, gets no token. */
+  /** Servers whose marks agree are in one cluster. A server without marks, such as a sealed one, gets no token. */
   readonly marks: readonly string[];
   /** The URLs of other members. */
   readonly urls?: readonly string[];
   /** The answers that all this was read from. */
   readonly answers: readonly Answer[];
+}
+
+/**
+ * Whether two servers are in one cluster: most marks of each are marks of the other too. That holds across a member
+ * change, except for one between one voter and two.
+ */
+export function marksAgree(one: readonly string[], other: readonly string[]): boolean {
+  const [a, b] = [new Set(one), new Set(other)];
+  const shared = a.intersection(b).size;
+  return shared >= majority(Math.max(a.size, b.size)) || (shared === 1 && a.size + b.size === 3);
 }
 
 /** The result of asking one address who it is. */
@@ -50,8 +61,8 @@ const redirectsMax = 3;
 export const DOWNLOAD_PAUSE_MS = 10 * 60_000;
 
 export class Api {
-  /** The marks of the cluster. The first servers that answer set them. */
-  readonly #marks = new Set<string>();
+  /** The last marks of each endpoint of the cluster. The first one that answers decides which cluster that is. */
+  readonly #marks = new Map<string, readonly string[]>();
   /** The URLs that the cluster has given for its members. */
   readonly #listed = new Set<string>();
   /** The URLs that may get the token. */
@@ -77,20 +88,25 @@ export class Api {
     const asked = await Promise.all(urls.map((url) => this.#identify(url, signal)));
     const given = asked.filter(({ url }) => this.endpoints.includes(url));
     const marked = given.flatMap(({ url, identity }) => (identity?.marks.length ? { url, marks: identity.marks } : []));
-    const marks = new Set(this.#marks.size > 0 ? this.#marks : marked[0]?.marks);
-    const isOwn = (server: { marks: readonly string[] }) => server.marks.some((mark) => marks.has(mark));
-    // A server that has missed changes may share marks with only some of the others.
-    for (const _ of marked) for (const mark of marked.filter(isOwn).flatMap((own) => own.marks)) marks.add(mark);
+    const known = new Map(
+      this.#marks.size > 0 ? this.#marks : marked.slice(0, 1).map(({ url, marks }) => [url, marks]),
+    );
+    const isOwn = ({ url, marks }: (typeof marked)[number]) =>
+      known.values().some((own) => marksAgree(own, marks)) ||
+      // Autopilot can promote several servers between two looks.
+      known.get(url)?.every((mark) => marks.includes(mark));
+    // A server that has missed changes may agree with only some of the others.
+    for (const _ of marked) for (const { url, marks } of marked.filter(isOwn)) known.set(url, marks);
     const conflict = twoClusters(
       marked.map((one) => ({ address: one.url, clusterId: one.marks.join(', '), isOther: !isOwn(one) })),
     );
     this.#own.clear();
     if (conflict) throw conflict;
     const { clusterId } = this.target;
-    if (clusterId !== undefined && marks.size > 0 && !marks.has(clusterId)) {
+    if (clusterId !== undefined && known.size > 0 && !known.values().some((marks) => marks.includes(clusterId))) {
       throw new RaftctlError('E_WRONG_CLUSTER', `the endpoints do not belong to cluster ${clusterId}`);
     }
-    for (const mark of marks) this.#marks.add(mark);
+    for (const [url, marks] of known) this.#marks.set(url, marks);
     const errors = asked.flatMap(({ error }) => error ?? []);
     if (errors.length === asked.length) throw noAnswer(errors);
     return asked.map((contact) => this.#admit(contact));
@@ -149,7 +165,10 @@ export class Api {
 
   async #open(first: string, call: Call, isDownload: boolean): Promise<Download> {
     const { isTokenFor } = this.target;
-    const token = isTokenFor === undefined || (await isTokenFor([...this.#marks])) ? this.target.token : undefined;
+    const token =
+      isTokenFor === undefined || (await isTokenFor([...new Set([...this.#marks.values()].flat())]))
+        ? this.target.token
+        : undefined;
     const headers = { ...(token && { [this.product.tokenHeader]: token }), ...this.#login };
     for (let url = first, redirects = 0; ; redirects++) {
       if (!this.#own.has(url)) {
@@ -201,7 +220,7 @@ export class Api {
   #admit(contact: Contact): Contact {
     const { url, identity } = contact;
     if (identity === undefined || identity.marks.length === 0) return contact;
-    if (!identity.marks.some((mark) => this.#marks.has(mark))) {
+    if (!this.#marks.values().some((marks) => marksAgree(marks, identity.marks))) {
       const error = new RaftctlError('E_WRONG_CLUSTER', `${url} belongs to another cluster`);
       return { url, error, isOwn: false, certificates: [] };
     }

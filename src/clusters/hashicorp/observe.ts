@@ -125,6 +125,7 @@ function memberOf(server: Server, leader: Server | undefined, survey: Survey): M
     address: own?.url ?? silence?.url,
     peerAddresses: address === undefined ? [] : [address],
     error: own ? undefined : silence?.error,
+    mayHang: !own && silence?.error.code === 'E_CONN_TIMEOUT' && (address === undefined || port?.state === 'open'),
     replicates: replicates(),
     isStalled: server.isStalled,
     state: own?.state,

@@ -34,17 +34,23 @@ export function agentSnapshots(
         const message = `in ${api.product.name}, only the leader takes a snapshot with all writes`;
         throw usageError(message, 'leave out --from, or add --stale');
       }
-      if (!stale) return downloadArchive(api, call).catch((thrown) => explain(thrown, api));
+      if (!stale) return downloadArchive(api, call).catch((thrown) => explain(thrown, api, STALE_HINT));
       const seen = await orError(observe());
       if (seen instanceof RaftctlError && (from !== undefined || seen.code !== 'E_PERMISSION')) throw seen;
       const source = seen instanceof RaftctlError ? undefined : staleSource(seen, from);
-      const download = await downloadArchive(api, { ...call, path: `${call.path}?stale` }, source?.address);
+      const hasQuorum = seen instanceof RaftctlError || seen.quorum === 'proven';
+      const download = await downloadArchive(api, { ...call, path: `${call.path}?stale` }, source?.address).catch(
+        (thrown) => explain(thrown, api, copyHint, hasQuorum),
+      );
       return { ...download, source: source?.name };
     },
   };
 }
 
-function explain(thrown: unknown, { product }: Api): never {
+const copyHint = 'without a quorum, stop a server that survives, and copy its data directory';
+
+/** @param leaderlessHint the advice if there is no leader */
+function explain(thrown: unknown, { product }: Api, leaderlessHint: string, hasQuorum = true): never {
   // An idle cluster stays in this state.
   if (thrown instanceof RaftctlError && thrown.message.includes('wait until the configuration entry')) {
     throw new RaftctlError(
@@ -52,12 +58,14 @@ function explain(thrown: unknown, { product }: Api): never {
       `${product.name} takes no snapshot between a member change and the next write`,
       {
         facts: [thrown.message],
-        hint: `write the same settings again: ${product.name.toLowerCase()} operator autopilot set-config`,
+        hint: hasQuorum
+          ? `write the same settings again: ${product.name.toLowerCase()} operator autopilot set-config`
+          : copyHint,
       },
     );
   }
   if (!(thrown instanceof RaftctlError && thrown.code === 'E_NO_LEADER')) throw thrown;
-  throw thrown.with({ hint: STALE_HINT });
+  throw thrown.with({ hint: leaderlessHint });
 }
 
 /** The named server, or else the one that has applied most, of those that answer this client. */

@@ -49,7 +49,7 @@ export interface Server extends Peer {
   readonly missedBy?: 'leader' | 'peers' | undefined;
   /** Its index in the log, as autopilot had it at the start of the look. */
   readonly reportedIndex?: number | undefined;
-  /** It follows the leader, but has not stored its entries in time. */
+  /** Set if it follows the leader, but has not stored its entries in time. */
   readonly isStalled?: boolean | undefined;
   readonly version?: string | undefined;
 }

@@ -32,8 +32,10 @@ export interface VariableNames {
   readonly region?: string;
   /** Set if the tool's own commands for Raft would fail in a namespace. */
   readonly namespace?: string;
-  /** Settings of a connection that this client cannot follow. */
+  /** Settings that this client cannot follow, and that decide where a call goes. */
   readonly refused?: readonly string[];
+  /** Other settings that it cannot follow. They get a warning. */
+  readonly ignored?: readonly string[];
 }
 
 export function variablesOf(kind: string, tool: string, names: VariableNames, env: NodeJS.ProcessEnv): Variables {

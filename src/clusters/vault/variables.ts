@@ -1,16 +1,7 @@
 import type { VariableNames } from '../hashicorp/variables.js';
 
-const refused = [
-  'PROXY_ADDR',
-  'HTTP_PROXY',
-  'SRV_LOOKUP',
-  'HEADERS',
-  'MFA',
-  'WRAP_TTL',
-  'RATE_LIMIT',
-  'MAX_RETRIES',
-  'DISABLE_REDIRECTS',
-];
+const refused = ['PROXY_ADDR', 'HTTP_PROXY', 'SRV_LOOKUP', 'HEADERS', 'DISABLE_REDIRECTS'];
+const ignored = ['MFA', 'WRAP_TTL', 'RATE_LIMIT', 'MAX_RETRIES'];
 
 export function vaultVariables(env: NodeJS.ProcessEnv): VariableNames {
   return variableNames('VAULT_', (name) => `VAULT_${name}`, '.vault', env);
@@ -48,5 +39,6 @@ function variableNames(prefix: string, nameOf: (name: string) => string, config:
     timeout: nameOf('CLIENT_TIMEOUT'),
     namespace: nameOf('NAMESPACE'),
     refused: refused.map(nameOf),
+    ignored: ignored.map(nameOf),
   };
 }

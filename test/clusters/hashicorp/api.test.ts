@@ -101,6 +101,33 @@ describe('the token', () => {
     expect([...vaults, ...nomads].flatMap(({ secrets }) => secrets)).toEqual([]);
   });
 
+  test.each([
+    ['a b c', 'a b d', true],
+    ['a b c', 'a b c d e', true],
+    ['a', 'a b', true],
+    ['a b c', 'a d e', false],
+    ['a b c', 'a', false],
+    ['a b c d e', 'a b f g h', false],
+  ])('goes to servers with the peers %s and %s: %s', async (one, other, isSent) => {
+    const servers = await Promise.all([one, other].map((list) => mock(peers(...list.split(' ')))));
+    const code = await new Api(nomad, targetOf(servers)).call(read).then(
+      () => undefined,
+      ({ code }) => code,
+    );
+    expect([code, servers[0]?.secrets]).toEqual(isSent ? [undefined, ['secret']] : ['E_WRONG_CLUSTER', []]);
+  });
+
+  test('follows a cluster through its member changes, and forgets the peers that have left', async () => {
+    const pages = peers();
+    const api = new Api(nomad, targetOf([await mock(pages)]));
+    const callWith = (list: string) => {
+      Object.assign(pages, peers(...list.split(' ')));
+      return api.call(read);
+    };
+    for (const list of ['a', 'a b c', 'b c d', 'c d e']) expect((await callWith(list)).status).toBe(200);
+    await expect(callWith('a b c')).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
+  });
+
   test('goes neither to another program nor to a server without a cluster', async () => {
     const servers = [await mock({}), await mock(peers()), await mock(peers('a:1'))];
     await new Api(nomad, targetOf(servers)).call(read);
@@ -227,6 +254,19 @@ test('the servers of other regions in gossip are left out', async () => {
     automation: { votersExpected: 1 },
     findings: [],
   });
+});
+
+test('a stale backup that is refused without a quorum leads to a copy of the data directory', async () => {
+  const raft = {
+    state: 'Candidate',
+    latest_configuration: '[{Suffrage:Voter ID:a Address:a:1} {Suffrage:Voter ID:b Address:b:1}]',
+  };
+  const server = await mock(
+    { ...peers('a:1', 'b:1'), '/v1/agent/self': { member: { Tags: { id: 'a' } }, stats: { raft } } },
+    answer(500, 'cannot take snapshot now, wait until the configuration entry at 9 has been applied'),
+  );
+  const download = openNomad(targetOf([server], { discover: false })).snapshots?.download({ stale: true, reason: '' });
+  await expect(download).rejects.toMatchObject({ code: 'E_REFUSED', hint: expect.stringMatching(/copy its data/) });
 });
 
 test("Go's durations are read", () => {

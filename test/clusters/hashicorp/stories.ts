@@ -41,6 +41,7 @@ export async function oneEndpointIsEnough(servers: Servers): Promise<void> {
   const hung = await status(servers, url);
   expect(hung).toMatchObject({ health: 'degraded', quorum: { state: 'proven', tolerates: 0 } });
   expect((await run(servers, url, 'node', 'ok-to-stop', other)).exitCode).toBe(5);
+  expect((await findings(servers)).flatMap(({ next }) => next).join()).not.toContain('add an address');
   await servers.kill(one);
   expect((await status(servers, url)).row(one)).toMatchObject({ liveness: 'down', seenBy: 'port' });
   await servers.restart(one);
@@ -57,6 +58,8 @@ export async function stalledVoterDoesNotCount(servers: Servers): Promise<void> 
   // The second look has only the figures of autopilot.
   const looks = () =>
     Promise.all([stalled('-e', servers.endpoints), stalled('-e', servers.member(leader).url, '--no-discover')]);
+  // After an election, autopilot needs some rounds until it vouches for anyone.
+  await poll(async () => (await status(servers, servers.member(leader).url)).health === 'healthy');
   let isWriting = true;
   const writer = poll(() => servers.write(leader).then(() => !isWriting));
   const underWrites = await looks().finally(() => (isWriting = false));

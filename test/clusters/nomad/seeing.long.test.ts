@@ -51,6 +51,8 @@ describeWith('nomad', 'a Nomad cluster', () => {
     expect((await nomad.raftctl(['member', 'remove', 'n4', '--yes', '-e', nomad.endpoints])).exitCode).toBe(0);
     const save = () => nomad.raftctl(['snapshot', 'save', 'after.snap', '--json']);
     const hint = (await save()).json.errors[0]?.hint ?? '';
+    const stale = await nomad.raftctl(['snapshot', 'save', 'after.snap', '--stale', '--json', '-e', nomad.endpoints]);
+    expect(stale.json.errors).toMatchObject([{ code: 'E_REFUSED', hint: expect.stringContaining('set-config') }]);
     expect(await nomad.shell(hint.replace(/^.*: /, ''))).toMatchObject({ exitCode: 0 });
     expect((await save()).exitCode).toBe(0);
     expect(await nomad.api('GET', 'operator/autopilot/configuration')).toMatchObject({ CleanupDeadServers: false });

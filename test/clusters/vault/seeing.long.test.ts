@@ -60,6 +60,24 @@ describeWith('vault', 'a Vault cluster', () => {
     await untilHealthy(vault);
   });
 
+  test('without an active server, no verdict says that a member does not exist', async () => {
+    const leader = await vault.leader();
+    const { url } = vault.member(leader);
+    // A sealed server knows no members.
+    await seal(leader);
+    const questions = [
+      ['node', 'ok-to-stop', 'v2'],
+      ['what-if', '--down', 'v2'],
+      ['wait', 'node=v2:ready', '--timeout', '0s'],
+    ];
+    for (const question of questions) {
+      const { exitCode, stdout, stderr } = await vault.raftctl([...question, '-e', url], { VAULT_ADDR: url });
+      expect([exitCode, stdout + stderr]).toEqual([5, expect.stringContaining('cannot tell')]);
+    }
+    await vault.unseal(leader);
+    await untilHealthy(vault);
+  });
+
   test('frozen followers prove no quorum', () => frozenFollowersProveNothing(vault));
   test('a voter that cannot write does not count', () => stalledVoterDoesNotCount(vault));
   test('one endpoint is enough', () => oneEndpointIsEnough(vault));

@@ -199,6 +199,9 @@ test("raftctl finds its own node in etcdctl's variables, and takes the password 
   vi.stubEnv('ETCDCTL_ENDPOINTS', `http://${node.address}`);
   vi.stubEnv('ETCDCTL_USER', `v:${tokens.viewer}`);
   expect(await runCommand(KvGet, 'kv:get', ['colour'])).toMatchObject({ stdout: '7\n', stderr: '' });
+  vi.stubEnv('ETCDCTL_KEEPALIVE_TIME', '30s');
+  const warned = { stdout: '7\n', stderr: expect.stringContaining('ETCDCTL_KEEPALIVE_TIME does not apply') };
+  expect(await runCommand(KvGet, 'kv:get', ['colour'])).toMatchObject(warned);
 });
 
 test("a limit has etcd's error if etcd has that limit, and its own message if not", async () => {
