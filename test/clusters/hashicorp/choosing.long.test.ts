@@ -17,7 +17,7 @@ async function expectRecognised(servers: Servers, name: string, product: string)
 }
 
 describeWith('vault', 'a command on Vault', () => {
-  test('recognises it, steps down after a confirmation, and needs a live VAULT_ADDR for the token', async () => {
+  test('recognises it, steps down after a confirmation, and needs a dead VAULT_ADDR among the endpoints', async () => {
     const vault = await startVault({ tls: true });
     await expectRecognised(vault, 'v1', 'Vault');
     const before = await vault.leader();
@@ -28,7 +28,8 @@ describeWith('vault', 'a command on Vault', () => {
 
     await vault.kill('v1');
     await vault.leader();
-    const status = ['status', '-e', vault.endpoints];
+    expect((await vault.raftctl(['status', '-e', vault.endpoints])).stderr).not.toContain('not sent');
+    const status = ['status', '-e', ['v2', 'v3'].map((name) => vault.member(name).url).join()];
     expect(oneLine((await vault.raftctl(status)).stderr)).toContain('unset VAULT_ADDR');
     const unset = await vault.raftctl(status, { VAULT_ADDR: undefined });
     expect([unset.stdout, unset.stderr]).toEqual([
