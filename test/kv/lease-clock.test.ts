@@ -118,7 +118,7 @@ test('after a renewal was stuck in the leader, other leases have three election 
   await grant('2');
   await leasesAt(0);
   await leasesAt(8);
-  const { readIndex } = node;
+  const readIndex = node.readIndex.bind(node);
   const disk = Promise.withResolvers<void>();
   vi.spyOn(node, 'readIndex').mockImplementationOnce((...asked) => disk.promise.then(() => readIndex(...asked)));
   const renewal = check(true);
