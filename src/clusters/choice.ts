@@ -10,7 +10,7 @@ export interface Kind {
   readonly title: string;
   /** The alternative to a command that this kind has no ability for. @param command such as `kv get` */
   otherTool(command: string): string;
-  /** It does not connect yet. */
+  /** The cluster connects on its first call. */
   open(target: Target): Promise<Cluster>;
 }
 

@@ -8,14 +8,14 @@ import type { Records } from './records.js';
 import type { Snapshots } from './snapshots.js';
 import type { Space, StateHashes } from './upkeep.js';
 
-/** Where a cluster is, and how to talk to it. All files have been read. */
+/** The addresses of a cluster, and the settings to talk to it. All files have been read. */
 export interface Target {
   /** `http://HOST:PORT`, `https://HOST:PORT`, `unix:PATH` or `unixs:PATH`. */
   readonly endpoints: readonly string[];
   readonly tls?: TlsOptions | undefined;
   /** Accept any certificate of a server. */
   readonly skipVerify?: boolean | undefined;
-  /** It goes only to members of this cluster. */
+  /** Is sent only to members of this cluster. */
   readonly token?: string | undefined;
   /** If present, the token is sent only if this accepts the marks by which the servers identify their cluster. */
   readonly isTokenFor?: ((marks: readonly string[]) => Promise<boolean>) | undefined;

@@ -1,5 +1,5 @@
 /**
- * What one look at a cluster has shown, in the same terms for every kind. A fact that is not known is absent, or has
+ * The result of one look at a cluster, in the same terms for every kind. A fact that is not known is absent, or has
  * the value `unknown`. It is never 0, and no rule reads it as "down" or as "fine".
  */
 import type { RaftctlError } from '../base/errors.js';
@@ -89,9 +89,9 @@ export interface Member<Id extends MemberId = MemberId> {
   readonly name: string;
   /** `none`: it has been removed, and still answers. */
   readonly role: 'voter' | 'learner' | 'none';
-  /** Where it serves clients. A live member without an address cannot be asked, which is not a fault. */
+  /** Its address for clients. A live member without an address cannot be asked, which is not a fault. */
   readonly address?: string | undefined;
-  /** Where it serves its peers, as the configuration lists it. */
+  /** Its addresses for peers, as the configuration lists them. */
   readonly peerAddresses: readonly string[];
   /** Whether its process runs. A timeout of this client alone proves nothing. */
   readonly liveness: 'live' | 'down' | 'unknown';
@@ -145,7 +145,7 @@ export interface Member<Id extends MemberId = MemberId> {
 export interface Automation {
   readonly promotesAfterMs?: number | undefined;
   readonly removesDead?: boolean | undefined;
-  /** It removes no voter below this number. */
+  /** The cluster removes no voter below this number. */
   readonly votersMin?: number | undefined;
   /** The number of voters that the cluster was set up for. */
   readonly votersExpected?: number | undefined;

@@ -57,7 +57,7 @@ export interface VerifiedSnapshot {
   /** The main facts for people, such as `revision 12`. */
   readonly summary: readonly string[];
   readonly members?: readonly SnapshotMember[] | undefined;
-  /** What "verified" rests on. */
+  /** The checks that "verified" rests on. */
   readonly checked: readonly string[];
   readonly notChecked: readonly NotChecked[];
   /** Further fields of JSON output. */

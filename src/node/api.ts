@@ -144,7 +144,7 @@ export interface NodeApi {
   readonly stateMachine: string;
   /**
    * The state machine's applied records. The view is live: no iteration may span an `await`. Throws E_STOPPED.
-   * It shows no part of a command once any `query` has returned. Until then, a restart may have left one unfinished.
+   * After any `query` has returned, it shows only whole commands. Until then, a restart may have left one unfinished.
    */
   machineView(): StateView;
   /** Calls `listener` inside the loop, after the applied state changed. It must not throw. Returns its unsubscriber. */

@@ -3,7 +3,7 @@
  *
  *     observe.ts ─► liveness.ts, findings.ts       judge a look, and make no call
  *     look.ts ─► divergence.ts, peer-ports.ts      asks for more than a status: reads, metrics, revisions, peer ports
- *     connection.ts ─► survey.ts, channel.ts       finds the members, logs in, and checks who has answered
+ *     connection.ts ─► survey.ts, channel.ts       finds the members, logs in, and checks which member has answered
  */
 import type { Cluster } from '../model.js';
 import { advice } from './advice.js';

@@ -12,7 +12,7 @@ export interface VariableNames {
   /** The URL if no variable names one. */
   readonly defaultUrl: string;
   readonly token: string;
-  /** It overrides `token`. */
+  /** The file's token overrides `token`. */
   readonly tokenFile?: string;
   /** Set if the tool's login saves its token in a file, unless the tool's configuration names a helper. */
   readonly savedToken?: { readonly file: string; readonly config: string };

@@ -50,7 +50,7 @@ export class Reading {
   /** The core drops the rounds in flight when the leader changes. */
   private mustRestartRounds = false;
 
-  /** It follows the applier from call to call, because a read in slices keeps it. */
+  /** Each call asks the applier for its present view, because a read in slices keeps this object. */
   private readonly view: StateView = {
     get: (key) => this.currentView.get(key),
     range: (range) => this.currentView.range(range),

@@ -70,7 +70,7 @@ export function situationOf(view: ClusterView): Situation {
   return situationOfVoting(votingOf(view));
 }
 
-/** What elections and writes depend on, in the terms of every kind. */
+/** The facts that elections and writes depend on, in the terms of every kind. */
 export function votingOf(view: ClusterView): Voting<number> {
   const { leader, ledBy, confState } = view;
   const members = view.nodes.map((node) => {

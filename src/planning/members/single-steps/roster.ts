@@ -23,7 +23,7 @@ export interface RosterMember {
   readonly liveness: 'live' | 'down' | 'unknown';
   /** Whether it is known to lead, or to follow the leader. */
   readonly follows: boolean;
-  /** It follows the leader, but does not catch up. */
+  /** Whether it follows the leader, but does not catch up. */
   readonly isStalled: boolean;
   /** Whether it answers this client. */
   readonly answers: boolean;
