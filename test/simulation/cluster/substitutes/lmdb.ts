@@ -20,6 +20,7 @@ interface Gathered {
 interface RangeOptions {
   readonly start?: Uint8Array;
   readonly end?: Uint8Array;
+  readonly offset?: number;
   readonly limit?: number;
   readonly reverse?: boolean;
   readonly exclusiveStart?: boolean;
@@ -150,18 +151,27 @@ class Table {
     return this.environment.table(this.name, options.transaction).get(textOf(key));
   }
 
+  getBinaryFast(key: Uint8Array): Uint8Array | undefined {
+    return this.get(key);
+  }
+
+  getKeysCount(options: RangeOptions = {}): number {
+    return [...this.getKeys(options)].length;
+  }
+
   *getKeys(options: RangeOptions = {}): Generator<Uint8Array> {
     for (const { key } of this.getRange(options)) yield key;
   }
 
   *getRange(options: RangeOptions = {}): Generator<{ key: Uint8Array; value: Uint8Array }> {
     const table = this.environment.table(this.name, options.transaction);
-    let left = options.limit ?? Number.POSITIVE_INFINITY;
+    let skips = options.offset ?? 0;
+    let left = skips + (options.limit ?? Number.POSITIVE_INFINITY);
     const isReverse = options.reverse === true;
     let key = isReverse ? lastOf(table, options) : firstOf(table, options);
     while (key !== undefined && left-- > 0 && !isPast(key, options)) {
       const value = table.get(key);
-      if (value !== undefined) yield { key: bytesOf(key), value };
+      if (value !== undefined && skips-- <= 0) yield { key: bytesOf(key), value };
       key = isReverse ? table.keyAt(table.firstAt(key) - 1) : table.keyAt(table.firstAt(`${key}\0`));
     }
   }
