@@ -11,6 +11,7 @@ function factsOf(members: readonly string[], more: Partial<StepFacts> = {}): Ste
     leader: 1,
     reuses: [],
     additionNeeds: 'all',
+    learnersMax: 1,
     ...more,
   };
 }
