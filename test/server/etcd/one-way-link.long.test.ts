@@ -35,7 +35,8 @@ async function behindRouter(daemons: RunningDaemons, id: number) {
 test('a follower that cannot dial its leader sends its clients elsewhere, until the repair', async () => {
   const daemons = new RunningDaemons();
   afterThisTest(() => daemons.close());
-  const nodes = await Promise.all([1, 2, 3].map((id) => behindRouter(daemons, id)));
+  // Two followers would take the closed router for a crash, and elect another leader.
+  const nodes = await Promise.all([1, 2].map((id) => behindRouter(daemons, id)));
   await daemons.bootstrap(nodes.map(({ address }) => ({ address }) as Daemon));
   const elected = await daemons.writeOnLeader(
     nodes.map(({ node }) => node),
