@@ -36,7 +36,7 @@ const prefixCharsMin = 4;
 const uuidPattern = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 /**
- * The member that a word means: by its id, else by its name, else by the start of its UUID. Undefined if there is none.
+ * Finds a member by its id, else by its name, else by the start of its UUID. Undefined if no member fits.
  * @throws RaftctlError E_USAGE if it means several
  */
 export function findMember<One extends Named[number]>(word: string, members: readonly One[]): One | undefined {

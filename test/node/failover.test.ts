@@ -105,7 +105,7 @@ describe('a leader that is gone', () => {
   });
 });
 
-it('a follower that wrongly takes its leader for gone deposes nobody, and follows it again', async () => {
+it('a follower that wrongly takes its leader for gone does not depose it, and follows it again', async () => {
   await settled();
   const term = termOf(1);
   tellGone([2]);

@@ -3,7 +3,7 @@ import type { DetailedPeerCertificate, PeerCertificate, SecureContext } from 'no
 import { type ChannelOptions, Client, type ClientReadableStream, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { hostOf, isSecureUrl, normalizeAddress, socketPathOf } from '../../base/address.js';
 import { claimsIdentity } from '../../base/certificate-identity.js';
-import { RaftctlError } from '../../base/errors.js';
+import { orError, RaftctlError } from '../../base/errors.js';
 import type { TlsOptions } from '../../client/index.js';
 import { channelOptions, codecOf, type Method } from '../../client/routing/connection.js';
 import { downloadOptions, whileServerAnswers } from '../../client/routing/download.js';
@@ -12,7 +12,7 @@ import { HealthService } from '../../gen/grpc/health/v1/health.js';
 import { MaintenanceService } from '../../gen/wide/etcdserverpb/etcd.js';
 import type { Certificate } from '../observation.js';
 import { chainOf } from '../port-probe.js';
-import { fromEtcdStatus, isFromEtcd, orError, otherMemberError } from './errors.js';
+import { fromEtcdStatus, isFromEtcd, otherMemberError } from './errors.js';
 import { toStatus } from './status.js';
 
 /** The options of a connection to etcd. */

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RaftctlError } from '../../base/errors.js';
+import { orError, RaftctlError } from '../../base/errors.js';
 import type { Method } from '../../client/routing/connection.js';
 import {
   AuthService,
@@ -10,7 +10,7 @@ import {
 } from '../../gen/wide/etcdserverpb/etcd.js';
 import type { Certificate } from '../observation.js';
 import { Channel, type EtcdOptions } from './channel.js';
-import { explainSilence, isEndedByElection, isFromEtcd, orError, otherMemberError } from './errors.js';
+import { explainSilence, isEndedByElection, isFromEtcd, otherMemberError } from './errors.js';
 import { hexId, type Status, toStatus } from './status.js';
 import { type Survey, type SurveyedMember, survey } from './survey.js';
 

@@ -5,12 +5,11 @@
  * contradict each other even if they are taken at different indexes, as they are under writes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RaftctlError } from '../../base/errors.js';
+import { orError, RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
 import { memberName } from '../../base/member-id.js';
 import { MaintenanceService } from '../../gen/wide/etcdserverpb/etcd.js';
 import type { EtcdConnection } from './connection.js';
-import { orError } from './errors.js';
 import type { Status } from './status.js';
 import { alarmsOf, type SurveyedMember } from './survey.js';
 

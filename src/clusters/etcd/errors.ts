@@ -95,11 +95,6 @@ export async function explainSilence(thrown: unknown, endpoints: readonly string
   });
 }
 
-/** Resolves to the operating error of a request instead of rejecting. Bugs still reject. */
-export function orError<Answer>(request: Promise<Answer>): Promise<Answer | RaftctlError> {
-  return request.catch((thrown) => (thrown instanceof RaftctlError ? thrown : Promise.reject(thrown)));
-}
-
 /** Whether an election has ended a read. That also happens on healthy members. */
 export function isEndedByElection(result: unknown): boolean {
   return result instanceof RaftctlError && result.message.includes('leader changed');

@@ -1,5 +1,5 @@
 /** Calls that need a quorum, and come before a backup or maintenance. */
-import { RaftctlError } from '../../base/errors.js';
+import { orError, RaftctlError } from '../../base/errors.js';
 import {
   AlarmRequest,
   AlarmType,
@@ -8,7 +8,7 @@ import {
   RangeRequest,
 } from '../../gen/wide/etcdserverpb/etcd.js';
 import type { EtcdConnection, Receiver } from './connection.js';
-import { isEndedByElection, orError } from './errors.js';
+import { isEndedByElection } from './errors.js';
 import { hexId } from './status.js';
 
 /** A linearizable read. It proves that a voter has a quorum, and has applied every acknowledged write. */

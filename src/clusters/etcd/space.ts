@@ -1,10 +1,10 @@
-import { RaftctlError } from '../../base/errors.js';
+import { orError, RaftctlError } from '../../base/errors.js';
 import { retry } from '../../base/poll.js';
 import { AlarmAction, AlarmType, KVService, MaintenanceService } from '../../gen/wide/etcdserverpb/etcd.js';
 import type { Space } from '../upkeep.js';
 import type { EtcdConnection } from './connection.js';
 import { dataProblemsIn, findDivergence } from './divergence.js';
-import { isCompacted, orError } from './errors.js';
+import { isCompacted } from './errors.js';
 import { alarmsUnlessCorrupt, readBarrier } from './quorum-calls.js';
 
 const pollMs = 200;

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RaftctlError, usageError } from '../../base/errors.js';
+import { orError, RaftctlError, usageError } from '../../base/errors.js';
 import { MaintenanceService } from '../../gen/wide/etcdserverpb/etcd.js';
 import type { Hashing, StateHashes } from '../upkeep.js';
 import type { EtcdConnection } from './connection.js';
-import { isCompacted, orError } from './errors.js';
+import { isCompacted } from './errors.js';
 import { type Status, toStatus } from './status.js';
 
 const pollMs = 200;

@@ -1,9 +1,8 @@
 import { isSecureUrl } from '../../base/address.js';
-import { RaftctlError, twoClusters } from '../../base/errors.js';
+import { orError, RaftctlError, twoClusters } from '../../base/errors.js';
 import type { Method } from '../../client/routing/connection.js';
 import { ClusterService, MaintenanceService, type Member } from '../../gen/wide/etcdserverpb/etcd.js';
 import type { EtcdOptions } from './channel.js';
-import { orError } from './errors.js';
 import { hexId, type Status, toStatus } from './status.js';
 
 /** A member with its own status, or an error. */

@@ -1,11 +1,10 @@
-import { RaftctlError } from '../../base/errors.js';
+import { orError, RaftctlError } from '../../base/errors.js';
 import { MAX_LAG_DEFAULT } from '../../base/limits.js';
 import { memberWord } from '../../base/member-id.js';
 import { MaintenanceService } from '../../gen/wide/etcdserverpb/etcd.js';
 import type { Transfer } from '../model.js';
 import type { EtcdConnection } from './connection.js';
 import { findDataProblems } from './divergence.js';
-import { orError } from './errors.js';
 import { toStatus, wireId } from './status.js';
 import { newestVoter, type SurveyedMember } from './survey.js';
 

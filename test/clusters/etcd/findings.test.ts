@@ -81,7 +81,7 @@ const flushes = (fast: number) => ({
 });
 
 describe('the findings about etcd', () => {
-  test('a few slow flushes and a database at 80% are none', () => {
+  test('a few slow flushes and a database at 80% cause no finding', () => {
     const seen = observe({ 3: { metrics: flushes(995), status: { dbBytes: 800, dbInUseBytes: 700 } } });
     expect(textsOf(seen)).toEqual([]);
     expect(seen.notChecked).toEqual([]);

@@ -43,7 +43,7 @@ export interface StepRules {
   readonly rejoins: boolean;
   /** The cluster may remove a dead member at any time. */
   readonly removesDead: boolean;
-  /** The one that chooses the next leader in a hand-over. With `nobody`, the leader cannot hand over. */
+  /** Whether the command or the cluster chooses the next leader. The last value means that a hand-over is impossible. */
   readonly successorBy: 'command' | 'cluster' | 'nobody';
   /** The voters that must be live for an addition: all, or a majority of the enlarged cluster. */
   readonly additionNeeds?: 'all' | 'majority' | undefined;

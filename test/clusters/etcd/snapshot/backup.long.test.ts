@@ -11,7 +11,7 @@ async function run(cluster: EtcdCluster, script: string): Promise<void> {
   expect(exitCode, stderr).toBe(0);
 }
 
-/** What etcd itself says of its data. */
+/** etcd's own figures for its data. */
 async function stateOf(cluster: EtcdCluster) {
   const { header, count = 0 } = JSON.parse(await cluster.etcdctl(['get', '', '--prefix', '--limit=1', '-w', 'json']));
   const members = (await cluster.memberList()).map(({ id }) => expect.objectContaining({ id }));
