@@ -2,6 +2,8 @@ import { RaftctlError } from './errors.js';
 
 /** Maximum length of a key, in UTF-8 bytes. */
 export const KV_KEY_BYTES_MAX = 1024;
+/** The default limit of an encoded write, as in etcd. Only the node that proposes checks it, so nodes may differ. */
+export const KV_REQUEST_BYTES_DEFAULT = 1.5 * 1024 * 1024;
 /** Maximum number of pairs in one page of a listing. */
 export const KV_LIST_LIMIT_MAX = 1000;
 /** A page ends when its keys and values reach this size. It always has at least one pair. */

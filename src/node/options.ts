@@ -1,3 +1,4 @@
+import { KV_REQUEST_BYTES_DEFAULT } from '../base/kv-limits.js';
 import { MAX_LAG_DEFAULT } from '../base/limits.js';
 import type { Logger } from '../base/logger.js';
 import { DATA_FORMAT, features } from '../base/peer-facts.js';
@@ -121,7 +122,7 @@ export const defaultNodeConfig: NodeConfig = {
   inboxItemsMax: 16_384,
   inboxBytesMax: 64 * 1024 * 1024,
   callsMax: 65_536,
-  proposalBytesMax: 1024 * 1024,
+  proposalBytesMax: KV_REQUEST_BYTES_DEFAULT,
   messageBytesMax: 256 * 1024,
   inflightMessagesMax: 256,
   inflightBytesMax: 32 * 1024 * 1024,

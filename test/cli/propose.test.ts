@@ -38,7 +38,7 @@ function piped(lines: readonly unknown[]): string[] {
 }
 
 const numbers = (count: number) => Array.from({ length: count }, (_, at) => String(at));
-const tooLarge = JSON.stringify('x'.repeat(1024 * 1024));
+const tooLarge = JSON.stringify('x'.repeat(2 * 1024 * 1024));
 
 test.each([
   ['{"op":"put","key":"a","value":"b c"}', "put a 'b c'"],

@@ -38,6 +38,22 @@ describe('raftctl/client', () => {
     await expect(remove()).rejects.toMatchObject({ code: 'E_TOO_LARGE', changed: 'no' });
   });
 
+  test("values near etcd's limit pass through the relay, both clients, watches and a snapshot", async () => {
+    const { client, kv, etcd } = await start([1, 2, 3]);
+    const [a, b] = ['a', 'b'].map((letter) => letter.repeat(1.5 * 2 ** 20 - 32)) as [string, string];
+    await etcd.put('a').value(a);
+    await kv.put('b', a);
+    const [{ previous }] = await Promise.all([kv.put('b', b, { withPrevious: true }), kv.put('c', b)]);
+    const range = await etcd.getAll().inRange({ start: 'b', end: 'd' }).strings();
+    const seen = [previous?.value, (await kv.get('a'))?.value, (await kv.list()).pairs[0]?.value];
+    seen.push(...Object.values(range));
+    for await (const { value } of kv.watch({ key: 'b' }, { fromRevision: 2 })) if (seen.push(value) === 7) break;
+    expect(seen.map((value) => [a, b].indexOf(value ?? ''))).toEqual([0, 0, 0, 1, 1, 0, 1]);
+    const snapshot = Buffer.concat(await Array.fromAsync(client.saveSnapshot()));
+    expect([snapshot.includes(a), snapshot.includes(b)]).toEqual([true, true]);
+    await expect(kv.put('a', 'a'.repeat(1.5 * 2 ** 20))).rejects.toMatchObject({ code: 'E_TOO_LARGE', changed: 'no' });
+  });
+
   test.each([false, true])('a write returns what the key held only on request (lease: %s)', async (hasLease) => {
     const { kv, leases } = await start();
     const lease = hasLease ? (await leases.grant(600)).id : undefined;

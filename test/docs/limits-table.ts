@@ -37,7 +37,7 @@ import { FRAME_BYTES_MAX } from '../../src/transport/transport-config.js';
 const count = (amount: number) => amount.toLocaleString('en-US');
 const time = (ms: number) => (ms < 1000 ? `${ms} ms` : `${count(ms / 1000)} s`);
 const size = (bytes: number) =>
-  bytes % 2 ** 20 === 0 ? `${count(bytes / 2 ** 20)} MiB` : `${count(bytes / 1024)} KiB`;
+  bytes % 2 ** 19 === 0 ? `${count(bytes / 2 ** 20)} MiB` : `${count(bytes / 1024)} KiB`;
 
 const admitted = admission.defaultAdmissionLimits;
 

@@ -69,7 +69,7 @@ const tuning = inGroup('TUNING', {
     description: 'how long to keep old revisions of keys; 0 keeps all [default: 1h, less on a short disk]',
   }),
   'proposal-size-max': sizeFlag({
-    description: 'largest proposal, less than 4MiB [default: 1MiB]',
+    description: 'largest proposal, less than 4MiB [default: 1.5MiB]',
     range: { least: '1KiB', most: '4MiB' },
   }),
   'inbox-max': count('most queued proposals and peer messages [default: 16384]'),

@@ -47,7 +47,7 @@ test('calls on a node without a cluster wait until the timeout, the abort or the
 test('an invalid command is refused, but an exception in apply stops the node and reaches the program', async () => {
   const node = await startJournal(nodeOptions({ bootstrap: true }));
   await expect(node.propose('invalid')).rejects.toMatchObject({ code: 'E_USAGE' });
-  await expect(node.propose('x'.repeat(2 ** 20))).rejects.toMatchObject({ code: 'E_TOO_LARGE' });
+  await expect(node.propose('x'.repeat(2 ** 21))).rejects.toMatchObject({ code: 'E_TOO_LARGE' });
   const failed = once(node, 'error');
   await expect(node.propose('boom')).rejects.toMatchObject({ code: 'E_OUTCOME_UNKNOWN' });
   expect(await failed).toMatchObject([{ message: 'cannot apply' }]);
