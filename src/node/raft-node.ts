@@ -10,6 +10,7 @@ import { handOver } from './leadership/transfer.js';
 import { prepareBootstrap } from './members/joining.js';
 import { NodeParts } from './node-parts.js';
 import type { NodeOptions } from './options.js';
+import type { HeldState } from './ports.js';
 import { describeEntries, isServing, logStatus, termRuns } from './report.js';
 import { type Shortage, shortagesOf } from './short-disks.js';
 
@@ -156,6 +157,11 @@ export class RaftNode implements NodeApi {
   /** Whether this leader has lately heard no quorum, and stays in office only because its line may be slow. */
   awaitsQuorum(): boolean {
     return this.context.core.raft.awaitsDelayedPeers;
+  }
+
+  /** Holds the state machine's records for a backup. They include every write acknowledged before the call. */
+  holdMachine(call: CallOptions): Promise<HeldState> {
+    return this.parts.snapshots.holdMachine(this.parts.reading.untilFlushed(call), call);
   }
 
   // The rest routes each call to the part that serves it. `NodeApi` documents the calls.

@@ -3,9 +3,11 @@ import type { Message } from '../gen/raft/v1/raft.js';
 import type { SnapshotInfo } from '../gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../gen/raftctl/v1/member.js';
 import type { Progress } from '../raft/tracker/progress.js';
+import type { CallOptions } from './api.js';
 import type { NodeContext } from './context.js';
-import type { SnapshotSink, SnapshotSource } from './ports.js';
+import type { HeldState, SnapshotSink, SnapshotSource } from './ports.js';
 import { isReliefDue, TRIMMED_BYTES_MIN, trimIndex } from './short-disks.js';
+import { KeyspacePrefix, scopedView } from './state/keyspace.js';
 
 const pauseAfterFailureMs = 30_000;
 /** A full follower gets a snapshot after the state has not shrunk for this long. */
@@ -200,6 +202,21 @@ export class Snapshots {
     throw new RaftctlError('E_OVERLOADED', 'the snapshot was replaced by another one at once', { retryable: true });
   }
 
+  /**
+   * Holds the state machine's records between two entries, for a backup that needs no file.
+   * @param flushed as for `save`
+   */
+  async holdMachine(flushed: Promise<unknown>, { signal }: CallOptions): Promise<HeldState> {
+    const { context } = this;
+    await this.unlessDiskHangs(flushed);
+    const isWhole = () => context.applied.progress === undefined;
+    while (!isWhole()) {
+      await context.conditions.untilOrAborted(isWhole, signal);
+      signal?.throwIfAborted();
+    }
+    return holdUnlessPressed(context);
+  }
+
   /** A download has no deadline, so its caller would otherwise wait for as long as the disk does. */
   private unlessDiskHangs<T>(work: Promise<T>): Promise<T> {
     const { conditions, options } = this.context;
@@ -311,6 +328,36 @@ export class Snapshots {
   onTurnEnded(): void {
     this.staged &&= this.context.core.raft.raftLog.unstable.snapshot !== undefined;
   }
+}
+
+/** The database cannot reuse held pages. If writes need them, the hold ends, and its reads throw E_NO_SPACE. */
+function holdUnlessPressed({ options, conditions, space }: NodeContext): HeldState {
+  const held = options.store.hold();
+  const records = scopedView(held.view, KeyspacePrefix.machine);
+  let state: 'held' | 'released' | 'pressed' = 'held';
+  const end = (reason: typeof state) => {
+    state = reason;
+    held.release();
+  };
+  conditions
+    .until(() => {
+      if (state === 'held' && space.isPressedByHold) end('pressed');
+      return state !== 'held';
+    })
+    .catch(() => end('released'));
+  const view = () => {
+    if (state !== 'pressed') return records;
+    const message = `node ${options.id} has ended the snapshot, because writes need the disk space that it held`;
+    throw new RaftctlError('E_NO_SPACE', message, { hint: 'free some space there, or save from another node' });
+  };
+  return {
+    view: {
+      get: (key) => view().get(key),
+      range: (keys) => view().range(keys),
+      count: (...args) => view().count(...args),
+    },
+    release: () => end('released'),
+  };
 }
 
 /** Reads a snapshot to its end. If the file is damaged, the store logs that and sets it aside. */

@@ -116,6 +116,19 @@ describe('a short disk', () => {
     expect(stateHashes.result(index).reason).toContain('the disk needs the pages');
   });
 
+  it('ends the hold of a backup whose reader has stalled, before writes stop', async () => {
+    await start([1]);
+    cluster.diskBytes.set(1, 56 * MiB);
+    await put(leader, 'key', value);
+    const { view } = await leader.node.holdMachine({});
+    expect(readRevisions(view).revision).toBe(2);
+    for (let bytes = 0; bytes < 56 * MiB; bytes += value.length) {
+      await put(leader, 'key', value);
+      await round();
+    }
+    expect(() => readRevisions(view)).toThrow('writes need the disk space');
+  });
+
   it('gives up its snapshot files when they are idle', async () => {
     await start([1]);
     await fill(() => leader.store.snapshots.stateBytes > 5 * MiB);

@@ -34,6 +34,7 @@ export const areas: readonly Area[] = [
   { path: 'src/base/poll.ts', imports: '', packages: 'node:timers/promises' },
   { path: 'src/gen', imports: '', packages: grpc },
   { path: 'src/wire', imports: 'base gen', packages: `${protobuf} node:buffer node:zlib`, forbids: pure },
+  { path: 'src/etcd-file', imports: 'base gen wire', packages: `${protobuf} node:crypto` },
   { path: 'src/proposals', imports: 'base gen wire', packages: 'node:crypto' },
   { path: 'src/input', imports: 'base', packages: 'node:*' },
   {
@@ -59,7 +60,8 @@ export const areas: readonly Area[] = [
   { path: 'src/kv', imports: 'base gen kv/machine node wire', packages: `${protobuf} node:*` },
   {
     path: 'src/server',
-    imports: 'base base/poll.ts credentials gen kv kv/machine node planning/members state-machine transport wire',
+    imports:
+      'base base/poll.ts credentials etcd-file gen kv kv/machine node planning/members state-machine transport wire',
     packages: grpc,
   },
   {
@@ -98,7 +100,7 @@ export const areas: readonly Area[] = [
   },
   {
     path: 'src/clusters',
-    imports: 'base base/poll.ts client credentials gen input planning/members',
+    imports: 'base base/poll.ts client credentials etcd-file gen input planning/members',
     types: 'clusters/raftctl',
     packages: `${grpc} modern-tar`,
   },

@@ -23,5 +23,6 @@ export { readLease, readLeases, readRevisions } from './records.js';
 export { KvError } from './refusals.js';
 export { checkRange, checkTxn, hasOperation } from './requests.js';
 export { isRetainDue, MARKS_PER_HISTORY } from './retention.js';
+export { scanChanges, scanLeases } from './scans.js';
 export { isOrphaned } from './ttl-leases.js';
 export { copiedBytes } from './txn.js';

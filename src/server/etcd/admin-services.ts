@@ -9,10 +9,11 @@ import {
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import type { Dispatcher } from '../calls/dispatcher.js';
-import { type Handlers, read, stream, unary } from '../calls/handler.js';
+import { type Handlers, read, unary } from '../calls/handler.js';
 import { auditedTransfer } from '../raftctl/node-service.js';
 import type { EtcdContext } from './context.js';
 import { etcdError } from './errors.js';
+import { snapshotStream } from './snapshot-stream.js';
 
 /** The release of etcd whose API is served. Clients choose features by it, and some cannot parse a suffix. */
 export const etcdVersion = '3.6.0';
@@ -63,7 +64,7 @@ export function maintenanceService(context: EtcdContext): Handlers<MaintenanceSe
       const { hash, revision, compacted } = await store.hash(Number(request.revision), call);
       return { header: context.header(), hash, hashRevision: revision, compactRevision: compacted || -1 };
     }),
-    snapshot: stream('reads', () => refuse("there is no database in etcd's format", 'raftctl snapshot save --help')),
+    snapshot: snapshotStream(context),
     moveLeader: unary('changes', async ({ targetID }, call) => {
       const { role, confState } = node.status();
       if (role !== Role.LEADER) throw etcdError('E_NOT_LEADER', 'not leader');

@@ -105,9 +105,10 @@ test.each([
 });
 
 test('a stream that fails at once has the HTTP status of its error', async () => {
-  expect(await client.call('/v3/maintenance/snapshot', {})).toMatchObject({
-    status: 400,
-    body: { error: { code: 9, message: expect.stringContaining('raftctl snapshot save') } },
+  const fresh = new JsonClient((await running.start(9)).address);
+  expect(await fresh.call('/v3/maintenance/snapshot', {})).toMatchObject({
+    status: 503,
+    body: { error: { code: 14, message: expect.stringContaining('belongs to no cluster') } },
   });
   expect((await client.call('/v3/watch', '{}'.repeat(200))).status).toBe(400);
 });
