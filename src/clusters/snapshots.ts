@@ -1,6 +1,7 @@
 /** Backups in terms that fit every kind: the ability to download one, and the formats of the files. */
 import type { Format } from '../input/formats.js';
 import type { SnapshotInput } from '../input/snapshot-input.js';
+import type { KeySource } from './key-file.js';
 import type { Details, MemberId, NotChecked } from './observation.js';
 
 /** The ability of a cluster to send a backup. */
@@ -36,7 +37,7 @@ export interface Download {
   readonly damageHint?: string | undefined;
 }
 
-/** One kind's file. Both methods read all of it, load their reader on demand, and throw E_CORRUPT at damage. */
+/** One kind's file. The methods read all of it, load their reader on demand, and throw E_CORRUPT at damage. */
 export interface SnapshotFormat {
   /** `format` in JSON output. */
   readonly name: string;
@@ -45,6 +46,8 @@ export interface SnapshotFormat {
   verify(input: SnapshotInput): Promise<VerifiedSnapshot>;
   /** @param depth how many slash-separated parts of a key form its group */
   describe(input: SnapshotInput, depth: number): Promise<SnapshotDescription>;
+  /** Absent if the content of the file is not keys and values. */
+  openKeys?(input: SnapshotInput): Promise<KeySource>;
 }
 
 export interface VerifiedSnapshot {

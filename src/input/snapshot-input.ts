@@ -1,7 +1,6 @@
-import { createHash, randomUUID } from 'node:crypto';
-import { type FileHandle, open, rm, stat } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { type FileHandle, open, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { createGunzip, type ZlibOptions } from 'node:zlib';
 import { codeOf, messageOf, RaftctlError, reasonOf, usageError } from '../base/errors.js';
@@ -20,6 +19,7 @@ import {
   wrongFormat,
 } from './formats.js';
 import { inputChunks, inputName, STANDARD_INPUT } from './read-input.js';
+import { namelessFile } from './temporary-file.js';
 
 /** The bytes of an input, and its name for messages. */
 interface NamedChunks {
@@ -32,7 +32,14 @@ export interface SnapshotInput extends NamedChunks {
   readonly format: Format;
   /** Set if a regular file has exactly these bytes. */
   readonly file?: string | undefined;
+  /** Where it is stored, as the user has named it. */
+  readonly path?: string | undefined;
+  /** For a reader that reads by position. The chunks report themselves. */
+  readonly onProgress?: OnProgress | undefined;
 }
+
+/** Reports the bytes that a pass over a file has read. Each pass starts again at 0. */
+export type OnProgress = (done: number, total?: number) => void;
 
 /**
  * Opens a snapshot of any kind of cluster, and unpacks gzip as it is read.
@@ -60,7 +67,7 @@ export async function recogniseSnapshot(
     binaryFormatOf(head) ?? textFormatOf(head) ?? (head[0] === 0 || head[8] === 0x0a ? ownSnapshot : undefined);
   if (format === ownSnapshot || (format !== undefined && restoreCommands.has(format))) {
     const isFile = path !== undefined && !isCompressed && !(await isStream(path));
-    return { name, format, chunks, file: isFile ? path : undefined };
+    return { name, format, chunks, path, file: isFile ? path : undefined };
   }
   await chunks.return?.();
   // Only damage in the first bytes of its gzip keeps such an archive from being recognised.
@@ -86,13 +93,38 @@ export async function openOwnSnapshot(path: string, purpose: 'read' | 'restore' 
   const input = await openSnapshot(path);
   if (input.format === ownSnapshot) return input;
   await discard(input);
-  const inspect = `raftctl snapshot inspect ${path === STANDARD_INPUT ? 'FILE' : shellWord(path)}`;
   const message = `${input.name} is ${input.format.name}, which this command cannot ${purpose}`;
-  throw usageError(message, purpose === 'read' ? inspect : restoreCommands.get(input.format));
+  throw usageError(message, purpose === 'read' ? inspectHint(input) : restoreCommands.get(input.format));
 }
 
-async function discard({ chunks }: NamedChunks): Promise<void> {
+/** The command that reads a snapshot of any kind. */
+export function inspectHint({ path = STANDARD_INPUT }: SnapshotInput): string {
+  return `raftctl snapshot inspect ${path === STANDARD_INPUT ? 'FILE' : shellWord(path)}`;
+}
+
+/** Closes an input that is not read to its end. */
+export async function discard({ chunks }: NamedChunks): Promise<void> {
   await chunks[Symbol.asyncIterator]().return?.();
+}
+
+/** The same input, which reports how much of it has been read. */
+export async function reporting(input: SnapshotInput, onProgress: OnProgress | undefined): Promise<SnapshotInput> {
+  if (onProgress === undefined) return input;
+  const total = input.file === undefined ? undefined : (await stat(input.file).catch(() => undefined))?.size;
+  const source = input.chunks[Symbol.asyncIterator]();
+  let done = 0;
+  // A generator could not close the input before its own first step.
+  const chunks: AsyncIterableIterator<Buffer> = {
+    async next() {
+      const step = await source.next();
+      done += step.value?.length ?? 0;
+      onProgress(done, total);
+      return step;
+    },
+    return: async () => source.return?.() ?? { done: true, value: undefined },
+    [Symbol.asyncIterator]: () => chunks,
+  };
+  return { ...input, chunks, onProgress };
 }
 
 /** The error for a snapshot that breaks a rule of its format. */
@@ -170,18 +202,34 @@ export async function asFile(input: SnapshotInput): Promise<FileHandle> {
     return copy;
   } catch (thrown) {
     await copy?.close();
-    throw thrown;
+    return cannotRead(input, thrown);
   } finally {
     await discard(input);
   }
 }
 
-/** Without a name, the data is gone when the process ends, also after a kill. */
-async function namelessFile(): Promise<FileHandle> {
-  const path = join(tmpdir(), `raftctl-${randomUUID()}`);
-  const file = await open(path, 'wx+', 0o600);
-  await rm(path);
-  return file;
+/** One pass over the file that `asFile` has returned for an input. The file stays open. */
+export function passOver(file: FileHandle, input: SnapshotInput): SnapshotInput {
+  async function* chunks() {
+    const { size } = await file.stat();
+    for (let at = 0; ;) {
+      const buffer = Buffer.allocUnsafe(PASS_CHUNK_BYTES);
+      const { bytesRead } = await file.read(buffer, 0, buffer.length, at).catch((cause) => cannotRead(input, cause));
+      if (bytesRead === 0) return;
+      at += bytesRead;
+      input.onProgress?.(at, size);
+      yield buffer.subarray(0, bytesRead);
+    }
+  }
+  return { ...input, chunks: chunks() };
+}
+
+const PASS_CHUNK_BYTES = 256 * 1024;
+
+/** @throws RaftctlError E_USAGE for an error of the system, and any other error as it is */
+export function cannotRead({ name }: NamedChunks, cause: unknown): never {
+  if (!(cause instanceof Error && 'syscall' in cause)) throw cause;
+  throw new RaftctlError('E_USAGE', `cannot read ${name}: ${reasonOf(cause)}`, { cause });
 }
 
 function cannotCopy(cause: unknown): never {

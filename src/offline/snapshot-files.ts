@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
 import type { SnapshotFileHeader } from '../gen/raftctl/v1/storage.js';
+import { type KeyGroup, KeyGroups } from '../input/key-groups.js';
 import { openOwnSnapshot, openSnapshotTwice, type SnapshotInput, withSha256 } from '../input/snapshot-input.js';
 import type { Change } from '../kv/machine/records.js';
 import type { StateRecord } from '../node/ports.js';
@@ -15,18 +16,6 @@ import { readUpgraded } from './restored-snapshot.js';
 export { verifySnapshotFile } from '../storage/offline/snapshot-file.js';
 export { readRestorable, restoredSha256 } from './restored-snapshot.js';
 
-/** Keys with further prefixes are counted in one group. */
-const PREFIXES_MAX = 1000;
-
-interface KeyGroup {
-  readonly type: string;
-  /** For example `app/`. Empty for keys without a slash and for types other than `kv`. Null past `PREFIXES_MAX`. */
-  readonly prefix: string | null;
-  readonly keys: number;
-  /** Size of keys and values. */
-  readonly bytes: number;
-}
-
 /** The result of `inspectSnapshot`. */
 type InspectedSnapshot = SnapshotSummary & { readonly groups: readonly KeyGroup[]; readonly sha256: string };
 
@@ -35,29 +24,16 @@ type InspectedSnapshot = SnapshotSummary & { readonly groups: readonly KeyGroup[
  * @param depth how many slash-separated parts of a `kv` key form its prefix
  */
 export async function inspectSnapshot(source: SnapshotOrPath, depth: number): Promise<InspectedSnapshot> {
-  const groups = new Map<string, KeyGroup>();
-  const prefixes = new Set<string>();
-  const groupKey = (type: string, prefix: string | null) => JSON.stringify([type, prefix]);
+  const groups = new KeyGroups(depth);
   const markCurrent = currentPairs();
   const decoder = new SnapshotDecoder();
   const input = withSha256(typeof source === 'string' ? await openOwnSnapshot(source) : source);
   for await (const record of recordsOf(input, decoder)) {
-    const { name, bytes, content } = markCurrent(readableRecord(decoder.header, record));
-    const { type } = content;
-    const named = type === 'kv' ? prefixOf(name, depth) : '';
-    if (named !== '' && prefixes.size < PREFIXES_MAX) prefixes.add(named);
-    const prefix = named === '' || prefixes.has(named) ? named : null;
-    const group = groups.get(groupKey(type, prefix)) ?? { type, prefix, keys: 0, bytes: 0 };
-    groups.set(groupKey(type, prefix), { ...group, keys: group.keys + 1, bytes: group.bytes + bytes });
+    const { bytes, content } = markCurrent(readableRecord(decoder.header, record));
+    if (content.type === 'kv') groups.addKey(content.key, bytes);
+    else groups.add(content.type, bytes);
   }
-  const sorted = [...groups.values()].sort((a, b) => a.type.localeCompare(b.type, 'en') || b.bytes - a.bytes);
-  return { ...decoder.summary, groups: sorted, sha256: input.sha256() };
-}
-
-/** The prefix of `a/b/c` is `a/` at depth 1, and `a/b/` at any greater depth. */
-function prefixOf(key: string, depth: number): string {
-  const parts = key.split('/').slice(0, -1).slice(0, depth);
-  return parts.length === 0 ? '' : `${parts.join('/')}/`;
+  return { ...decoder.summary, groups: groups.sorted(), sha256: input.sha256() };
 }
 
 /** Yields the decoded records of a snapshot file, without indexes. Yields nothing from a damaged file. */

@@ -47,6 +47,8 @@ export const ownFormat: SnapshotFormat = {
       ],
     };
   },
+
+  openKeys: async (input) => (await import('../../offline/snapshot-keys.js')).openOwnKeys(input),
 };
 
 function verified(info: Readonly<Record<'index' | 'term' | 'bytes', number>>, sha256: string): VerifiedSnapshot {

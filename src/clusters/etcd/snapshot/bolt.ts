@@ -19,6 +19,11 @@ export interface BoltRecord {
   readonly value: Buffer;
 }
 
+/** A record, and the position of its value in the file. */
+export interface PlacedRecord extends BoltRecord {
+  readonly valueAt: number;
+}
+
 /** etcd accepts requests of 1.5 MiB by default. */
 export const RECORD_BYTES_MAX = 256 * 1024 * 1024;
 const KEY_BYTES_MAX = 32_768;
@@ -106,11 +111,16 @@ export class BoltWalk {
     return this.#reachedCount + 2;
   }
 
+  /** The size of those pages. */
+  get bytesInUse(): number {
+    return this.pagesInUse * this.#pageSize;
+  }
+
   /** Yields the buckets by name. The records of each come in key order, and must be read before the next bucket. */
-  *buckets(): Generator<{ name: string; records: Generator<BoltRecord> }> {
-    for (const { key, value } of this.#records(this.#node(this.#meta.u64(meta.root)), BUCKET_FLAG)) {
+  *buckets(): Generator<{ name: string; records: Generator<PlacedRecord> }> {
+    for (const { key, value, valueAt } of this.#records(this.#node(this.#meta.u64(meta.root)), BUCKET_FLAG)) {
       const name = key.toString('latin1');
-      yield { name, records: this.#records(this.#rootOf(value), 0) };
+      yield { name, records: this.#records(this.#rootOf(value, valueAt), 0) };
     }
   }
 
@@ -150,7 +160,7 @@ export class BoltWalk {
     return page;
   }
 
-  #rootOf(bucket: Buffer): TreeNode {
+  #rootOf(bucket: Buffer, position: number): TreeNode {
     const { isLittleEndian } = this.#meta;
     if (bucket.length < bucketHeader.bytes) throw new Damage('the header of a bucket is too short');
     const root = new Fields(bucket, isLittleEndian).u64(bucketHeader.root);
@@ -159,18 +169,22 @@ export class BoltWalk {
     if (loaded.bytes.length < header.bytes || loaded.u16(header.type) !== PageType.leaf) {
       throw new Damage('an inline bucket is not a leaf');
     }
-    return { name: 'an inline bucket', loaded, position: 0, bytes: loaded.bytes.length };
+    return { name: 'an inline bucket', loaded, position: position + bucketHeader.bytes, bytes: loaded.bytes.length };
   }
 
   /** @param flags those of every record: etcd has buckets in the root tree only, and nothing else there */
-  *#records(root: TreeNode, flags: number): Generator<BoltRecord> {
+  *#records(root: TreeNode, flags: number): Generator<PlacedRecord> {
     for (const { node, range } of this.#leaves(root, {}, 1)) {
       const { loaded } = node;
       for (const { at, key, end } of this.#elements(node, range)) {
         if (loaded.u32(at + leafElement.flags) !== flags)
           throw new Damage(`${node.name} has a record with wrong flags`);
         const valueBytes = loaded.u32(at + leafElement.valueBytes);
-        yield { key, value: this.#slice(node, end - valueBytes, valueBytes) };
+        yield {
+          key,
+          value: this.#slice(node, end - valueBytes, valueBytes),
+          valueAt: node.position + end - valueBytes,
+        };
       }
     }
   }
@@ -255,12 +269,16 @@ export class BoltWalk {
     throw new RaftctlError('E_TOO_LARGE', `${name} has a record of more than ${formatBytes(RECORD_BYTES_MAX)}`);
   }
 
-  /** Reads are synchronous, because a trip to the thread pool for each page would take longer than the read. */
   #read(position: number, length: number): Buffer {
-    const bytes = Buffer.allocUnsafe(length);
-    if (readSync(this.fd, bytes, 0, length, position) < length) throw new Damage('it is cut short');
-    return bytes;
+    return readAt(this.fd, position, length);
   }
+}
+
+/** Reads are synchronous, because a trip to the thread pool for each page would take longer than the read. */
+export function readAt(fd: number, position: number, length: number): Buffer {
+  const bytes = Buffer.allocUnsafe(length);
+  if (readSync(fd, bytes, 0, length, position) < length) throw new Damage('it is cut short');
+  return bytes;
 }
 
 function fnv1a(bytes: Uint8Array): bigint {

@@ -1,33 +1,86 @@
 /** Decodes the records of etcd's buckets. Each function throws at a record that etcd would not have written. */
-import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
+import type { StoredLease, StoredVersion } from '../../key-file.js';
 import type { SnapshotMember } from '../../snapshots.js';
-import type { BoltRecord } from './bolt.js';
+import type { BoltRecord, PlacedRecord } from './bolt.js';
 
-/** The types of a message's fields, which are numbered from 1. A list is a nested message. */
-type Shape = readonly ('int' | 'bytes' | Shape)[];
-type Decoded<S extends Shape> = { [Field in keyof S]?: S[Field] extends 'int' ? bigint : Uint8Array };
+/** The types of a message's fields, which are numbered from 1. An id is an int64 as text. A list is a nested message. */
+type Shape = readonly ('int' | 'id' | 'bytes' | Shape)[];
+type Decoded<S extends Shape> = {
+  [Field in keyof S]?: S[Field] extends 'int' ? number : S[Field] extends 'id' ? string : Buffer;
+};
+
+const WireType = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const;
 
 /**
  * Returns the last value of each field. The generated decoders cannot be used here: they take a zeroed range for the
  * end of a message, and skip a field of the wrong type. etcd fails on both.
  */
-function decode<const S extends Shape>(bytes: Uint8Array, shape: S): Decoded<S> {
-  const fields: (bigint | Uint8Array)[] = [];
-  const reader = new BinaryReader(bytes);
-  while (reader.pos < reader.len) {
-    const [number, wireType] = reader.tag();
-    const type = shape[number - 1];
-    const expected = type === 'int' ? WireType.Varint : WireType.LengthDelimited;
-    check(type === undefined ? wireType !== WireType.StartGroup : wireType === expected, 'a field has a wrong type');
-    if (type === undefined) reader.skip(wireType, number);
-    else if (type === 'int') fields[number - 1] = BigInt(reader.int64());
+function decode<const S extends Shape>(bytes: Buffer, shape: S): Decoded<S> {
+  const fields = new Array<number | string | Buffer>(shape.length);
+  const reader = new FieldReader(bytes);
+  while (reader.at < bytes.length) {
+    const tag = reader.int();
+    check(tag >= 8 && tag < 2 ** 32, 'a field has no number');
+    const place = (tag >>> 3) - 1;
+    const type = shape[place];
+    const expected = type === 'int' || type === 'id' ? WireType.varint : WireType.bytes;
+    check(type === undefined || (tag & 7) === expected, 'a field has a wrong type');
+    if (type === undefined) reader.skip(tag & 7);
+    else if (type === 'int') fields[place] = reader.int();
+    else if (type === 'id') fields[place] = reader.id();
     else {
-      const content = reader.bytes();
+      const content = reader.take(reader.int());
       if (type !== 'bytes') decode(content, type);
-      fields[number - 1] = content;
+      fields[place] = content;
     }
   }
   return fields as Decoded<S>;
+}
+
+/** The library's reader makes a `DataView` for each record and a `BigInt` for each number, which takes much longer. */
+class FieldReader {
+  at = 0;
+
+  constructor(private readonly bytes: Buffer) {}
+
+  /** An int64. It is exact if it is a safe integer. */
+  int(): number {
+    const start = this.at;
+    let number = 0;
+    for (let scale = 1; ; scale *= 0x80) {
+      const byte = this.bytes[this.at++];
+      check(byte !== undefined && this.at - start <= 10, 'a number does not end');
+      number += (byte & 0x7f) * scale;
+      if (byte < 0x80) return number < 2 ** 63 ? number : Number(this.#int64From(start));
+    }
+  }
+
+  id(): string {
+    const start = this.at;
+    this.int();
+    return String(this.#int64From(start));
+  }
+
+  take(length: number): Buffer {
+    check(length >= 0 && this.at + length <= this.bytes.length, 'a field is longer than its record');
+    this.at += length;
+    return this.bytes.subarray(this.at - length, this.at);
+  }
+
+  skip(wireType: number): void {
+    if (wireType === WireType.varint) this.int();
+    else if (wireType === WireType.bytes) this.take(this.int());
+    else {
+      check(wireType === WireType.fixed64 || wireType === WireType.fixed32, 'a field has a wrong type');
+      this.take(wireType === WireType.fixed64 ? 8 : 4);
+    }
+  }
+
+  #int64From(start: number): bigint {
+    let bits = 0n;
+    for (let at = this.at - 1; at >= start; at--) bits = (bits << 7n) | BigInt(this.bytes[at]! & 0x7f);
+    return BigInt.asIntN(64, bits);
+  }
 }
 
 function check(isTrue: boolean, problem: string): asserts isTrue {
@@ -37,52 +90,42 @@ function check(isTrue: boolean, problem: string): asserts isTrue {
 const REVISION_BYTES = 17;
 
 /** A revision is its main part, `_`, and its position within the transaction. */
-function decodeRevision(bytes: Buffer): bigint {
-  check(bytes.length === REVISION_BYTES && bytes[8] === 0x5f, 'a revision is malformed');
-  const main = bytes.readBigInt64BE(0);
-  check(main >= 0n && bytes.readInt8(9) >= 0, 'a revision is negative');
-  return main;
+function decodeRevision(bytes: Buffer, length = bytes.length): number {
+  check(length === REVISION_BYTES && bytes[8] === 0x5f, 'a revision is malformed');
+  check(bytes.readInt8(0) >= 0 && bytes.readInt8(9) >= 0, 'a revision is negative');
+  return bytes.readUInt32BE(0) * 2 ** 32 + bytes.readUInt32BE(4);
 }
 
-/** A record of the bucket `key`, which holds the history in the order of its revisions. */
-export type Change =
-  | { readonly type: 'delete'; readonly revision: bigint; readonly key: Uint8Array }
-  /** `etcdutl snapshot restore --bump-revision` writes a revision without a key. */
-  | { readonly type: 'bump'; readonly revision: bigint }
-  | {
-      readonly type: 'put';
-      readonly revision: bigint;
-      readonly key: Uint8Array;
-      readonly value: Uint8Array;
-      readonly createRevision: bigint;
-      readonly version: bigint;
-      /** 0 without a lease. */
-      readonly lease: bigint;
-    };
+const keyValue = ['bytes', 'int', 'int', 'int', 'bytes', 'id'] as const;
+const noBytes = Buffer.alloc(0);
 
-const keyValue = ['bytes', 'int', 'int', 'int', 'bytes', 'int'] as const;
-const noBytes = new Uint8Array();
-
-export function decodeChange(record: BoltRecord): Change {
+/**
+ * A record of the bucket `key`, which holds the history in the order of its revisions. The key is empty in the record
+ * that `etcdutl snapshot restore --bump-revision` writes.
+ */
+export function decodeChange(record: PlacedRecord): StoredVersion {
   // A deletion has a `t` after its revision.
   const isDeletion = record.key.length === REVISION_BYTES + 1 && record.key[REVISION_BYTES] === 0x74;
-  const revision = decodeRevision(isDeletion ? record.key.subarray(0, REVISION_BYTES) : record.key);
-  if (record.value.length === 0 && !isDeletion) return { type: 'bump', revision };
-  const [key = noBytes, createRevision = 0n, modRevision, version = 0n, value = noBytes, lease = 0n] = decode(
+  const modRevision = decodeRevision(record.key, record.key.length - Number(isDeletion));
+  const isBump = record.value.length === 0 && !isDeletion;
+  const [key = noBytes, createRevision = 0, ownRevision, version = 0, value = noBytes, lease = '0'] = decode(
     record.value,
     keyValue,
   );
-  check(key.length > 0, 'its key is empty');
-  if (isDeletion) return { type: 'delete', revision, key };
-  check(modRevision === revision, 'it is stored under another revision than its own');
-  check(createRevision > 0n && createRevision <= revision && version > 0n, 'its version is impossible');
-  return { type: 'put', revision, key, value, createRevision, version, lease };
+  check(key.length > 0 || isBump, 'its key is empty');
+  if (isDeletion || isBump) {
+    return { key, value: noBytes, createRevision: 0, modRevision, version: 0, lease: '0', valueAt: 0 };
+  }
+  check(ownRevision === modRevision, 'it is stored under another revision than its own');
+  check(createRevision > 0 && createRevision <= modRevision && version > 0, 'its version is impossible');
+  const valueAt = record.valueAt + value.byteOffset - record.value.byteOffset;
+  return { key, value, createRevision, modRevision, version, lease, valueAt };
 }
 
 /** A record of the bucket `lease`. */
-export function decodeLease({ key, value }: BoltRecord): { id: bigint; ttlSeconds: bigint } {
-  const [id = 0n, ttlSeconds = 0n] = decode(value, ['int', 'int', 'int']);
-  check(key.length === 8 && key.readBigInt64BE() === id, 'it is stored under another id than its own');
+export function decodeLease({ key, value }: BoltRecord): StoredLease {
+  const [id = '0', ttlSeconds = 0] = decode(value, ['id', 'int', 'int']);
+  check(key.length === 8 && String(key.readBigInt64BE()) === id, 'it is stored under another id than its own');
   return { id, ttlSeconds };
 }
 

@@ -120,7 +120,7 @@ test("another program's database is named, and not called damaged", async () => 
 
 test('a revision without a key, as a restore with a bump leaves it, is sound', () => {
   const record = { key: Buffer.from('000000003b9aca095f0000000000000000', 'hex'), value: Buffer.alloc(0) };
-  expect(decodeChange(record)).toEqual({ type: 'bump', revision: 1_000_000_009n });
+  expect(decodeChange({ ...record, valueAt: 0 })).toMatchObject({ key: Buffer.alloc(0), modRevision: 1_000_000_009 });
 });
 
 describe('a stored free list', () => {
