@@ -94,6 +94,14 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
     LeaseTimeToLive: 'viewer',
     LeaseLeases: 'viewer',
   },
+  'v3lockpb.Lock': { Lock: 'operator', Unlock: 'operator' },
+  'v3electionpb.Election': {
+    Campaign: 'operator',
+    Proclaim: 'operator',
+    Leader: 'viewer',
+    Observe: 'viewer',
+    Resign: 'operator',
+  },
   // Reveals only whether the node serves. Load balancers call it without credentials.
   'grpc.health.v1.Health': { Check: 'anyone', Watch: 'anyone', List: 'anyone' },
   'grpc.reflection.v1.ServerReflection': { ServerReflectionInfo: 'viewer' },

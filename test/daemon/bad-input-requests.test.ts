@@ -266,7 +266,8 @@ describe('bad input, what is in the messages', () => {
     for (const { path, descriptor } of allMethods()) {
       const isStream = descriptor.methodKind === 'server_streaming';
       // It responds only when something happens.
-      const isSilent = path === HistoryServiceService.watchEvents.path || path === '/etcdserverpb.Watch/Watch';
+      const isSilent =
+        path === HistoryServiceService.watchEvents.path || /\.Watch\/Watch$|\/(?:Campaign|Observe|Lock)$/.test(path);
       const timeoutMs = isSilent ? 500 : 20_000;
       const end = await wire.call({ path, messages: [Buffer.alloc(0)], timeoutMs, hangUpAfterAnswer: isStream });
       expect(end.hung).toBe(false);

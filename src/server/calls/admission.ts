@@ -287,7 +287,8 @@ export class Admission {
   }
 
   #unaryCalls(): number {
-    return [...this.#calls.values(), ...this.#strangers, ...this.#logins].filter((call) => call.hasOneResponse).length;
+    const calls = [...this.#calls.values(), ...this.#strangers, ...this.#logins];
+    return calls.filter(({ hasOneResponse, phase }) => hasOneResponse && phase !== 'streaming').length;
   }
 
   #expire(call: Call, requestMs: number, unreadMs: number): void {
@@ -321,7 +322,9 @@ function needsNoSlot(path: string): boolean {
 
 /** Only these methods are shed under load. Operators need the others to see what is going on. */
 function isDataMethod(path: string): boolean {
-  return /^\/(?:raftctl\.v1\.(?:Kv|Register|Proposal)Service|etcdserverpb\.(?:KV|Watch|Lease))\//.test(path);
+  return /^\/(?:raftctl\.v1\.(?:Kv|Register|Proposal)Service|etcdserverpb\.(?:KV|Watch|Lease)|v3\w+pb\.\w+)\//.test(
+    path,
+  );
 }
 
 function isTooLarge(metadata: Metadata): boolean {

@@ -31,6 +31,9 @@ export const defaultCallLimits = {
   streamStallMs: 60_000,
   /** Open streams: watches, snapshot downloads, proposal streams. */
   streamsMax: 4096,
+  /** Calls that wait for a lock or an election, and their requests. They leave room for the calls that end the waits. */
+  waitsMax: 2048,
+  waitBytesMax: 16 * 1024 * 1024,
 };
 
 /** Further streams for admins and members, so that watchers cannot block a change, a backup or forwarded writes. */
@@ -71,6 +74,9 @@ interface Entry {
 export class Dispatcher {
   /** Open streams of authenticated callers. The health service limits and ends its own. */
   readonly #streams = new Map<Call, AnyHandler>();
+  /** Open waits, each with the size of its request. */
+  readonly #waits = new Map<Call, number>();
+  #waitBytes = 0;
   readonly #entries = new Map<string, Entry>();
   readonly #readTurns: ReadTurns;
   readonly #quietLog: QuietLog;
@@ -138,14 +144,15 @@ export class Dispatcher {
     }
   }
 
-  /** Ends open streams with E_STOPPED. */
+  /** Ends open waits and streams with E_STOPPED. */
   endStreams(which: 'watches' | 'all'): void {
+    for (const call of this.#waits.keys()) call.abort(stopping());
     for (const [call, { isWatch }] of this.#streams) if (isWatch || which === 'all') call.abort(stopping());
   }
 
   /** Ends the streams whose tokens are no longer valid. The listener checks certificates, once for each connection. */
   endRevoked(): void {
-    for (const call of this.#streams.keys()) {
+    for (const call of [...this.#streams.keys(), ...this.#waits.keys()]) {
       if (call.caller.via === 'certificate') continue;
       const { denial } = authorize(call.stream.getPath(), call.stream, this.options.callers);
       if (denial !== undefined) call.abort(denial.error);
@@ -227,7 +234,8 @@ export class Dispatcher {
       if (!call.isFinished) call.abort(cutShort(handler.effect, 'the caller has gone'));
     });
     try {
-      if (method.responseStream) this.#startStream(call, handler);
+      if (handler.isWait) this.#startWait(call, handler, message?.length ?? 0);
+      else if (method.responseStream) this.#startStream(call, handler);
       else this.#startUnary(call, handler);
       if (method.requestStream) this.options.admission.meterStream(call);
       // The generated decoders take a reader too, although their type in the method says otherwise.
@@ -239,7 +247,8 @@ export class Dispatcher {
       logger.debug('call refused', { method: method.path, code: error.code, error: error.message });
       call.fail(error);
     } finally {
-      if (method.responseStream) this.#streams.delete(call);
+      if (handler.isWait) this.#endWait(call);
+      else if (method.responseStream) this.#streams.delete(call);
     }
   }
 
@@ -252,10 +261,32 @@ export class Dispatcher {
     call.abortAfter(timeoutMs, () => cutShort(effect, `no answer within ${allowedMs} ms`));
   }
 
-  #startStream(call: Call, handler: AnyHandler): void {
+  /** For calls that last as long as their caller wants. */
+  #followDeadline(call: Call, { effect }: AnyHandler): void {
     call.stallMs = this.limits.streamStallMs;
     const leftMs = call.deadlineMs - performance.now();
-    if (Number.isFinite(leftMs)) call.abortAfter(leftMs, () => cutShort(handler.effect, 'the deadline has passed'));
+    if (Number.isFinite(leftMs)) call.abortAfter(leftMs, () => cutShort(effect, 'the deadline has passed'));
+  }
+
+  #startWait(call: Call, handler: AnyHandler, bytes: number): void {
+    const { waitsMax, waitBytesMax } = this.limits;
+    if (this.#waits.size >= waitsMax || this.#waitBytes + bytes > waitBytesMax) {
+      throw overloaded(`this node is at its limit of ${waitsMax} waiting calls, or of their size`);
+    }
+    this.#waits.set(call, bytes);
+    this.#waitBytes += bytes;
+    this.#followDeadline(call, handler);
+    call.mayEndEarly = true;
+    call.enter('streaming');
+  }
+
+  #endWait(call: Call): void {
+    this.#waitBytes -= this.#waits.get(call) ?? 0;
+    this.#waits.delete(call);
+  }
+
+  #startStream(call: Call, handler: AnyHandler): void {
+    this.#followDeadline(call, handler);
     if (call.rank === 'stranger') {
       this.options.admission.release(call);
       return;

@@ -11,6 +11,7 @@ type Stream<Request, Response> = (request: Request, call: Call<Response>) => Pro
 export interface Handler<Request, Response> {
   readonly effect: Effect;
   readonly isWatch?: boolean;
+  readonly isWait?: boolean;
   run(request: Request, call: Call<Response>): unknown;
 }
 
@@ -50,6 +51,17 @@ export function read<Request, Response>(run: Respond<Request, NoInfer<Response>>
 /** A stream of responses, sent with `call.send`. Only the caller sets a deadline. */
 export function stream<Request, Response>(effect: Effect, run: Stream<Request, Response>): Handler<Request, Response> {
   return { effect, run };
+}
+
+/**
+ * One request that waits for other callers, as for a lock. Only the caller sets a deadline, and the call ends when the
+ * node stops. It returns its only response, or sends a stream of them.
+ */
+export function wait<Request, Response>(
+  effect: Effect,
+  run: (request: Request, call: Call<Response>) => Promise<NoInfer<Response> | undefined>,
+): Handler<Request, Response> {
+  return { effect, isWait: true, run };
 }
 
 /** A stream that lasts until the caller leaves or the node stops. */

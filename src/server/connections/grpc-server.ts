@@ -8,6 +8,8 @@ import { QuietLog } from '../../base/quiet-log.js';
 import { LeaseService, WatchService } from '../../gen/etcdserverpb/etcd.js';
 import { ProposalServiceService } from '../../gen/raftctl/v1/proposal.js';
 import { TransportServiceService } from '../../gen/raftctl/v1/transport.js';
+import { ElectionService } from '../../gen/v3electionpb/election.js';
+import { LockService } from '../../gen/v3lockpb/lock.js';
 import { type FlowWindow, transportServerOptions, windowLimits } from '../../transport/index.js';
 import { memoryUsage, monotonicClock, openFilesMax } from '../host.js';
 import { Admission, Callers, type CallObserver, Dispatcher, type Rank, type TokenTable } from '../index.js';
@@ -190,12 +192,19 @@ export class GrpcServer {
     const isSnapshot = path === TransportServiceService.sendSnapshot.path;
     if (rank === 'peer') this.#windows.widen(from, isSnapshot ? windowLimits.snapshot : windowLimits.peer);
     else if (rank !== 'stranger') this.#windows.widen(from, windowLimits.client);
-    if (isLasting(path)) this.#windows.allowLastingStreams(from);
+    if (isLasting(path) || waitPaths.includes(path)) this.#windows.allowLastingStreams(from);
     // Without TLS, no handshake shows that a follower's connection for forwarded writes belongs to a member.
     if (this.#isPlain && path === ProposalServiceService.forward.path) this.listener.connections.markMember(from);
     return this.listener.connections.refusalOf(from, rank);
   }
 }
+
+/** These calls wait for other calls, which may come on the same connection. */
+const waitPaths: readonly string[] = [
+  LockService.lock.path,
+  ElectionService.campaign.path,
+  ElectionService.observe.path,
+];
 
 /** Whether a method is a stream of requests that its caller may leave idle for ever. */
 function isLasting(path: string): boolean {

@@ -7,7 +7,7 @@ import { nameOf } from './read-pacer.js';
 export const strangerStreamsMax = 16;
 /** Open calls on a connection after its first authenticated call. */
 export const streamsPerConnectionMax = 128;
-/** After its first watch or keep-alive. These never end, so a client at the limit would wait for ever. */
+/** After its first watch, keep-alive or wait for a lock. These may never end, so a client at the limit would wait for ever. */
 export const lastingStreamsMax = 8192;
 
 /**

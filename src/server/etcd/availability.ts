@@ -48,7 +48,8 @@ export class Availability {
     // A client may repeat a write after these errors, so a write that has begun must not get them.
     if (call.hasOneResponse && effect === 'changes') {
       if (need === 'entries' && !this.context.canForward()) return Promise.reject(absentError('cannot-forward'));
-      return isSet(call, 'hasleader') ? this.#untilCutOff(call, handle) : handle();
+      // A wait for a lock is safe to repeat, so it ends like a stream.
+      if (call.phase !== 'streaming') return isSet(call, 'hasleader') ? this.#untilCutOff(call, handle) : handle();
     }
     this.#calls.set(call, need);
     call.stream.on('cancelled', () => this.#calls.delete(call));

@@ -6,6 +6,14 @@ import { isAbsentError } from '../../node/health/absence.js';
 import type { Caller } from '../callers/callers.js';
 import { type Status, toStatus } from '../calls/error-status.js';
 
+/** The Lock and Election services send these without the prefix `etcdserver: `. */
+const statusOfLockText = {
+  'mutex: session is expired': status.UNKNOWN,
+  'election: not leader': status.UNKNOWN,
+  'election: no leader': status.UNKNOWN,
+  '"leader" field must be provided': status.UNKNOWN,
+};
+
 /** etcd's clients recognize an error by its exact text and its status. Source: etcd, `api/v3rpc/rpctypes`. */
 const statusOfText = {
   'key is not provided': status.INVALID_ARGUMENT,
@@ -33,6 +41,7 @@ const statusOfText = {
   'bad leader transferee': status.FAILED_PRECONDITION,
   'server stopped': status.UNAVAILABLE,
   'request timed out': status.UNAVAILABLE,
+  ...statusOfLockText,
 };
 
 type EtcdText = keyof typeof statusOfText;
@@ -70,12 +79,20 @@ export function toEtcdStatus(error: RaftctlError, caller: Caller): Status {
     return toStatus(error, status.UNAVAILABLE, 'there is no connection available');
   }
   const text = etcdText(error, caller);
-  if (text !== undefined) return toStatus(error, statusOfText[text], `etcdserver: ${text}`);
+  if (text !== undefined) {
+    return toStatus(error, statusOfText[text], Object.hasOwn(statusOfLockText, text) ? text : `etcdserver: ${text}`);
+  }
   return toStatus(
     error,
     statusOfCode[error.code],
     `raftctl: ${error.message}${error.hint ? ` (hint: ${error.hint})` : ''}`,
   );
+}
+
+/** etcd's Lock and Election services keep the text of a refusal by the store, but not its status. */
+export function toLockStatus(error: RaftctlError, caller: Caller): Status {
+  const usual = toEtcdStatus(error, caller);
+  return error instanceof KvError ? toStatus(error, status.UNKNOWN, usual.details) : usual;
 }
 
 function etcdText(error: RaftctlError, caller: Caller): EtcdText | undefined {

@@ -88,6 +88,6 @@ export function leaseClockService({ node }: EtcdContext, clock: LeaseClock): Han
 }
 
 /** Below 2^53, so that clients in JavaScript and Lua can hold it in a number. */
-function randomId(): string {
+export function randomId(): string {
   return String(randomBytes(8).readBigUInt64BE() >> 11n || 1n);
 }

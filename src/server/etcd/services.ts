@@ -9,6 +9,8 @@ import {
   type TxnRequest,
 } from '../../gen/etcdserverpb/etcd.js';
 import { LeaseClockServiceService } from '../../gen/raftctl/v1/lease.js';
+import { ElectionService } from '../../gen/v3electionpb/election.js';
+import { LockService } from '../../gen/v3lockpb/lock.js';
 import { LeaseClock } from '../../kv/lease-clock.js';
 import { isReadOnly, isSerializable } from '../../kv/store.js';
 import { limitHistory } from '../../kv/sweeper.js';
@@ -20,10 +22,11 @@ import type { Handler, Handlers } from '../calls/handler.js';
 import { authService, clusterService, maintenanceService } from './admin-services.js';
 import { Availability, type Need } from './availability.js';
 import type { EtcdContext } from './context.js';
-import { toEtcdStatus } from './errors.js';
+import { toEtcdStatus, toLockStatus } from './errors.js';
 import { kvDefinition, kvService } from './kv-service.js';
 import { LeaseRouter } from './lease-router.js';
 import { leaseClockService, leaseService } from './lease-service.js';
+import { electionService, lockService } from './lock-services.js';
 import { watchDefinition, watchService } from './watch-service.js';
 
 type AnyHandler = Handler<unknown, never>;
@@ -50,9 +53,13 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): E
       return availability.run(call, effect, needOf(service, method, request), () => handler.run(request, call));
     },
   });
-  const add = <Service extends ServiceDefinition>(service: Service, handlers: Handlers<Service>) => {
+  const add = <Service extends ServiceDefinition>(
+    service: Service,
+    handlers: Handlers<Service>,
+    statusOf = toEtcdStatus,
+  ) => {
     const entries = Object.entries(handlers).map(([name, handler]) => [name, guarded(handler, service, name)]);
-    dispatcher.add(service, Object.fromEntries(entries), toEtcdStatus);
+    dispatcher.add(service, Object.fromEntries(entries), statusOf);
   };
 
   add(AuthService, authService(context, dispatcher));
@@ -65,6 +72,8 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): E
   const router = new LeaseRouter(context, leases);
   add(watchDefinition, watchService(context, watches));
   add(LeaseService, leaseService(context, router));
+  add(LockService, lockService(context, watches), toLockStatus);
+  add(ElectionService, electionService(context, watches), toLockStatus);
   dispatcher.add(LeaseClockServiceService, leaseClockService(context, leases));
   if (stateMachine === 'kv') {
     leases.start();

@@ -56,6 +56,11 @@ export function watchService(context: Context, hub: WatchHub): Handlers<WatchSer
   return { watch: watch((_, call) => new WatchStream(context, hub, call).run()) };
 }
 
+/** Identifies a caller for its limit of watches. */
+export function ownerOf({ caller }: Pick<Call, 'caller'>): string {
+  return `${caller.name} ${hostOf(caller.from)}`;
+}
+
 /** The watches of one call. Responses leave in the order in which they are made, so none overtakes an event. */
 class WatchStream implements Subscriber {
   readonly owner: string;
@@ -72,7 +77,7 @@ class WatchStream implements Subscriber {
     readonly hub: WatchHub,
     private readonly call: Call<WatchResponse>,
   ) {
-    this.owner = `${call.caller.name} ${hostOf(call.caller.from)}`;
+    this.owner = ownerOf(call);
   }
 
   get isBlocked(): boolean {

@@ -4,6 +4,8 @@ import { status } from '@grpc/grpc-js';
 import { hostOf, isLoopback } from '../../../base/address.js';
 import { whyNotReady } from '../../../base/readiness.js';
 import { type NodeStatus, Role } from '../../../gen/raftctl/v1/cluster.js';
+import { ElectionService } from '../../../gen/v3electionpb/election.js';
+import { LockService } from '../../../gen/v3lockpb/lock.js';
 import { parseTimeout } from '../../calls/call.js';
 import type { Dispatcher } from '../../calls/dispatcher.js';
 import { etcdVersion, lacksSpace } from '../admin-services.js';
@@ -11,7 +13,7 @@ import type { EtcdContext } from '../context.js';
 import { HttpCall, sendError } from './http-call.js';
 
 /** The method of each path below `/v3/`. Source: the HTTP options of etcd's `rpc.proto`. */
-const routes = new Map([
+const coreRoutes = [
   ['kv/range', 'KV/Range'],
   ['kv/put', 'KV/Put'],
   ['kv/deleterange', 'KV/DeleteRange'],
@@ -39,6 +41,14 @@ const routes = new Map([
   ['maintenance/transfer-leadership', 'Maintenance/MoveLeader'],
   ['auth/authenticate', 'Auth/Authenticate'],
   ['auth/status', 'Auth/AuthStatus'],
+];
+
+/** The paths of locks and elections are the names of their methods, such as `lock/unlock`. */
+const routes = new Map([
+  ...coreRoutes.map(([route, method]) => [route, `/etcdserverpb.${method}`] as const),
+  ...[...Object.values(LockService), ...Object.values(ElectionService)].map(
+    ({ path }) => [path.slice(path.indexOf('.') + 1).toLowerCase(), path] as const,
+  ),
 ]);
 
 const noUsers = "raftctl: etcd's users and roles are not supported (hint: raftctl auth token --help)";
@@ -50,7 +60,7 @@ export function etcdGateway(dispatcher: Dispatcher, context: EtcdContext) {
   const call = (route: string, request: IncomingMessage, response: ServerResponse, socket: Socket) => {
     response.setHeader('content-type', 'application/json');
     const refuse = (code: status, details: string) => sendError(response, { code, details });
-    const entry = dispatcher.entryOf(`/etcdserverpb.${routes.get(route)}`);
+    const entry = dispatcher.entryOf(routes.get(route) ?? '');
     if (entry === undefined) {
       return route.startsWith('auth/') ? refuse(status.UNIMPLEMENTED, noUsers) : refuse(status.NOT_FOUND, 'Not Found');
     }
