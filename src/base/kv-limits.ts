@@ -14,7 +14,7 @@ export const KV_GET_KEYS_MAX = 256;
 export const KV_GET_BYTES_MAX = 256 * 1024;
 /** Keys that one command may compare or delete, and that one lease may have. Must be the same on all nodes. */
 export const KV_COMMAND_KEYS_MAX = 1_000_000;
-/** The same limit for an entry without the feature `large-commands`. */
+/** The same limit for an entry that is not of the kind LARGE_BATCH. */
 export const KV_COMMAND_KEYS_BASIC_MAX = 100_000;
 /** etcd's limit for each list of a transaction. A nested transaction gets what the longest list leaves. */
 export const KV_TXN_OPS_MAX = 128;

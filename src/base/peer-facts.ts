@@ -57,7 +57,7 @@ export const features = [
   'forgotten-instances',
   /** A change record says which change it reverts. */
   'revert-marks',
-  /** An entry says that its commands may cover `KV_COMMAND_KEYS_MAX` keys. */
+  /** The kind of entry whose commands may cover `KV_COMMAND_KEYS_MAX` keys. */
   'large-commands',
 ] as const;
 

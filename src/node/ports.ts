@@ -87,8 +87,8 @@ export interface Slice {
 export interface Slicing {
   /** The applier refills it during each pause. */
   readonly slice: Slice;
-  /** Whether the entry has the limits of the feature `large-commands`. */
-  readonly mayBeLarge: boolean;
+  /** Whether the entry is of the kind that has the higher limits. */
+  readonly isLarge: boolean;
   /** The value that the command yielded before the state was stored, if an earlier process has begun to write it. */
   readonly progress?: Uint8Array | undefined;
 }
@@ -98,6 +98,14 @@ export interface Slicing {
  * any other pause. Later it yields its progress, from which another process can continue.
  */
 export type Steps<Result> = Generator<Uint8Array | undefined, Result>;
+
+/** Judges the commands that the leader appends in one turn, in their order. Its work is bounded. */
+export interface SizeEstimate {
+  /** The most keys that the commands so far may add, with those that were ahead at the start. */
+  readonly puts: number;
+  /** Whether a command may need the higher limits. */
+  mayBeLarge(payload: Uint8Array): boolean;
+}
 
 /**
  * The replicated application, on bytes. It must be deterministic: no clock, randomness or I/O. It keeps all state in the given
@@ -112,6 +120,8 @@ export interface StateMachine {
   problemOf?(kind: 'machine' | 'raw', payload: Uint8Array): string | undefined;
   /** Whether a command only removes data. The leader accepts such a command although its disk is low. */
   freesSpace?(payload: Uint8Array): boolean;
+  /** Begins an estimate from the applied state. @param putsAhead of the commands that are appended, but not applied */
+  estimate?(view: StateView, putsAhead: number): SizeEstimate;
   /** Applies a command and returns its result. Report an invalid command in the result: throwing stops the node. */
   apply(txn: StateTxn, command: AppliedCommand): Uint8Array;
   /** Replaces `apply` if a command may take long. Neither the result nor the state may depend on the pauses. */

@@ -72,8 +72,9 @@ describe('an entry that is applied in slices', () => {
     ['in a session', [], inSession],
     ['of which some are retries', inSession.slice(3, 4), inSession],
     ['alone', [], inSession.slice(1, 2)],
-  ])('has one result, however often a restart continues its commands %s', (_, retried, proposals) => {
-    const data = encodeCommands(proposals);
+    ['in a large entry', inSession.slice(3, 4), inSession],
+  ])('has one result, however often a restart continues its commands %s', (how, retried, proposals) => {
+    const data = encodeCommands(proposals, undefined, how === 'in a large entry');
     const prepared = () => {
       const keyspace = new MemoryKeyspace();
       for (const [index, one] of [...earlier.map((op) => proposal(op)), ...retried].entries()) {
@@ -109,22 +110,19 @@ describe('an entry that is applied in slices', () => {
     }
   });
 
-  it('has the higher limit only if it says so', () => {
+  it('has the higher limit only if it is of the large kind, and a retry keeps its outcome in either kind', () => {
     const keyspace = new MemoryKeyspace();
     const machine = scopedTxn(keyspace, KeyspacePrefix.machine);
-    const refusalOf = (op: Operation, mayBeLarge?: true) => {
-      const [outcome] = applyWhole(
-        newState(),
-        keyspace,
-        at(1),
-        encodeCommands([proposal(op)], undefined, mayBeLarge),
-      ).outcomes;
+    const refusalOf = (op: Operation, sequence: number, isLarge: boolean) => {
+      const data = encodeCommands([proposal(op, sequence)], undefined, isLarge);
+      const [outcome] = applyWhole(newState(), keyspace, at(1), data).outcomes;
       return outcome && 'result' in outcome ? KvResult.decode(outcome.result).refusal : outcome;
     };
-    refusalOf(grant('1'));
+    refusalOf(grant('1'), 1, false);
     writeLease(machine, { ...readLease(machine, '1')!, keys: KV_COMMAND_KEYS_BASIC_MAX });
-    expect(refusalOf(fill('a', 1, '1'))).toBe(KvRefusal.TOO_MANY_KEYS);
-    expect(refusalOf(fill('a', 1, '1'), true)).toBeUndefined();
+    for (const isLarge of [false, true]) expect(refusalOf(fill('a', 1, '1'), 2, isLarge)).toBe(KvRefusal.TOO_MANY_KEYS);
+    for (const isLarge of [true, false, true]) expect(refusalOf(fill('a', 1, '1'), 3, isLarge)).toBeUndefined();
+    expect(readRevisions(machine).revision).toBe(2);
   });
 });
 
@@ -236,21 +234,51 @@ describe('nodes in the middle of a long entry', () => {
   });
 });
 
-it('a leader raises the limit only while all members support that, and have space', async () => {
-  const cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
-  afterThisTest(() => cluster.close());
-  const { id, node, store } = await cluster.leader();
-  const mayBeLarge = async () => {
-    await cluster.turns(id, 10);
+describe('a leader', () => {
+  /** Lease 1 has room for 100 more keys under the basic limit. */
+  async function withNearlyFullLease() {
+    const cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    afterThisTest(() => cluster.close());
+    const { node, store } = await cluster.leader();
     const { index } = await node.propose(proposal(grant('1')));
-    return Command.decode(store.entries(index, index + 1, 0, { kind: 'empty', canAsync: false })[0]!.data).mayBeLarge;
-  };
-  expect(await mayBeLarge()).toBe(true);
-  const { transport } = node['options'];
-  const links = transport.links();
-  const spy = vi.spyOn(transport, 'links');
-  spy.mockReturnValue(links.with(0, { ...links[0]!, abilities: { ...links[0]!.abilities!, features: [] } }));
-  expect(await mayBeLarge()).toBeUndefined();
-  spy.mockReturnValue(links.with(0, { ...links[0]!, space: SpaceLevel.LOW }));
-  expect(await mayBeLarge()).toBeUndefined();
+    for (const one of cluster.nodes.values()) {
+      await one.node.untilApplied(index);
+      const machine = scopedTxn(one.store.beginApply(), KeyspacePrefix.machine);
+      writeLease(machine, { ...readLease(machine, '1')!, keys: KV_COMMAND_KEYS_BASIC_MAX - 100 });
+      await one.store.write({ entries: [], applied: one.store.applied });
+    }
+    let sessions = 0;
+    /** Each command gets an entry of its own. */
+    const write = async (op: Operation) => {
+      const session = { clientId: String(++sessions), sequence: 1, lowestPending: 1 };
+      const { index, result } = await node.propose({ ...proposal(op), session });
+      const [entry] = store.entries(index, index + 1, 0, { kind: 'empty', canAsync: false });
+      return [CommandKind[Command.decode(entry!.data).kind], KvResult.decode(result).refusal];
+    };
+    return { node, write };
+  }
+  const ordinary = ['MACHINE', undefined];
+  const large = ['LARGE_BATCH', undefined];
+
+  it('writes a large entry only for a command that needs it, and counts the puts in flight', async () => {
+    const { write } = await withNearlyFullLease();
+    expect(await write(fill('a', 100))).toEqual(ordinary);
+    expect(await write(txnCommand({ success: [remove('a', '\0')] }))).toEqual(ordinary);
+    expect(await Promise.all([write(fill('a', 100, '1')), write(fill('b', 1, '1'))])).toEqual([ordinary, large]);
+    expect(await write(fill('c', 1))).toEqual(ordinary);
+  });
+
+  it('writes a large entry only while all members support that, and have space', async () => {
+    const { node, write } = await withNearlyFullLease();
+    const { transport } = node['options'];
+    const links = transport.links();
+    const spy = vi.spyOn(transport, 'links');
+    const refused = ['MACHINE', KvRefusal.TOO_MANY_KEYS];
+    spy.mockReturnValue(links.with(0, { ...links[0]!, abilities: { ...links[0]!.abilities!, features: [] } }));
+    expect(await write(fill('a', 101, '1'))).toEqual(refused);
+    spy.mockReturnValue(links.with(0, { ...links[0]!, space: SpaceLevel.LOW }));
+    expect(await write(fill('a', 101, '1'))).toEqual(refused);
+    spy.mockRestore();
+    expect(await write(fill('a', 101, '1'))).toEqual(large);
+  });
 });

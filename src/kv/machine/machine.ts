@@ -11,10 +11,20 @@ import {
   KvTxnOutcome,
 } from '../../gen/raftctl/v1/kv.js';
 import type { KvVersion } from '../../gen/raftctl/v1/store.js';
-import type { AppliedCommand, Slice, Slicing, StateMachine, StateTxn, StateView, Steps } from '../../node/ports.js';
+import type {
+  AppliedCommand,
+  SizeEstimate,
+  Slice,
+  Slicing,
+  StateMachine,
+  StateTxn,
+  StateView,
+  Steps,
+} from '../../node/ports.js';
 import { describeBytes, oneLine, quoted } from '../../state-machine/describe-bytes.js';
 import { encode, SharingReader, tryDecode } from '../../wire/index.js';
 import { compact, sweep } from './compaction.js';
+import { KeyEstimate } from './estimate.js';
 import { answerQuery, readPair, withoutValue } from './pairs.js';
 import { NO_BYTES, NO_LEASE, readChange, readVersion } from './records.js';
 import { KvError } from './refusals.js';
@@ -37,18 +47,18 @@ export class KvMachine implements StateMachine {
   readonly name = 'kv';
 
   apply(txn: StateTxn, command: AppliedCommand): Uint8Array {
-    const step = this.applyInSlices(txn, command, { slice: { workLeft: Infinity }, mayBeLarge: false }).next();
+    const step = this.applyInSlices(txn, command, { slice: { workLeft: Infinity }, isLarge: false }).next();
     assert(step.done === true, 'an endless slice needs no pause');
     return step.value;
   }
 
-  *applyInSlices(txn: StateTxn, command: AppliedCommand, { slice, mayBeLarge, progress }: Slicing): Steps<Uint8Array> {
+  *applyInSlices(txn: StateTxn, command: AppliedCommand, { slice, isLarge, progress }: Slicing): Steps<Uint8Array> {
     if (command.kind === 'raw') return NO_BYTES;
     const begun = progress && KvTxnOutcome.decode(progress);
     if (begun === undefined && slice.workLeft <= 0) yield;
     const changes = begun?.changes.reduce((sum, count) => sum + count, 0);
     const writer = new Writer(txn, command.index, changes);
-    const keysMax = mayBeLarge ? KV_COMMAND_KEYS_MAX : KV_COMMAND_KEYS_BASIC_MAX;
+    const keysMax = isLarge ? KV_COMMAND_KEYS_MAX : KV_COMMAND_KEYS_BASIC_MAX;
     try {
       const result = yield* run({ writer, slice, keysMax, begun }, command);
       writer.finish();
@@ -57,6 +67,10 @@ export class KvMachine implements StateMachine {
       if (!(thrown instanceof KvError)) throw thrown;
       return encode(KvResult, { applied: false, version: 0, refusal: thrown.refusal });
     }
+  }
+
+  estimate(view: StateView, putsAhead: number): SizeEstimate {
+    return new KeyEstimate(view, putsAhead);
   }
 
   freesSpace(payload: Uint8Array): boolean {

@@ -150,7 +150,8 @@ export class TxnPlan {
   }
 }
 
-function keysOfValue({ valueBytes }: KvVersion): number {
+/** The further keys that a stored value counts as, if a command reads it. */
+export function keysOfValue({ valueBytes }: KvVersion): number {
   return Math.floor(valueBytes / BYTES_PER_KEY);
 }
 

@@ -16,8 +16,6 @@ import { sessionProblem } from '../state/sessions.js';
 /** Admits proposals on the leader, turns them into entries, and returns their outcomes. */
 export class Proposing {
   readonly pending: PendingProposals;
-  /** The last result of `mayBeLarge`, which is too costly to compute for each entry. */
-  private large: { readonly tick: number; readonly isAllowed: boolean } | undefined;
 
   constructor(
     private readonly context: NodeContext,
@@ -82,31 +80,36 @@ export class Proposing {
     this.context.wake();
   }
 
-  /** Packs proposals into as few entries as possible. */
+  /**
+   * Packs proposals into as few entries as possible. An entry is of the large kind only if one of its commands may need
+   * that, because a release without that kind stops at it.
+   */
   toEntries(proposals: readonly QueuedProposal[]): ProposedEntry[] {
-    const { proposalBytesMax } = this.context.options.config;
-    const timeMs = this.context.options.stateMachine.isStamped ? this.context.clusterTimeMs() : undefined;
+    if (proposals.length === 0) return [];
+    const { context, pending } = this;
+    const { config, stateMachine, store } = context.options;
+    const timeMs = stateMachine.isStamped ? context.clusterTimeMs() : undefined;
+    const estimate = context.state.estimate(store.view(), pending.puts);
     const entries: ProposedEntry[] = [];
     for (let start = 0; start < proposals.length;) {
-      const count = batchLength(proposals, start, proposalBytesMax);
+      const count = batchLength(proposals, start, config.proposalBytesMax);
       const together = proposals.slice(start, start + count);
-      const mayBeLarge = together[0]?.kind === CommandKind.MACHINE ? this.mayBeLarge() : undefined;
-      entries.push({ context: this.pending.add(together), data: encodeCommands(together, timeMs, mayBeLarge) });
+      const large = together.filter(
+        ({ kind, payload }) => kind === CommandKind.MACHINE && estimate?.mayBeLarge(payload),
+      );
+      const data = encodeCommands(together, timeMs, large.length > 0 && this.allowsLarge());
+      entries.push({ context: pending.add(together, estimate ? estimate.puts - pending.puts : 0), data });
       start += count;
     }
     return entries;
   }
 
-  /** Whether commands get the higher limits. A large deletion needs space for its history, and is accepted without any. */
-  private mayBeLarge(): true | undefined {
+  /** Whether commands may get the higher limits. A large deletion needs space for its history, and is accepted without any. */
+  private allowsLarge(): boolean {
     const { context } = this;
-    if (context.options.stateMachine.applyInSlices === undefined) return undefined;
-    if (this.large?.tick !== context.ticks) {
-      const isAmple = ({ space = SpaceLevel.AMPLE }: LinkStatus) => space === SpaceLevel.AMPLE;
-      const hasSpace = !context.space.isLow && context.options.transport.links().every(isAmple);
-      this.large = { tick: context.ticks, isAllowed: hasSpace && context.allSupport('large-commands') };
-    }
-    return this.large.isAllowed || undefined;
+    const isAmple = ({ space = SpaceLevel.AMPLE }: LinkStatus) => space === SpaceLevel.AMPLE;
+    const hasSpace = !context.space.isLow && context.options.transport.links().every(isAmple);
+    return hasSpace && context.allSupport('large-commands');
   }
 
   /** Fails the proposals of entries that the core did not append, and those in the inbox, which would overtake them. */

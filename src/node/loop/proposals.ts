@@ -22,7 +22,9 @@ const contextBytes = prefixBytes + 8;
  * A context has 20 bytes, big-endian: node id (8), boot nonce (4), counter (8).
  */
 export class PendingProposals {
-  private readonly waiting = new Map<number, readonly QueuedProposal[]>();
+  /** The most keys that the waiting entries add. See `SizeEstimate`. */
+  puts = 0;
+  private readonly waiting = new Map<number, { proposals: readonly QueuedProposal[]; puts: number }>();
   private readonly prefix = new Uint8Array(prefixBytes);
   private counter = 0;
 
@@ -33,12 +35,13 @@ export class PendingProposals {
   }
 
   /** Registers the proposals of one entry and returns its context. Each gets exactly one outcome. */
-  add(proposals: readonly QueuedProposal[]): Uint8Array {
+  add(proposals: readonly QueuedProposal[], puts = 0): Uint8Array {
     const id = ++this.counter;
     const context = new Uint8Array(contextBytes);
     context.set(this.prefix);
     context.set(u64Bytes(id), prefixBytes);
-    this.waiting.set(id, proposals);
+    this.waiting.set(id, { proposals, puts });
+    this.puts += puts;
     return context;
   }
 
@@ -50,9 +53,11 @@ export class PendingProposals {
   /** Like `resolve`, with a separate outcome for each proposal. */
   resolveEach(context: Uint8Array, outcomeAt: OutcomeAt): number | undefined {
     const id = this.idOf(context);
-    const proposals = id === undefined ? undefined : this.waiting.get(id);
-    if (id === undefined || proposals === undefined) return undefined;
+    const entry = id === undefined ? undefined : this.waiting.get(id);
+    if (id === undefined || entry === undefined) return undefined;
+    const { proposals, puts } = entry;
     this.waiting.delete(id);
+    this.puts -= puts;
     notify(proposals, outcomeAt);
     return proposals[0]?.startedMs;
   }
@@ -60,7 +65,8 @@ export class PendingProposals {
   failAll(reason: RaftctlError): void {
     const all = [...this.waiting.values()];
     this.waiting.clear();
-    for (const proposals of all) notify(proposals, () => reason);
+    this.puts = 0;
+    for (const { proposals } of all) notify(proposals, () => reason);
   }
 
   /** Undefined for a context of another process. */
@@ -120,13 +126,14 @@ function isNext(first: Proposal, next: Proposal, distance: number): boolean {
 }
 
 /** Encodes proposals as one `Command`. A `CommandBatch` is written by hand, to copy each payload only once. */
-export function encodeCommands(proposals: readonly Proposal[], timeMs?: number, mayBeLarge?: true): Uint8Array {
+export function encodeCommands(proposals: readonly Proposal[], timeMs?: number, isLarge = false): Uint8Array {
   const [first] = proposals;
   assert(first !== undefined, 'an entry is for a proposal');
   const { kind, session, payload } = first;
   const format = DATA_FORMAT;
-  if (proposals.length === 1) return encode(Command, { kind, session, payload, timeMs, format, mayBeLarge });
-  const head = encode(Command, { kind: CommandKind.BATCH, session, payload: NOTHING, timeMs, format, mayBeLarge });
+  if (proposals.length === 1 && !isLarge) return encode(Command, { kind, session, payload, timeMs, format });
+  const batchKind = isLarge ? CommandKind.LARGE_BATCH : CommandKind.BATCH;
+  const head = encode(Command, { kind: batchKind, session, payload: NOTHING, timeMs, format });
   let batchBytes = 2;
   for (const { payload } of proposals) batchBytes += fieldBytes(payload.length);
   const data = Buffer.allocUnsafeSlow(head.length + fieldBytes(batchBytes));

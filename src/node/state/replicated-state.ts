@@ -4,7 +4,16 @@ import { EntryProgress } from '../../gen/raftctl/v1/storage.js';
 import type { EntryId } from '../../gen/raftctl/v1/transport.js';
 import { encode, tryDecode } from '../../wire/index.js';
 import type { ProposalResult } from '../api.js';
-import type { AppliedCommand, AppliedMark, Slice, Slicing, StateMachine, StateTxn, StateView } from '../ports.js';
+import type {
+  AppliedCommand,
+  AppliedMark,
+  SizeEstimate,
+  Slice,
+  Slicing,
+  StateMachine,
+  StateTxn,
+  StateView,
+} from '../ports.js';
 import { applyControl, decodeControl, newerEntry } from './control-commands.js';
 import { type Control, KeyspacePrefix, scopedTxn, scopedView } from './keyspace.js';
 import { MachineTxn } from './revision.js';
@@ -74,6 +83,11 @@ export class ReplicatedState {
     return kind && this.#machine.problemOf?.(kind, payload);
   }
 
+  /** Undefined if the state machine has no higher limits. See `StateMachine.estimate`. */
+  estimate(view: StateView, putsAhead: number): SizeEstimate | undefined {
+    return this.#machine.estimate?.(scopedView(view, KeyspacePrefix.machine), putsAhead);
+  }
+
   /** The commands for the state machine in the data of a normal entry. */
   commandsOf(data: Uint8Array): readonly Uint8Array[] {
     const command = tryDecode(Command, data);
@@ -97,7 +111,8 @@ export class ReplicatedState {
     const [payload, ...others] = payloads;
     const known = machineKind(kind);
     const first = known === undefined || payload === undefined ? 'no-op' : this.#machine.describe(known, payload);
-    const text = others.length === 0 ? first : `${first}, and ${others.length} more`;
+    const all = others.length === 0 ? first : `${first}, and ${others.length} more`;
+    const text = command.kind === CommandKind.LARGE_BATCH ? `large: ${all}` : all;
     const { session } = command;
     if (session === undefined) return text;
     const last = others.length === 0 ? '' : ` to #${session.sequence + others.length}`;
@@ -113,13 +128,13 @@ export class ReplicatedState {
     slice: Slice,
     begun: EntryProgress | undefined,
   ): Generator<Uint8Array, readonly SessionOutcome[]> {
-    const isBatch = command.kind === CommandKind.BATCH;
+    const isBatch = holdsBatch(command.kind);
     const { kind: commandKind, payloads } = proposalsOf(command);
     if (payloads.length === 0) return [];
     const kind = machineKind(commandKind);
     if (isBatch && kind === undefined) throw newerEntry(at.index, 'a batch of commands');
     const resultBytesMax = isBatch ? ENTRY_RESULTS_BYTES_MAX : SINGLE_RESULT_BYTES_MAX;
-    const entry = { at, kind, payloads, slice, mayBeLarge: command.mayBeLarge === true };
+    const entry = { at, kind, payloads, slice, isLarge: command.kind === CommandKind.LARGE_BATCH };
     const commands = new EntryCommands(this.#machine, machineTxn, entry, resultBytesMax, begun);
     const execute = (position: number) => commands.execute(position);
     if (command.session === undefined) {
@@ -168,7 +183,7 @@ class EntryCommands {
 
   *execute(position: number): Generator<Uint8Array, Uint8Array> {
     const { machine, txn } = this;
-    const { at, kind, payloads, slice, mayBeLarge } = this.proposals;
+    const { at, kind, payloads, slice, isLarge } = this.proposals;
     if (kind === undefined || position < this.#results.length) return this.#results[position] ?? NO_RESULT;
     const { index, term } = at;
     const { timeMs, oldFormat } = txn;
@@ -179,7 +194,7 @@ class EntryCommands {
     if (oldFormat !== undefined && machine.applyOld) result = machine.applyOld(txn, command, oldFormat);
     else if (machine.applyInSlices === undefined) result = machine.apply(txn, command);
     else {
-      const steps = machine.applyInSlices(txn, command, { slice, mayBeLarge, progress: this.#progress });
+      const steps = machine.applyInSlices(txn, command, { slice, isLarge, progress: this.#progress });
       let step = steps.next();
       for (; !step.done; step = steps.next()) yield this.#progressAt(position, step.value);
       result = step.value;
@@ -197,9 +212,13 @@ class EntryCommands {
   }
 }
 
+function holdsBatch(kind: CommandKind): boolean {
+  return kind === CommandKind.BATCH || kind === CommandKind.LARGE_BATCH;
+}
+
 /** A single command counts as a batch of one. An undecodable batch is empty. */
 function proposalsOf({ kind, payload }: Command): CommandBatch {
-  if (kind !== CommandKind.BATCH) return { kind, payloads: [payload] };
+  if (!holdsBatch(kind)) return { kind, payloads: [payload] };
   return tryDecode(CommandBatch, payload) ?? CommandBatch.create();
 }
 
