@@ -80,6 +80,7 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
     Status: 'viewer',
     Alarm: 'viewer',
     Defragment: 'operator',
+    Hash: 'operator',
     HashKV: 'operator',
     Snapshot: 'operator',
     MoveLeader: 'operator',

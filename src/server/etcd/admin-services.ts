@@ -60,6 +60,11 @@ export function maintenanceService(context: EtcdContext): Handlers<MaintenanceSe
     }),
     // LMDB reuses its free pages, and there is no quota that they could fill.
     defragment: read(() => ({ header: context.header() })),
+    // etcd hashes its whole database, but ours also has records that differ between healthy nodes.
+    hash: unary('reads', async (_, call) => {
+      const { hash, revision } = await store.hash(0, call);
+      return { header: context.header(revision), hash };
+    }),
     hashKv: unary('reads', async (request, call) => {
       const { hash, revision, compacted } = await store.hash(Number(request.revision), call);
       return { header: context.header(), hash, hashRevision: revision, compactRevision: compacted || -1 };

@@ -27,6 +27,7 @@ test('a client lists the members, compares their hashes, and moves the leader, w
   );
   const { hash } = await ask(leader, 'maintenance/hashkv');
   expect(await ask(follower, 'maintenance/hashkv')).toMatchObject({ hash, compact_revision: '-1' });
+  expect(await ask(follower, 'maintenance/hash')).toMatchObject({ hash });
 
   const move = (id: number, targetID: number) => ask(id, 'maintenance/transfer-leadership', { targetID });
   expect(await move(follower, follower)).toMatchObject({ code: 9, message: 'etcdserver: not leader' });

@@ -68,8 +68,9 @@ test.each([
   ['a wrong token', { authorization: 'é' }, 401, 'invalid auth token'],
   ['two tokens', { authorization: operator, 'grpc-metadata-token': viewer }, 401, 'invalid auth token'],
   ['the token of a viewer', { authorization: viewer }, 403, 'permission denied'],
-])('a caller with %s can neither write nor move the leader', async (_, headers, status, text) => {
-  for (const route of ['kv/put', 'maintenance/transfer-leadership']) {
+])('a caller with %s can neither write, lock nor move the leader', async (_, headers, status, text) => {
+  const ofLocks = ['lock/lock', 'lock/unlock', 'election/campaign', 'election/proclaim', 'election/resign'];
+  for (const route of ['kv/put', 'maintenance/hash', 'maintenance/transfer-leadership', ...ofLocks]) {
     // New connections resume the TLS session, which must not count as a certificate.
     const answer = await clientWith({ headers: { ...headers, connection: 'close' } }).call(`/v3/${route}`, { key });
     expect(answer).toMatchObject({ status, body: { message: `etcdserver: ${text}` } });
@@ -103,12 +104,18 @@ test('a call after its certificate has expired loses its connection, because a r
   await expect(client.call('/v3/kv/range', { key })).rejects.toMatchObject({ code: 'ECONNRESET' });
 });
 
-test('a watch ends when its token is removed', async () => {
+test('a watch and an observer end when their token is removed', async () => {
   const next = await clientWith({ headers: { authorization: viewer } }).stream('/v3/watch', {
     create_request: { key },
   });
   expect(await next()).toMatchObject({ result: { created: true } });
+  await clientWith({ headers: { authorization: operator } }).call('/v3/election/campaign', { name: key });
+  const observe = await clientWith({ headers: { authorization: viewer } }).stream('/v3/election/observe', {
+    name: key,
+  });
+  expect(await observe()).toMatchObject({ result: { kv: { version: '1' } } });
   writeFileSync(clientTokens, tokenLine('operator', 'o', operator));
+  expect(await observe()).toMatchObject({ error: { code: 7 } });
   expect(await next()).toMatchObject({ error: { code: 7 } });
   expect(await next()).toBeNull();
 });

@@ -36,6 +36,7 @@ const coreRoutes = [
   ['maintenance/status', 'Maintenance/Status'],
   ['maintenance/alarm', 'Maintenance/Alarm'],
   ['maintenance/defragment', 'Maintenance/Defragment'],
+  ['maintenance/hash', 'Maintenance/Hash'],
   ['maintenance/hashkv', 'Maintenance/HashKV'],
   ['maintenance/snapshot', 'Maintenance/Snapshot'],
   ['maintenance/transfer-leadership', 'Maintenance/MoveLeader'],
