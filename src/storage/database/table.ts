@@ -16,10 +16,49 @@ export interface Write {
 /** A range of keys, in lmdb's terms. */
 export type TableRange = Omit<RangeOptions, 'start' | 'transaction'> & { readonly start?: Uint8Array };
 
-/** Options for the database and all its tables. */
+/** Options for the database. */
 export const binary = { keyEncoding: 'binary', encoding: 'binary', cache: false } as const;
 
-/** A named LMDB sub-database of plain bytes. Reads throw RaftctlError E_CORRUPT if LMDB finds a damaged page. */
+/**
+ * Stores the same bytes as `binary`, but copies what it reads into Node's buffer pool. lmdb would give each key and
+ * value its own `ArrayBuffer`, which costs most of the time of a scan.
+ */
+const pooled: object = {
+  cache: false,
+  // With the inherited encoding, lmdb would copy a large value before the decoder does.
+  encoding: undefined,
+  encoder: {
+    encode: (value: Uint8Array) => value,
+    decode: (reused: Uint8Array) => copyToPool(reused, 0, reused.length),
+  },
+  keyEncoder: {
+    writeKey(key: Uint8Array, target: Uint8Array, start: number): number {
+      target.set(key, start);
+      return start + key.length;
+    },
+    readKey: copyToPool,
+  },
+};
+
+function copyToPool(source: Uint8Array, start: number, end: number): Buffer {
+  const copy = Buffer.allocUnsafe(end - start);
+  copy.set(source.subarray(start, end));
+  return copy;
+}
+
+/** With a key encoder, lmdb's default for the low end of a range would skip the keys below byte 5. */
+const LOWEST_KEY = Buffer.of(0);
+
+function optionsOf(range: TableRange, held: HeldTransaction | undefined): RangeOptions {
+  return range.reverse === true
+    ? { end: LOWEST_KEY, ...held?.readOptions(), ...range }
+    : { start: LOWEST_KEY, ...held?.readOptions(), ...range };
+}
+
+/**
+ * A named LMDB sub-database of plain bytes. Reads throw RaftctlError E_CORRUPT if LMDB finds a damaged page.
+ * The small keys and values that they return are in Node's buffer pool. Copy one before you keep it for long.
+ */
 export class Table {
   /**
    * Set while the page check runs. Called before LMDB looks up a key, or with undefined for the end of the table.
@@ -32,7 +71,7 @@ export class Table {
     readonly name: string,
     database: RootDatabase<Uint8Array, Uint8Array>,
   ) {
-    this.#handle = database.openDB({ name, ...binary });
+    this.#handle = database.openDB({ name, ...pooled });
     if (this.#handle === undefined) throw damagedData(`the database has lost its table ${name}`);
   }
 
@@ -53,13 +92,10 @@ export class Table {
     else void this.#handle.put(key, value);
   }
 
-  /** A small value is in Node's buffer pool, which is faster. Copy it before you keep it for long. */
   get(key: Uint8Array, held?: HeldTransaction): Uint8Array | undefined {
     this.guard?.(key);
     try {
-      if (held !== undefined) return this.#handle.get(key, held.readOptions());
-      const reused = this.#handle.getBinaryFast(key);
-      return reused && Buffer.from(reused.subarray(0, reused.length));
+      return this.#handle.get(key, held?.readOptions());
     } catch (thrown) {
       throw unreadable(thrown);
     }
@@ -67,20 +103,20 @@ export class Table {
 
   /** An unfinished iteration keeps its read transaction open. A running node must not `await` inside it. */
   range(range: TableRange = {}, held?: HeldTransaction): Generator<StateRecord> {
-    const open = () => this.#handle.getRange({ ...held?.readOptions(), ...range });
+    const open = () => this.#handle.getRange(optionsOf(range, held));
     return this.#scan(range, open, ({ key }) => key);
   }
 
   /** Like `range`, without reading the values. */
   keys(range: TableRange = {}, held?: HeldTransaction): Generator<Uint8Array> {
-    const open = () => this.#handle.getKeys({ ...held?.readOptions(), ...range });
+    const open = () => this.#handle.getKeys(optionsOf(range, held));
     return this.#scan(range, open, (key) => key);
   }
 
   /** The number of keys in a range. It does not call the guard, and has no limit. */
   count(range: Pick<TableRange, 'start' | 'end'>, held?: HeldTransaction): number {
     try {
-      return this.#handle.getKeysCount({ ...held?.readOptions(), ...range });
+      return this.#handle.getKeysCount(optionsOf(range, held));
     } catch (thrown) {
       throw unreadable(thrown);
     }
