@@ -20,6 +20,7 @@ import {
 } from '../planning/recovery/index.js';
 import {
   readSnapshotFile,
+  readSnapshotHeader,
   rewrittenChunks,
   type SnapshotOrPath,
   verifySnapshotFile,
@@ -85,7 +86,7 @@ export async function readRestorable(path: string): Promise<SnapshotFacts> {
  * @throws RaftctlError as `readSnapshotFile`
  */
 export async function restoredSha256(path: string, plan: RestorePlan, output?: FileHandle): Promise<string> {
-  const { bootstrap } = (await verifySnapshotFile(path)).header;
+  const { bootstrap } = await readSnapshotHeader(path);
   const { clusterId, clusterName, lastConfiguration, start, members, by, reason, incarnation, snapshot } = plan;
   const header = firstHeader(plan, bootstrap && { ...bootstrap, clusterId, name: clusterName });
   const { index: configIndex, confState } = lastConfiguration;

@@ -40,6 +40,14 @@ export async function* readSnapshotFile(
   named(() => decoder.end());
 }
 
+/** Reads only the beginning of a snapshot file. @throws RaftctlError as `readSnapshotFile` */
+export async function readSnapshotHeader(source: SnapshotOrPath): Promise<SnapshotFileHeader> {
+  const decoder = new SnapshotDecoder();
+  await using chunks = readSnapshotFile(source, decoder);
+  await chunks.next();
+  return decoder.header;
+}
+
 /** Verifies a whole snapshot file, and calls `visit` for each record. @throws RaftctlError as `readSnapshotFile` */
 export async function verifySnapshotFile(
   source: SnapshotOrPath,
@@ -100,9 +108,9 @@ export async function* rewrittenChunks(
   yield* rewritten();
 }
 
-/** Verifies a snapshot file, then atomically replaces log and state by it. */
+/** Atomically replaces log and state by a snapshot file. The store verifies it while it loads it. */
 export async function installSnapshotFile(store: LogStore, path: string): Promise<void> {
-  const { index, term, confState } = (await verifySnapshotFile(path)).header;
+  const { index, term, confState } = await readSnapshotHeader(path);
   const metadata = { index, term, confState };
   const sink = await store.snapshots.receive(metadata);
   for await (const bytes of (await openStoredSnapshot(path)).chunks) await sink.write(bytes);

@@ -1,5 +1,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
+import { BinaryReader } from '@bufbuild/protobuf/wire';
+import type { SnapshotRecord } from '../../gen/raftctl/v1/storage.js';
 import { fieldBytes, writeFieldHead } from '../../wire/index.js';
 import { damagedSnapshot } from '../damage.js';
 import type { CarriedRecord } from '../database/sealed-record.js';
@@ -40,6 +42,43 @@ export function encodeChunkFrame(records: readonly CarriedRecord[], buffer: Buff
 
 function encodedBytes({ key, value, checksum }: CarriedRecord): number {
   return fieldBytes(key.length) + (value.length > 0 ? fieldBytes(value.length) : 0) + (checksum ? 5 : 0);
+}
+
+const NO_BYTES = Buffer.alloc(0);
+
+/** Decodes a `SnapshotFileChunk` to its records. The generated codec makes two empty arrays for each record first. */
+export const chunkRecords = {
+  decode(payload: Uint8Array): SnapshotRecord[] {
+    const reader = new BinaryReader(payload);
+    const records: SnapshotRecord[] = [];
+    while (reader.pos < reader.len) {
+      const tag = reader.uint32();
+      if (tag === TAGS.record) records.push(readRecord(reader));
+      else skipField(reader, tag);
+    }
+    return records;
+  },
+};
+
+function readRecord(reader: BinaryReader): SnapshotRecord {
+  const end = reader.uint32() + reader.pos;
+  let key: Uint8Array = NO_BYTES;
+  let value: Uint8Array = NO_BYTES;
+  let checksum = 0;
+  while (reader.pos < end) {
+    const tag = reader.uint32();
+    if (tag === TAGS.key) key = reader.bytes();
+    else if (tag === TAGS.value) value = reader.bytes();
+    else if (tag === TAGS.checksum) checksum = reader.fixed32();
+    else skipField(reader, tag);
+  }
+  if (reader.pos > end) throw new RangeError('a field ends after its record');
+  return { key, value, checksum };
+}
+
+function skipField(reader: BinaryReader, tag: number): void {
+  if (tag >>> 3 === 0) throw new RangeError('a field has the number 0');
+  reader.skip(tag & 7, tag >>> 3);
 }
 
 function finishFrame(frame: Buffer): Buffer {

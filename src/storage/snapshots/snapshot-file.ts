@@ -3,16 +3,19 @@ import { crc32 } from 'node:zlib';
 import { assert } from '../../base/assert.js';
 import { DATA_FORMAT } from '../../base/peer-facts.js';
 import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
-import {
-  SnapshotFileChunk,
-  SnapshotFileHeader,
-  SnapshotFileTrailer,
-  type SnapshotRecord,
-} from '../../gen/raftctl/v1/storage.js';
+import { SnapshotFileHeader, SnapshotFileTrailer, type SnapshotRecord } from '../../gen/raftctl/v1/storage.js';
 import { damagedSnapshot, requireReadableFormat } from '../damage.js';
 import type { CarriedRecord } from '../database/sealed-record.js';
 import { SNAPSHOT_CHUNK_BYTES, STATE_KEY_BYTES_MAX } from '../limits.js';
-import { decodeFrame, encodeChunkFrame, encodeFrame, FrameSplitter, lastFrame, readInto } from './frames.js';
+import {
+  chunkRecords,
+  decodeFrame,
+  encodeChunkFrame,
+  encodeFrame,
+  FrameSplitter,
+  lastFrame,
+  readInto,
+} from './frames.js';
 
 // A snapshot file is a header frame, chunk frames with records in key order, and a trailer frame.
 
@@ -101,7 +104,7 @@ export class SnapshotDecoder {
   }
 
   #decodeChunk(frame: Buffer): SnapshotRecord[] {
-    const { records } = decodeFrame(SnapshotFileChunk, frame);
+    const records = decodeFrame(chunkRecords, frame);
     for (const { key } of records) {
       const isInOrder = Buffer.compare(this.#lastKey, key) < 0;
       if (!isInOrder || key.length > STATE_KEY_BYTES_MAX) throw damagedSnapshot('its records are out of order');
@@ -109,7 +112,7 @@ export class SnapshotDecoder {
     }
     this.#totals.chunks++;
     this.#totals.records += records.length;
-    return [...records];
+    return records;
   }
 }
 
