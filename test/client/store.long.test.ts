@@ -90,6 +90,20 @@ describe('raftctl/client', () => {
     expect(await kv.deletePrefix('a/')).toEqual({ deleted: 2, revision: 6, duplicate: false });
   });
 
+  test('a list of the past ends a page among many later keys, and the next page gets past them', async () => {
+    const { kv } = await start();
+    for (const key of ['a', 'c']) await kv.put(key, 'old');
+    const { revision } = await kv.list();
+    for (let first = 0; first < 4250; first += 125) {
+      await kv.txn({
+        success: Array.from({ length: 125 }, (_, at) => ({ op: 'put', key: `b${first + at}`, value: '' })),
+      });
+    }
+    expect(await kv.list({ revision })).toMatchObject({ pairs: [{ key: 'a' }], more: true });
+    expect(await kv.list({ revision, after: 'a' })).toMatchObject({ pairs: [{ key: 'c' }], more: false, revision });
+    expect(await kv.list({ revision, prefix: 'b' })).toEqual({ pairs: [], more: false, revision });
+  });
+
   test('a watch gets all of a revision that arrives in fragments', async () => {
     const { kv } = await start();
     const keys = Array.from({ length: 2000 }, (_, at) => String(at).padStart(1000, '0'));

@@ -63,7 +63,7 @@ export interface KvWatchOptions extends CallOptions {
 /** One page of keys, in order. */
 export interface KvPage {
   readonly pairs: KvPair[];
-  /** If true, pass the last pair's `rawKey ?? key` as `after` for the next page. */
+  /** If true, pass the last pair's `rawKey ?? key` as `after` for the next page, which may be empty. */
   readonly more: boolean;
   /** The store's revision at the time of the read. A watch from the next one misses no change. */
   readonly revision: number;

@@ -9,12 +9,16 @@ import {
   KV_LIST_LIMIT_MAX,
 } from '../../base/kv-limits.js';
 import { type KvAnswer, type KvGetQuery, type KvListQuery, type KvPair, KvQuery } from '../../gen/raftctl/v1/kv.js';
+import type { KvPosition } from '../../gen/raftctl/v1/store.js';
 import type { StateView } from '../../node/ports.js';
 import { tryDecode } from '../../wire/index.js';
 import { checkRevision, endOf, type Found, type KeyRange, keysBefore } from './history.js';
 import { NO_BYTES, readChange, readRevisions, readVersion } from './records.js';
 
 const text = new TextDecoder('utf-8', { ignoreBOM: true });
+/** The work of one page. Each visited key and each change counts as `RECORD_WORK`, plus the bytes of its value. */
+const RECORD_WORK = 2048;
+const PAGE_WORK_MAX = 4 * KV_LIST_LIMIT_MAX * RECORD_WORK;
 const missing: KvPair = { key: '', value: '', version: 0, modifiedIndex: 0 };
 
 /** A key as raftctl's own API shows it. A value of over `bytesMax` is omitted without being read. */
@@ -76,7 +80,7 @@ function get(view: StateView, { key: first, further }: KvGetQuery): KvAnswer {
   return { pairs: pairs[0] === missing ? [] : pairs, more: false, further: further && { pairs: rest } };
 }
 
-/** One page of the keys with a prefix, limited in pairs and in bytes. */
+/** One page of the keys with a prefix, limited in pairs, in bytes, and in its search of the history. */
 function list(view: StateView, { prefix, after, rawAfter, limit }: KvListQuery, revision: number): KvAnswer {
   checkKeyPart(prefix);
   checkKeyPart(after);
@@ -84,7 +88,16 @@ function list(view: StateView, { prefix, after, rawAfter, limit }: KvListQuery, 
   const pairs: KvPair[] = [];
   let bytes = 0;
   const range = listRange(Buffer.from(prefix), rawAfter ?? Buffer.from(after));
-  for (const { key, at } of keysBefore(view, range, endOf(revision), (change) => readChange(view, change))) {
+  let work = 0;
+  const read = (position: KvPosition) => {
+    const change = readChange(view, position);
+    work += RECORD_WORK + change.value.length;
+    return change;
+  };
+  for (const { key, at } of keysBefore(view, range, endOf(revision), read)) {
+    work += RECORD_WORK;
+    if (work > PAGE_WORK_MAX && pairs.length > 0) return { pairs, more: true };
+    if (work > PAGE_WORK_MAX && at === undefined) return { pairs, more: true, skippedTo: key };
     if (at === undefined) continue;
     if (pairs.length === pairsMax || bytes >= KV_LIST_BYTES_MAX) return { pairs, more: true };
     pairs.push(readPair(view, { key, at }));

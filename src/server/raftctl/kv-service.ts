@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { keyPartProblem, keyProblem } from '../../base/kv-limits.js';
 import { TxnRequest, TxnResponse } from '../../gen/etcdserverpb/etcd.js';
@@ -5,13 +6,14 @@ import {
   GetRequest,
   GetResponse,
   type KvExpectation,
+  type KvListQuery,
   KvServiceService,
   PutRequest,
   PutResponse,
   type TransactRequest,
   type TransactResponse,
 } from '../../gen/raftctl/v1/kv.js';
-import { CommandKind, type Session } from '../../gen/raftctl/v1/proposal.js';
+import { CommandKind, Consistency, type Session } from '../../gen/raftctl/v1/proposal.js';
 import {
   RegisterCommand,
   RegisterResult,
@@ -72,11 +74,26 @@ export function kvService(node: NodeApi): Handlers<KvServiceService> {
     list: unary('reads', async ({ consistency, ...list }, call) => {
       check('prefix', keyPartProblem(list.prefix));
       check('after', keyPartProblem(list.after));
-      const { index, answer } = await store.query({ $case: 'list', value: list }, consistency, call);
+      const { index, answer } = await listPage(store, list, consistency, call);
       return { pairs: answer.pairs, more: answer.more, index, revision: answer.revision };
     }),
     transact: unary('changes', (request, call) => transact(store, request, call)),
   };
+}
+
+/** Skips keys that did not exist at the revision in many turns, until a page has a pair or is the last. */
+async function listPage(store: KvStore, list: KvListQuery, consistency: Consistency, call: Call) {
+  let page = await store.query({ $case: 'list', value: list }, consistency, call);
+  while (page.answer.skippedTo !== undefined) {
+    await setImmediate();
+    if (call.signal.aborted) throw new RaftctlError('E_CONN_TIMEOUT', 'the call ended before its page was read');
+    page = await store.query(
+      { $case: 'list', value: { ...list, rawAfter: page.answer.skippedTo } },
+      Consistency.LOCAL,
+      call,
+    );
+  }
+  return page;
 }
 
 /** Below the client's limit for a message. Its own error could not say that the transaction was applied. */
