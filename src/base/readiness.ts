@@ -12,6 +12,7 @@ interface Status {
   readonly diskStalledMs?: number | undefined;
   readonly applyStalled?: boolean | undefined;
   readonly catchingUp?: boolean | undefined;
+  readonly inLongEntry?: boolean | undefined;
   readonly receivesSnapshot?: boolean | undefined;
   readonly undialable?: boolean | undefined;
   readonly clusterCommit?: number | undefined;
@@ -23,7 +24,7 @@ interface Status {
 const roleNone = 6;
 const spaceFull = 3;
 /** A ready node may have this many committed entries left to apply. */
-const applyLagMax = 1000;
+export const applyLagMax = 1000;
 
 /** The reasons why a node is not ready to serve; empty if it is ready. For `node ready` and `/readyz`. */
 export function whyNotReady(status: Status): string[] {
@@ -31,7 +32,9 @@ export function whyNotReady(status: Status): string[] {
   if (status.supersededBy !== undefined) return ['it is fenced off by a later incarnation: raftctl doctor'];
   const applied = log?.applied ?? 0;
   const commit = Math.max(log?.commit ?? 0, status.clusterCommit ?? 0);
-  const isBehind = commit - applied > applyLagMax || status.applyStalled || status.catchingUp;
+  // A long entry holds up all nodes at once. They still renew leases, so they must stay behind their load balancer.
+  const reached = status.inLongEntry ? (log?.commit ?? 0) : applied;
+  const isBehind = commit - reached > applyLagMax || status.applyStalled || status.catchingUp;
   // A full disk alone leaves a node ready: it still serves reads.
   const cause = status.space?.level === spaceFull ? ', because its disk is full' : '';
   return [

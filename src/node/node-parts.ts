@@ -167,7 +167,7 @@ export class NodeParts {
       hasWaiters: () => this.context.conditions.hasWaiters,
       apply: (entries) => {
         const mark = this.applier.apply(entries);
-        this.context.stalls.onSlice();
+        this.context.stalls.onSlice(mark, () => this.context.clusterCommit);
         for (const listener of this.appliedListeners) listener('entries');
         return mark;
       },

@@ -65,6 +65,7 @@ export function nodeStatus(context: NodeContext) {
     diskSlow: context.stalls.isDiskSlow || undefined,
     applyStalled: context.stalls.isApplyStalled || absenceOf(context) === 'stalled' || undefined,
     catchingUp: context.stalls.isCatchingUp(context.applied.index, context.clusterCommit) || undefined,
+    inLongEntry: context.stalls.isInLongEntry(context.applied) || undefined,
     ...joinStatus(context),
     receivesSnapshot: context.incomingSnapshot && true,
     clusterCommit: context.clusterCommit,

@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { KV_COMMAND_KEYS_BASIC_MAX } from '../../src/base/kv-limits.js';
 import { silentLogger } from '../../src/base/logger.js';
+import { applyLagMax, whyNotReady } from '../../src/base/readiness.js';
 import { Compare, Compare_CompareResult, Compare_CompareTarget } from '../../src/gen/etcdserverpb/etcd.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { KvAnswer, KvCommand, KvQuery, KvRefusal, KvResult } from '../../src/gen/raftctl/v1/kv.js';
@@ -187,6 +188,20 @@ describe('nodes in the middle of a long entry', () => {
     expect(await fresh).toBe(0);
     expect((await snapshot).snapshot.index).toBeGreaterThan(index);
     await expectEqualStates();
+  });
+
+  it('stay ready, however many entries wait for it', async () => {
+    const { cluster, leader, index, release, expectEqualStates } = await inTheMiddle();
+    const noOp = { kind: CommandKind.UNSPECIFIED, payload: new Uint8Array() };
+    const later = Array.from({ length: applyLagMax + 1 }, () => leader.node.propose(noOp));
+    for (const { node } of cluster.nodes.values()) {
+      await cluster.until(() => node.status().log!.commit > index + later.length || undefined);
+      expect(whyNotReady(node.status())).toEqual([]);
+    }
+    release(1, 2, 3);
+    await Promise.all(later);
+    await expectEqualStates();
+    expect(leader.node.status().inLongEntry).toBeUndefined();
   });
 
   it('renew other leases, also after a crash of the leader', async () => {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
+import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { StallWatch } from '../../src/node/health/stalls.js';
 import { defaultNodeConfig } from '../../src/node/options.js';
 
@@ -52,4 +53,14 @@ test('a restarted node catches up until it has what was committed before, and no
   expect(watch.isCatchingUp(16, 900)).toBe(true);
   watch.onTick(0, 16, 900);
   expect([899, 900].map((applied) => watch.isCatchingUp(applied, 950))).toEqual([true, false]);
+});
+
+test('a long entry excuses no lag that a node had before it', () => {
+  const watch = new StallWatch({ config: defaultNodeConfig, clock: () => 0, logger: silentLogger });
+  const isExcused = (index: number, clusterCommit: number) => {
+    const mark = { index, term: 1, configIndex: 1, confState: ConfState.create(), progress: new Uint8Array() };
+    watch.onSlice(mark, () => clusterCommit);
+    return watch.isInLongEntry(mark);
+  };
+  expect([isExcused(7, 8), isExcused(7, 5000), isExcused(8, 5000)]).toEqual([true, true, false]);
 });

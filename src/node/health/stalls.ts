@@ -1,4 +1,6 @@
+import { applyLagMax } from '../../base/readiness.js';
 import { electionTimeoutMs, type NodeOptions } from '../options.js';
+import type { AppliedMark } from '../ports.js';
 
 /** Election timeouts without progress after which a disk, a peer or this node counts as stalled. */
 export const stalledElections = 5;
@@ -19,6 +21,8 @@ export class StallWatch {
   #applied = { index: 0, stillTicks: 0 };
   /** The cluster's commit index when this process first heard of one. */
   #firstCommit: number | undefined;
+  /** The applied index before the last long entry, and whether the node was up to date when it began. */
+  #longEntry: { readonly after: number; readonly wasCurrent: boolean } | undefined;
 
   constructor(private readonly options: Pick<NodeOptions, 'config' | 'clock' | 'logger'>) {}
 
@@ -40,9 +44,16 @@ export class StallWatch {
     return applied < (this.#firstCommit ?? clusterCommit);
   }
 
-  /** Records that this node has applied a part of a long entry. */
-  onSlice(): void {
+  /** Whether this node applies a long entry, and was up to date when it began. */
+  isInLongEntry({ index }: AppliedMark): boolean {
+    return this.#longEntry?.after === index && this.#longEntry.wasCurrent;
+  }
+
+  /** Records that this node has applied entries, or a part of a long one. */
+  onSlice({ index, progress }: AppliedMark, clusterCommit: () => number): void {
     this.#applied.stillTicks = 0;
+    if (progress === undefined || this.#longEntry?.after === index) return;
+    this.#longEntry = { after: index, wasCurrent: clusterCommit() - index <= applyLagMax };
   }
 
   /** Records a flush of entries or of a vote. */
