@@ -31,9 +31,6 @@ export const SETTLE_KEYS = 4000;
 /** The buffer for the values of a transaction is reused up to this size. Each value is in the log and in the state. */
 export const VALUE_BUFFER_BYTES_MAX = 4 * SETTLE_BYTES;
 
-/** Size of the cache of recently settled keys and values. */
-export const RECENT_STATE_BYTES = 1024 * 1024;
-
 /** Keys that the sweeper removes in one transaction. */
 export const SWEEP_KEYS_PER_TURN = 1000;
 

@@ -326,7 +326,7 @@ export class LmdbStore implements LogStore {
   #writeState(batch: WriteBatch): () => void {
     const { environment } = this.parts;
     const { index } = this.applied;
-    for (const [text, { value }] of this.#overlay.seal()) {
+    for (const { text, marked: value } of this.#overlay.seal()) {
       const key = keyBytes(text);
       if (value === undefined) batch.remove(this.#liveTable, key);
       else batch.putSealed(this.#liveTable, key, value);

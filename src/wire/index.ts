@@ -6,4 +6,13 @@ export { decodeBatch, encodeBatch, entryBytes } from './batch-codec.js';
 export { limitedReader, type MessageDecoder, type MessageInput, SharingReader, tryDecode } from './decode.js';
 export { encode, fieldBytes, fieldHeadBytes, type MessageCodec, writeFieldHead } from './encode.js';
 export { MessageReader, messagePrefixBytes, withMessagePrefix, writeMessagePrefix } from './grpc-message.js';
-export { type Bytes, buffersOf, copyBytes, crc32Of, encodeSharing, joined, Pieces } from './pieces.js';
+export {
+  type Bytes,
+  buffersOf,
+  copyBytes,
+  crc32Of,
+  encodeSharing,
+  joined,
+  Pieces,
+  SHARED_BYTES_MIN,
+} from './pieces.js';

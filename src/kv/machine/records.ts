@@ -1,8 +1,15 @@
 import { assert } from '../../base/assert.js';
-import { KvChange, KvLease, type KvPosition, KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
+import { KvLease, type KvPosition, KvRevisions, type KvVersion } from '../../gen/raftctl/v1/store.js';
 import type { StateRange, StateTxn, StateView } from '../../node/ports.js';
-import { encode, encodeSharing } from '../../wire/index.js';
-import { type Change, decodeChange, decodeVersion } from './record-codec.js';
+import { encode } from '../../wire/index.js';
+import {
+  type Change,
+  decodeChange,
+  decodeRevisions,
+  decodeVersion,
+  encodeChange,
+  encodeRevisions,
+} from './record-codec.js';
 
 export { type Change, decodeChange, decodeVersion };
 
@@ -80,11 +87,11 @@ export function leaseKey(table: number, id: string, key?: Uint8Array): Buffer {
 /** The counters of the store. An empty store is at revision 1. */
 export function readRevisions(view: StateView): KvRevisions {
   const bytes = view.get(REVISIONS_KEY);
-  return bytes === undefined ? KvRevisions.create({ revision: 1 }) : KvRevisions.decode(bytes);
+  return bytes === undefined ? KvRevisions.create({ revision: 1 }) : decodeRevisions(bytes);
 }
 
 export function writeRevisions(txn: StateTxn, revisions: KvRevisions): void {
-  txn.put(REVISIONS_KEY, encode(KvRevisions, revisions));
+  txn.put(REVISIONS_KEY, encodeRevisions(revisions));
 }
 
 /** The current version of a key; undefined if the key does not exist. */
@@ -95,9 +102,10 @@ export function readVersion(view: StateView, key: Uint8Array): KvVersion | undef
 
 /** Stores a change, and makes it the key's current one. Version 0 is a deletion. */
 export function writeVersion(txn: StateTxn, key: Uint8Array, value: Uint8Array, at: KvVersion, prev?: KvPosition) {
-  txn.put(changeKey(at), encodeSharing(KvChange, { key, value, at, prev }, value));
+  const { change, version } = encodeChange({ key, value, at, prev });
+  txn.put(changeKey(at), change);
   if (at.version === 0) txn.delete(recordKey(Table.live, key));
-  else txn.put(recordKey(Table.live, key), encode(KvVersion, at));
+  else txn.put(recordKey(Table.live, key), version);
 }
 
 /** The change must not be swept yet. */

@@ -70,7 +70,10 @@ type Write = KeyRange & { readonly isPut: boolean };
 
 /** The writes that a list may make. Throws if one operation puts a key that another one puts or deletes. */
 function distinctWrites(operations: readonly RequestOp[]): Write[] {
-  const writes = operations.flatMap((operation, owner) => writesOf(operation).map((write) => ({ write, owner })));
+  const writes: { write: Write; owner: number }[] = [];
+  for (const [owner, operation] of operations.entries()) {
+    for (const write of writesOf(operation)) writes.push({ write, owner });
+  }
   writes.sort(({ write: a }, { write: b }) => Buffer.compare(a.key, b.key) || Number(a.isPut) - Number(b.isPut));
   // For each operation, its writes that began earlier and may reach the current key.
   const open = new Map<number, Write[]>();

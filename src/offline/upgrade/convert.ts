@@ -140,7 +140,7 @@ class Target {
     change(txn, new OldKeys(scopedTxn(txn, KeyspacePrefix.machine)));
     overlay.mark();
     const batch = new WriteBatch();
-    for (const [text, { value }] of overlay.seal()) {
+    for (const { text, marked: value } of overlay.seal()) {
       const key = keyBytes(text);
       if (value !== undefined) batch.putSealed(this.table, key, value);
     }

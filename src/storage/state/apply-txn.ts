@@ -14,8 +14,7 @@ export class ApplyTxn implements StateTxn {
   ) {}
 
   get(key: Uint8Array): Uint8Array | undefined {
-    // Without recent writes, the overlay's cache costs a range more than it saves.
-    const over = this.overlay.isEmpty ? undefined : this.overlay.get(key);
+    const over = this.overlay.get(key);
     return over === undefined ? this.flushed.get(key) : over.value;
   }
 

@@ -1,15 +1,24 @@
-import { type Bytes, joined, Pieces } from '../../wire/index.js';
+import { type Bytes, joined } from '../../wire/index.js';
 import { countWhile, keyText } from '../database/sealed-record.js';
-import { RECENT_STATE_BYTES } from '../limits.js';
+import { hashOf, type Keyed, KeyTable } from './key-table.js';
 
 /** The newest value of a key; undefined if the key is deleted. */
 export interface OverlayEntry {
   readonly value: Uint8Array | undefined;
 }
 
+/** A key, as `keyText`, and its value at the last `mark`. */
+interface MarkedWrite {
+  readonly text: string;
+  readonly marked: Bytes | undefined;
+}
+
 /** A value stays in pieces until it is read. */
-interface Held {
+interface Held extends Keyed<Held>, MarkedWrite {
   value: Bytes | undefined;
+  marked: Bytes | undefined;
+  isOpen: boolean;
+  isDue: boolean;
 }
 
 /**
@@ -19,147 +28,111 @@ interface Held {
  * A write is *open* until `mark`, *due* until `seal`, and *settling* until `onSettled`.
  */
 export class Overlay {
-  readonly #held = new Map<string, Held>();
+  #held = new KeyTable<Held>();
   /** The keys of `#held`, sorted on demand. Most keys are settled before a range read needs them. */
   #order: SortedKeys | undefined;
   /** New keys that `#order` lacks until the next range read. */
   #unordered: string[] = [];
-  #open = new Map<string, Held>();
-  #due = new Map<string, Held>();
-  #settling: ReadonlyMap<string, Held> = new Map();
-  /** Cache of recently settled values. Most writes read the old value first, which is slow in LMDB. */
-  readonly #settled = new RecentMap<Held>(RECENT_STATE_BYTES);
+  #open: Held[] = [];
+  #due: Held[] = [];
+  #settling: Held[] = [];
 
   /** Whether the database has every write. */
   get isEmpty(): boolean {
-    return this.#held.size === 0;
+    return this.#held.isEmpty;
   }
 
   /** Whether something was set since the last `mark`. */
   get hasOpenWrites(): boolean {
-    return this.#open.size > 0;
+    return this.#open.length > 0;
   }
 
   /** The number of keys that `seal` would return. */
   get dueKeys(): number {
-    return this.#due.size;
+    return this.#due.length;
   }
 
   /** The unsettled keys, as `keyText`. */
   get keys(): SortedKeys {
-    this.#order ??= new SortedKeys(Array.from(this.#held, ([text]) => text));
+    this.#order ??= new SortedKeys(Array.from(this.#held, ({ text }) => text));
     if (this.#unordered.length > 0) for (const text of this.#unordered.splice(0)) this.#order.add(text);
     return this.#order;
   }
 
   /** Returns undefined if the caller must ask the database. */
   get(key: Uint8Array): OverlayEntry | undefined {
-    const text = keyText(key);
-    const held = this.#held.get(text) ?? this.#settled.get(text);
+    const held = this.isEmpty ? undefined : this.#held.find(key, hashOf(key));
     if (held === undefined) return undefined;
     const value = held.value && joined(held.value);
+    if (held.marked === held.value) held.marked = value;
     held.value = value;
     return { value };
   }
 
   /** @param value undefined deletes the key */
   set(key: Uint8Array, value: Bytes | undefined): void {
-    const text = keyText(key);
-    const held: Held = { value };
-    if (this.#order !== undefined && !this.#held.has(text)) this.#unordered.push(text);
-    this.#held.set(text, held);
-    this.#open.set(text, held);
+    const hash = hashOf(key);
+    const held = this.#held.find(key, hash) ?? this.#add(keyText(key), hash);
+    held.value = value;
+    if (!held.isOpen) this.#open.push(held);
+    held.isOpen = true;
   }
 
   /** Marks the open writes as complete, so that they may go to the database. Returns their size in bytes. */
   mark(): number {
     let bytes = 0;
-    for (const [text, held] of this.#open) {
-      this.#due.set(text, held);
-      bytes += bytesOf(text, held);
+    for (const held of this.#open) {
+      if (!held.isDue) this.#due.push(held);
+      held.isOpen = false;
+      held.isDue = true;
+      held.marked = held.value;
+      bytes += held.text.length + (held.value?.length ?? 0);
     }
-    this.#open = new Map();
+    this.#open = [];
     return bytes;
   }
 
-  /** Returns the writes for the next transaction: all up to the last `mark`. */
-  seal(): ReadonlyMap<string, Held> {
+  /** Returns the writes for the next transaction: all up to the last `mark`. The next `mark` changes them. */
+  seal(): readonly MarkedWrite[] {
     this.#settling = this.#due;
-    this.#due = new Map();
+    this.#due = [];
+    for (const held of this.#settling) held.isDue = false;
     return this.#settling;
   }
 
   /** The database has the sealed writes. Drops those that were not overwritten since. */
   onSettled(): void {
-    for (const [text, held] of this.#settling) {
-      if (this.#held.get(text) !== held) continue;
-      this.#held.delete(text);
-      // A piece is a view of a larger message. Caching it would keep that message in memory.
-      if (held.value instanceof Pieces) this.#settled.delete(text);
-      else this.#settled.set(text, held, bytesOf(text, held));
-    }
-    this.#settling = new Map();
+    for (const held of this.#settling) if (!held.isOpen && !held.isDue) this.#held.remove(held);
+    this.#settling = [];
     this.#dropOrder();
   }
 
   /** Forgets everything, because a snapshot has replaced the keyspace. */
   clear(): void {
-    this.#held.clear();
+    this.#held = new KeyTable();
     this.#dropOrder();
-    this.#open.clear();
-    this.#due.clear();
-    this.#settled.clear();
+    this.#open = [];
+    this.#due = [];
+    this.#settling = [];
   }
 
   /** A copy for reading, which later writes do not change. */
   copy(): Overlay {
     const copy = new Overlay();
-    for (const [text, held] of this.#held) copy.#held.set(text, held);
+    for (const { text, hash, value } of this.#held) copy.#add(text, hash).value = value;
     return copy;
+  }
+
+  #add(text: string, hash: number): Held {
+    const held = { text, hash, next: undefined, value: undefined, marked: undefined, isOpen: false, isDue: false };
+    this.#held.add(held);
+    if (this.#order !== undefined) this.#unordered.push(text);
+    return held;
   }
 
   #dropOrder(): void {
     this.#order = undefined;
     this.#unordered = [];
-  }
-}
-
-function bytesOf(text: string, { value }: Held): number {
-  return text.length + (value?.length ?? 0);
-}
-
-/** A cache in two generations. It keeps at least the last `bytesMin` bytes, and at most about twice as many. */
-export class RecentMap<V> {
-  #young = new Map<string, V>();
-  #old = new Map<string, V>();
-  #youngBytes = 0;
-
-  constructor(private readonly bytesMin: number) {}
-
-  get(key: string): V | undefined {
-    return this.#young.get(key) ?? this.#old.get(key);
-  }
-
-  set(key: string, value: V, bytes: number): void {
-    if (this.#youngBytes >= this.bytesMin) this.#rotate();
-    this.#young.set(key, value);
-    this.#youngBytes += bytes;
-  }
-
-  delete(key: string): void {
-    this.#young.delete(key);
-    this.#old.delete(key);
-  }
-
-  clear(): void {
-    this.#rotate();
-    this.#old = new Map();
-  }
-
-  #rotate(): void {
-    this.#old = this.#young;
-    this.#young = new Map();
-    this.#youngBytes = 0;
   }
 }
 
