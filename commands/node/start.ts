@@ -55,6 +55,7 @@ export default class NodeStart extends BaseCommand<typeof NodeStart> {
         snapshotLogBytes: flags['snapshot-log-size'],
         snapshotBytesPerSecondMax: flags['snapshot-rate-max'],
         historyMs: flags.history,
+        watchProgressMs: flags['watch-progress-interval'],
         keepEntries: flags['keep-entries'],
         proposalBytesMax: flags['proposal-size-max'],
         inboxItemsMax: flags['inbox-max'],

@@ -86,7 +86,14 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
     MoveLeader: 'operator',
   },
   // A transaction that can write needs the role of Put. Its handler checks that.
-  'etcdserverpb.KV': { Range: 'viewer', Put: 'operator', DeleteRange: 'operator', Txn: 'viewer', Compact: 'operator' },
+  'etcdserverpb.KV': {
+    Range: 'viewer',
+    RangeStream: 'viewer',
+    Put: 'operator',
+    DeleteRange: 'operator',
+    Txn: 'viewer',
+    Compact: 'operator',
+  },
   'etcdserverpb.Watch': { Watch: 'viewer' },
   'etcdserverpb.Lease': {
     LeaseGrant: 'operator',

@@ -152,7 +152,10 @@ function checkConfig(config: NodeConfig): NodeConfig {
       `--election-ticks ${config.electionTicks}: must be more than --heartbeat-ticks ${config.heartbeatTicks}`,
     );
   }
-  const { spaceReserveBytes, appendReserveBytes, proposalBytesMax } = config;
+  const { spaceReserveBytes, appendReserveBytes, proposalBytesMax, watchProgressMs } = config;
+  if (watchProgressMs < 100 || watchProgressMs > 24 * 3_600_000) {
+    throw usage(`--watch-progress-interval of ${watchProgressMs} ms: must be from 100ms to 24h`);
+  }
   if (proposalBytesMax > PROPOSAL_BYTES_LIMIT) {
     throw usage(
       `--proposal-size-max of ${proposalBytesMax} bytes: must not be more than the ${PROPOSAL_BYTES_LIMIT} that nodes can send each other`,

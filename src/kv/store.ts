@@ -51,6 +51,9 @@ type Written = Omit<ProposalResult, 'result'> & { readonly result: KvResult; rea
 /** A put with `ignore_value` is small, but writes the stored value again. The limits on requests do not count that. */
 export const COPIED_BYTES_MAX = 16 * 1024 * 1024;
 
+/** A chunk of a streamed range ends with the pair that reaches this size. */
+export const RANGE_CHUNK_BYTES = 256 * 1024;
+
 /** A node has several stores, with different routes. They share these limits and this cache. */
 interface Shared {
   readonly reads: SlicedReads;
@@ -98,6 +101,28 @@ export class KvStore {
     checkRange(request);
     await this.#beforeRead(request.serializable, call);
     return this.#read((view) => answerRange(view, request, this.#shared.pages), call);
+  }
+
+  /**
+   * Like `range`, in chunks of one revision. Only the last has the header, `more` and `count`. The request must be in
+   * key order. Nothing is held between two chunks, so a compaction of the revision fails the next one.
+   */
+  async *rangeChunks(request: RangeRequest, call?: StoreCall): AsyncGenerator<RangeResponse> {
+    checkRange(request);
+    await this.#beforeRead(request.serializable, call);
+    const read = (rest: RangeRequest) =>
+      this.#read((view) => answerRange(view, rest, this.#shared.pages, RANGE_CHUNK_BYTES), call);
+    let { header, count, kvs, more } = await read(request);
+    const revision = Number(request.revision) > 0 ? request.revision : String(header?.revision);
+    let left = Number(request.limit) > 0 ? Number(request.limit) : Infinity;
+    for (let last = kvs.at(-1); last !== undefined && more && kvs.length < left; last = kvs.at(-1)) {
+      left -= kvs.length;
+      yield { kvs, more: false, count: 0 };
+      // Appending a zero byte gives the next possible key.
+      const key = Buffer.concat([last.key, Uint8Array.of(0)]);
+      ({ kvs, more } = await read({ ...request, key, revision, limit: String(left) }));
+    }
+    yield { header, kvs, more, count };
   }
 
   async put(value: PutRequest, call?: StoreCall): Promise<PutResponse> {

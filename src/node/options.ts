@@ -97,6 +97,8 @@ export interface NodeConfig {
    * less if a voter's disk is short.
    */
   readonly historyMs: number | undefined;
+  /** Interval of the progress notices for idle watches that ask for them; from 100 ms to 24 hours. */
+  readonly watchProgressMs: number;
 }
 
 /** The settings that make up the election timeout. */
@@ -133,6 +135,7 @@ export const defaultNodeConfig: NodeConfig = {
   spaceReserveBytes: 256 * 1024 * 1024,
   appendReserveBytes: 64 * 1024 * 1024,
   historyMs: undefined,
+  watchProgressMs: 5000,
   catchUpStallMs: 30_000,
 };
 

@@ -64,6 +64,8 @@ test.each<[RegExp, Partial<DaemonOptions>]>([
   [/--advertise localhost:0/, { advertise: 'localhost:0' }],
   [/--join 0.0.0.0:1/, { join: ['0.0.0.0:1'] }],
   [/every address of this machine/, { listen: '0.0.0.0:1', insecure: true }],
+  [/--watch-progress-interval of 99 ms: must be from 100ms to 24h/, { config: { watchProgressMs: 99 } }],
+  [/--watch-progress-interval of 2147483648 ms/, { config: { watchProgressMs: 2 ** 31 } }],
   [/tickMs 0/, { config: { tickMs: 0 } }],
   [/--proposal-size-max of 4194304 bytes: must not be more than/, { config: { proposalBytesMax: 4 * 1024 ** 2 } }],
   [/--election-ticks 2: must be more than --heartbeat-ticks 2/, { config: { electionTicks: 2, heartbeatTicks: 2 } }],

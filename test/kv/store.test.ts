@@ -5,7 +5,7 @@ import { TxnRequest } from '../../src/gen/etcdserverpb/etcd.js';
 import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { readRevisions } from '../../src/kv/machine/index.js';
-import { KvStore } from '../../src/kv/store.js';
+import { KvStore, RANGE_CHUNK_BYTES } from '../../src/kv/store.js';
 import { KvSweeper } from '../../src/kv/sweeper.js';
 import { MemoryCluster } from '../node/memory-cluster.js';
 import { bytes, everything, put, range, remove } from './machine/kv-requests.js';
@@ -100,4 +100,19 @@ test('a node with a low disk refuses puts, but deletes, revokes and compacts', a
   await store.txn(txn(remove('a')));
   await store.compact(await store.revoke('7'));
   expect([...heard]).toEqual([1, 2, 3, 4]);
+});
+
+test('the chunks of a range show one revision through later writes, and a compaction ends them', async () => {
+  cluster = await MemoryCluster.bootstrapped([1]);
+  const store = await storeOf();
+  for (const key of 'abcd') await store.txn(txn(put(key, 'x'.repeat(RANGE_CHUNK_BYTES))));
+  const [chunks, overtaken] = [store.rangeChunks({ ...everything, limit: '3' }), store.rangeChunks(everything)];
+  await Promise.all([chunks.next(), overtaken.next()]);
+  await store.txn(txn(remove('b'), put('bb'), put('c', 'new'), put('e')));
+  expect(await Array.fromAsync(chunks)).toMatchObject([
+    { kvs: [{ modRevision: 3 }], more: false, count: 0 },
+    { kvs: [{ modRevision: 4 }], more: true, count: 4, header: { revision: 5 } },
+  ]);
+  await store.compact(6);
+  await expect(overtaken.next()).rejects.toThrow('required revision has been compacted');
 });

@@ -68,6 +68,9 @@ const tuning = inGroup('TUNING', {
   history: durationFlag({
     description: 'how long to keep old revisions of keys; 0 keeps all [default: 1h, less on a short disk]',
   }),
+  'watch-progress-interval': durationFlag({
+    description: 'time between progress notices to idle watches; keep it well below --history [default: 5s]',
+  }),
   'proposal-size-max': sizeFlag({
     description: 'largest proposal, less than 4MiB [default: 1.5MiB]',
     range: { least: '1KiB', most: '4MiB' },

@@ -52,11 +52,20 @@ const UNDO_WORK_MIN = 256 * RECORD_WORK;
 const PAIR_BYTES = 256;
 const ZERO = Uint8Array.of(0);
 
-/** Reads a range that has passed `checkRange`. @throws KvError */
-export function answerRange(view: StateView, request: RangeRequest, pages?: PageCounts): Sliced<RangeResponse> {
+/**
+ * Reads a range that has passed `checkRange`.
+ * @param bytesMax a range in key order ends with the pair that reaches this size, as if that were its limit
+ * @throws KvError
+ */
+export function answerRange(
+  view: StateView,
+  request: RangeRequest,
+  pages?: PageCounts,
+  bytesMax?: number,
+): Sliced<RangeResponse> {
   const revisions = readRevisions(view);
   checkRevision(revisions, Number(request.revision));
-  return new Answer(view, revisions.revision, pages).range(request);
+  return new Answer(view, revisions.revision, pages).range(request, bytesMax);
 }
 
 /** Runs a transaction without writes that has passed `checkTxn`. @throws KvError */
@@ -137,6 +146,7 @@ interface Path {
 }
 
 type Pair = Found & { value: Uint8Array };
+type Selected = { pairs: Pair[]; count: number; limit: number };
 
 /** The reads for one response. They see the revision `before`, and the changes of the operations answered so far. */
 class Answer {
@@ -171,12 +181,11 @@ class Answer {
     return { header: headerOf(revision), succeeded, responses };
   }
 
-  *range(request: RangeRequest): Sliced<RangeResponse> {
+  *range(request: RangeRequest, bytesMax = Infinity): Sliced<RangeResponse> {
     const position = Number(request.revision) > 0 ? endOf(Number(request.revision)) : this.#position;
-    const limit = Number(request.limit) > 0 ? Number(request.limit) : Infinity;
     if (request.countOnly)
       return { header: this.#header, kvs: [], more: false, count: yield* this.#count(request, position) };
-    const { pairs, count } = yield* this.#select(request, position, limit);
+    const { pairs, count, limit } = yield* this.#select(request, position, bytesMax);
     const kvs: KeyValue[] = [];
     for (const { key, at } of pairs.slice(0, limit)) {
       if (this.#work >= SLICE_WORK) yield* this.#pause(position);
@@ -237,7 +246,9 @@ class Answer {
   }
 
   /** Counts a range, and finds its first `limit + 1` pairs. It reads values only to sort by them. */
-  *#select(request: RangeRequest, position: KvPosition, limit: number): Sliced<{ pairs: Pair[]; count: number }> {
+  *#select(request: RangeRequest, position: KvPosition, bytesMax: number): Sliced<Selected> {
+    let limit = Number(request.limit) > 0 ? Number(request.limit) : Infinity;
+    let bytesLeft = bytesMax;
     const order = orderOf(request);
     // Without an explicit order or a bound, etcd sorts only the first keys of the range.
     const takesFirst = order === undefined || (request.sortOrder === Order.NONE && !hasBounds(request));
@@ -253,6 +264,8 @@ class Answer {
       // A copy, because the few values that stay would each keep a whole buffer of the pool alive.
       const value = request.sortTarget === Target.VALUE ? new Uint8Array(this.#read(at).value) : NO_BYTES;
       pairs.push(this.#hold({ key, at, value }));
+      bytesLeft -= PAIR_BYTES + key.length + (request.keysOnly ? 0 : at.valueBytes);
+      if (bytesLeft <= 0) limit = Math.min(limit, pairs.length);
       if (pairs.length <= 2 * (limit + 1)) return;
       for (const dropped of pairs.sort(order).splice(limit + 1)) this.#bytes -= bytesOf(dropped);
     };
@@ -266,7 +279,7 @@ class Answer {
       this.pages?.set(rest, position, count - onPage);
     }
     this.#bytes = heldBefore;
-    return { pairs: order === undefined ? pairs : pairs.sort(order), count };
+    return { pairs: order === undefined ? pairs : pairs.sort(order), count, limit };
   }
 
   /** The number of keys of a range just before a position. */
@@ -378,7 +391,13 @@ export function headerOf(revision: number): ResponseHeader {
   return { clusterId: '0', memberId: '0', revision, raftTerm: 0 };
 }
 
-function hasBounds({ minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }: RangeRequest): boolean {
+/** Whether a range filters by revisions. */
+export function hasBounds({
+  minModRevision,
+  maxModRevision,
+  minCreateRevision,
+  maxCreateRevision,
+}: RangeRequest): boolean {
   return [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision].some((bound) => bound !== '0');
 }
 

@@ -10,6 +10,7 @@ export {
   answerRange,
   answerReadOnlyTxn,
   answerTxn,
+  hasBounds,
   hashPairs,
   headerOf,
   type Sliced,

@@ -1,39 +1,37 @@
 import { KV_KEY_BYTES_MAX } from '../../base/kv-limits.js';
-import type { Event, KeyValue } from '../../gen/etcdserverpb/etcd.js';
 import type { StateView } from '../../node/ports.js';
 import { readEvents, type StoredEvent } from '../machine/index.js';
+import { encodeEvent } from '../response-codec.js';
 
 /** A response takes no further revision after this many bytes. It is also the size of a fragment. */
 export const RESPONSE_BYTES = 1024 * 1024;
-/** More than the numbers and tags of an encoded pair take. */
-const pairOverheadBytes = 64;
+/** The memory of an event, without its key and value. */
+const eventOverheadBytes = 64;
 
 /** A key or a bound as latin1 text. One byte more than the longest key selects the same keys as any longer bound. */
-export function keyText({ buffer, byteOffset, length }: Uint8Array): string {
-  return Buffer.from(buffer, byteOffset, Math.min(length, KV_KEY_BYTES_MAX + 1)).toString('latin1');
+export function keyText(key: Uint8Array): string {
+  return (Buffer.isBuffer(key) ? key : Buffer.from(key)).toString('latin1', 0, KV_KEY_BYTES_MAX + 1);
 }
 
-/** An upper bound of the encoded size. */
-export function eventBytes({ kv, prevKv }: Event): number {
-  return pairBytes(kv) + pairBytes(prevKv);
-}
-
-function pairBytes(pair: KeyValue | undefined): number {
-  return pair === undefined ? 0 : pair.key.length + pair.value.length + pairOverheadBytes;
-}
-
-/** An event that is read once for all watches. It is valid until the node applies more entries. */
+/** An event that is read and encoded once for all watches. It is valid until the node applies more entries. */
 export class SharedEvent {
   readonly key: string;
-  #withPrev: Event | undefined;
+  #encoded: Uint8Array | undefined;
+  #encodedWithPrev: Uint8Array | undefined;
 
   constructor(readonly stored: StoredEvent) {
     this.key = keyText(stored.event.kv.key);
   }
 
-  get withPrev(): Event {
-    this.#withPrev ??= { ...this.stored.event, prevKv: this.stored.prevKv() };
-    return this.#withPrev;
+  /** A `WatchResponse` with only this event. */
+  encoded(withPrev: boolean): Uint8Array {
+    const { event, prevKv } = this.stored;
+    if (!withPrev) {
+      this.#encoded ??= encodeEvent(event);
+      return this.#encoded;
+    }
+    this.#encodedWithPrev ??= encodeEvent({ prevKv: prevKv(), ...event });
+    return this.#encodedWithPrev;
   }
 }
 
@@ -53,23 +51,23 @@ export function readBatch(view: StateView, from: number, to: number, bytesMax: n
     if (stored.sub === eventsMax)
       return { to: stored.revision - 1, events: events.filter((one) => one.stored.revision < stored.revision) };
     events.push(new SharedEvent(stored));
-    bytes += eventBytes(stored.event);
+    bytes += stored.event.kv.key.length + stored.event.kv.value.length + eventOverheadBytes;
     last = stored.revision;
   }
   return { to, events };
 }
 
-/** Splits events into runs of at most `bytesMax`. A larger event gets its own run. */
-export function fragmentsOf(events: readonly Event[], bytesMax: number): Event[][] {
-  const fragments: Event[][] = [];
+/** Splits encoded events into runs of at most `bytesMax`. A larger event gets its own run. */
+export function fragmentsOf(events: readonly Uint8Array[], bytesMax: number): Uint8Array[][] {
+  const fragments: Uint8Array[][] = [];
   let bytes = Infinity;
   for (const event of events) {
-    if (bytes + eventBytes(event) > bytesMax) {
+    if (bytes + event.length > bytesMax) {
       fragments.push([]);
       bytes = 0;
     }
     fragments.at(-1)?.push(event);
-    bytes += eventBytes(event);
+    bytes += event.length;
   }
   return fragments;
 }

@@ -1,17 +1,15 @@
 import { KV_ANSWER_BYTES_MAX } from '../../base/kv-limits.js';
-import { type Event, WatchResponse } from '../../gen/etcdserverpb/etcd.js';
 import type { StateView } from '../../node/ports.js';
-import { encode } from '../../wire/index.js';
 import { readEvents } from '../machine/index.js';
-import { eventBytes, fragmentsOf, RESPONSE_BYTES, SharedEvent } from './events.js';
+import { fragmentsOf, RESPONSE_BYTES, SharedEvent } from './events.js';
 import { type KeySpan, WatchIndex } from './watch-index.js';
 
 /** The events that a watch wants. */
 export interface Selection extends KeySpan {
   /** Equal for watches that want the same events. */
   readonly selectionId: string;
-  /** The event as the watch gets it, if it wants it. */
-  select(event: SharedEvent): Event | undefined;
+  /** The event as the watch gets it, encoded, if it wants it. */
+  select(event: SharedEvent): Uint8Array | undefined;
 }
 
 /** Each part is an encoded `WatchResponse` with only some events. Joined, they encode one response with all. */
@@ -21,8 +19,6 @@ export interface EncodedEvents {
   /** Above `KV_ANSWER_BYTES_MAX`, the parts are incomplete. */
   bytes: number;
 }
-
-const noFields = WatchResponse.create();
 
 /**
  * Encodes the events of one large revision in steps, once for all watches with the same selection. A revision must reach
@@ -68,23 +64,19 @@ export class LargeRevision {
     const encoded = this.#encoded.get(selection.selectionId);
     if (encoded === undefined) return;
     const othersBytes = this.#bytes - encoded.bytes;
-    const events: Event[] = [];
+    const events: Uint8Array[] = [];
     let bytes = 0;
     for (const candidate of candidates) {
       const event = selection.select(candidate);
       if (event === undefined) continue;
       events.push(event);
-      bytes += eventBytes(event);
+      bytes += event.length;
       if (bytes > KV_ANSWER_BYTES_MAX) break;
     }
-    if (bytes > KV_ANSWER_BYTES_MAX) encoded.bytes += bytes;
-    else {
-      for (const fragment of fragmentsOf(events, RESPONSE_BYTES)) {
-        const part = encode(WatchResponse, { ...noFields, events: fragment });
-        encoded.parts.push(part);
-        encoded.bytes += part.length;
-      }
+    if (bytes <= KV_ANSWER_BYTES_MAX) {
+      for (const fragment of fragmentsOf(events, RESPONSE_BYTES)) encoded.parts.push(Buffer.concat(fragment));
     }
+    encoded.bytes += bytes;
     encoded.count += events.length;
     this.#bytes = othersBytes + encoded.bytes;
     if (this.#bytes <= KV_ANSWER_BYTES_MAX) return;

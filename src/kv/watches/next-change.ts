@@ -36,7 +36,7 @@ export async function nextChange(
       stream,
       next: after + 1,
       selectionId: JSON.stringify([span.start, span.end, onlyDeletions]),
-      select: (event) => (wants(event) ? event.stored.event : undefined),
+      select: (event) => (wants(event) ? event.encoded(false) : undefined),
       send(events) {
         const first = events.find(wants);
         if (first !== undefined) resolve(first.stored.revision);

@@ -22,6 +22,9 @@ export const defaultWatchLimits = {
   revisionEventsMax: 4096,
   /** Time for sending, after which the node's loop runs again. */
   sliceMs: 10,
+  /** How long new events wait for each response that the last ones took, and at most. */
+  gatherMsPerResponse: 0.04,
+  gatherMsMax: 50,
 };
 
 /** A watch is a position in the history. It holds no events. */
@@ -56,6 +59,8 @@ export interface Subscriber {
  * A watch is *live* or *lagging*. After each apply, one read serves all live watches. A watch lags if it starts in the
  * past, or if its events could not be sent at once. Lagging watches share further reads of the history, each at the
  * pace of its client, until they are live again.
+ *
+ * A response costs far more than one more event in it. So after many responses, new events wait and share the next ones.
  */
 export class WatchHub {
   /** The store's revision at the last `advance`. */
@@ -72,6 +77,11 @@ export class WatchHub {
   #isTurnOfOldest = false;
   #unsentBytes = 0;
   #isScheduled = false;
+  /** The responses with events since `revision` last changed, and the time of the last one. */
+  #responses = 0;
+  #respondedMs = 0;
+  /** Set while new events wait for more. */
+  #gatherTimer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly node: Pick<NodeApi, 'machineView' | 'onApplied'>,
@@ -83,7 +93,7 @@ export class WatchHub {
     this.streams = new Quota('watch streams', limits.streams);
     node.onApplied((cause) => {
       if (cause === 'snapshot') this.#demoteAll(this.revision + 1);
-      if (this.watches.total > 0) this.#schedule();
+      if (this.watches.total > 0 && this.#gatherTimer === undefined) this.#gather();
     });
   }
 
@@ -127,6 +137,13 @@ export class WatchHub {
     if (this.#lagging.isEmpty) this.#large = undefined;
   }
 
+  /** Call it for each response with events. */
+  countResponse(events: number): void {
+    this.counts.events += events;
+    this.#responses++;
+    this.#respondedMs = performance.now();
+  }
+
   /** @param bytes negative after they have left */
   addUnsent(bytes: number): void {
     this.#unsentBytes += bytes;
@@ -139,7 +156,9 @@ export class WatchHub {
     const { revision, swept } = readRevisions(view);
     const from = this.revision + 1;
     this.revision = revision;
-    if (from > revision || this.#live.isEmpty) return;
+    if (from > revision) return;
+    this.#responses = 0;
+    if (this.#live.isEmpty) return;
     // Compacted events exist until they are swept. So a compaction right after a write ends no live watch.
     if (from < swept) {
       this.#demoteAll(from);
@@ -162,13 +181,26 @@ export class WatchHub {
     this.#schedule();
   }
 
+  /** Schedules the read of new events. Time since the last response counts as waiting. */
+  #gather(): void {
+    const { gatherMsPerResponse, gatherMsMax } = this.limits;
+    const waitMs = this.#respondedMs + Math.min(this.#responses * gatherMsPerResponse, gatherMsMax) - performance.now();
+    const read = () => {
+      this.#gatherTimer = undefined;
+      this.#schedule();
+    };
+    // A timer cannot wait for less.
+    if (waitMs < 1) read();
+    else this.#gatherTimer = setTimeout(read, waitMs).unref();
+  }
+
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     setImmediate(() => {
       this.#isScheduled = false;
       try {
-        this.advance();
+        if (this.#gatherTimer === undefined) this.advance();
         this.#serveLagging();
       } catch (thrown) {
         const error = this.errorOf(thrown);

@@ -11,6 +11,7 @@ import { TransportServiceService } from '../../gen/raftctl/v1/transport.js';
 import { ElectionService } from '../../gen/v3electionpb/election.js';
 import { LockService } from '../../gen/v3lockpb/lock.js';
 import { type FlowWindow, transportServerOptions, windowLimits } from '../../transport/index.js';
+import { allowBursts } from '../calls/bursts.js';
 import { memoryUsage, monotonicClock, openFilesMax } from '../host.js';
 import { Admission, Callers, type CallObserver, Dispatcher, type Rank, type TokenTable } from '../index.js';
 import { fitToFiles } from './connection-table.js';
@@ -31,6 +32,7 @@ export const serverOptions: ServerOptions = {
   // In megabytes. A lower limit disconnects callers that have many large proposals in flight.
   'grpc-node.max_session_memory': 256,
   'grpc.max_connection_idle_ms': 5 * 60_000,
+  interceptors: [allowBursts(WatchService.watch.path)],
 };
 
 /** grpc-js destroys connections this long after GOAWAY. The node stops sooner. */

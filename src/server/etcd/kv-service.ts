@@ -1,3 +1,4 @@
+import { status } from '@grpc/grpc-js';
 import { isAllowed, permissionOf } from '../../base/permissions.js';
 import {
   DeleteRangeRequest,
@@ -6,21 +7,30 @@ import {
   PutRequest,
   PutResponse,
   RangeRequest,
+  RangeRequest_SortOrder,
+  RangeRequest_SortTarget,
   RangeResponse,
+  RangeStreamResponse,
   TxnRequest,
   TxnResponse,
 } from '../../gen/etcdserverpb/etcd.js';
+import { checkRange, hasBounds } from '../../kv/machine/index.js';
+import { encodeRange, encodeRangeChunk } from '../../kv/response-codec.js';
 import { isReadOnly } from '../../kv/store.js';
-import { type Handlers, unary } from '../calls/handler.js';
+import { type Handlers, stream, unary } from '../calls/handler.js';
 import { serverCodecs } from '../raftctl/kv-service.js';
 import type { EtcdContext } from './context.js';
 import { etcdError } from './errors.js';
-import { encodeRange } from './range-codec.js';
 
 /** The frequent methods use the codecs of src/wire. */
 export const kvDefinition: KVService = {
   ...KVService,
   range: { ...KVService.range, ...serverCodecs(RangeRequest, RangeResponse), responseSerialize: encodeRange },
+  rangeStream: {
+    ...KVService.rangeStream,
+    ...serverCodecs(RangeRequest, RangeStreamResponse),
+    responseSerialize: encodeRangeChunk,
+  },
   put: { ...KVService.put, ...serverCodecs(PutRequest, PutResponse) },
   deleteRange: { ...KVService.deleteRange, ...serverCodecs(DeleteRangeRequest, DeleteRangeResponse) },
   txn: { ...KVService.txn, ...serverCodecs(TxnRequest, TxnResponse) },
@@ -31,6 +41,16 @@ export function kvService(context: EtcdContext): Handlers<KVService> {
   const { store } = context;
   return {
     range: unary('reads', async (request, call) => context.withHeader(await store.range(request, call))),
+    rangeStream: stream('reads', async (request, call) => {
+      checkRange(request);
+      const unsupported = unsupportedInStream(request);
+      if (unsupported !== undefined) {
+        return call.refuse({ code: status.UNIMPLEMENTED, details: `RangeStream does not support ${unsupported}` });
+      }
+      for await (const chunk of store.rangeChunks(request, call)) {
+        await call.send({ rangeResponse: chunk.header === undefined ? chunk : context.withHeader(chunk) });
+      }
+    }),
     put: unary('changes', async (request, call) => context.withHeader(await store.put(request, call))),
     deleteRange: unary('changes', async (request, call) => context.withHeader(await store.deleteRange(request, call))),
     txn: unary('changes', async (request, call) => {
@@ -44,4 +64,12 @@ export function kvService(context: EtcdContext): Handlers<KVService> {
       return { header: context.header(await store.compact(bounded, call)) };
     }),
   };
+}
+
+/** In etcd's words. etcd accepts a target without an order, but then sorts each chunk, and repeats or skips keys. */
+function unsupportedInStream(request: RangeRequest): string | undefined {
+  const { sortOrder, sortTarget } = request;
+  const isInKeyOrder = sortTarget === RangeRequest_SortTarget.KEY && sortOrder !== RangeRequest_SortOrder.DESCEND;
+  if (!isInKeyOrder) return 'custom sort orders';
+  return hasBounds(request) ? 'revision filters' : undefined;
 }

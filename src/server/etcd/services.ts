@@ -95,7 +95,7 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): E
 /** The leader answers keep-alives, so a node that lags can still pass them on. */
 function needOf(service: ServiceDefinition, method: string, request: unknown): Need {
   if (service === AuthService || service === MaintenanceService) return 'nothing';
-  if (method === 'range' && (request as RangeRequest).serializable) return 'membership';
+  if ((method === 'range' || method === 'rangeStream') && (request as RangeRequest).serializable) return 'membership';
   if (method === 'txn' && isSerializable(request as TxnRequest)) return 'membership';
   return service === ClusterService || method === 'leaseKeepAlive' ? 'membership' : 'entries';
 }

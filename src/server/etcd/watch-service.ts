@@ -3,57 +3,78 @@ import { hostOf } from '../../base/address.js';
 import { RaftctlError } from '../../base/errors.js';
 import { KV_ANSWER_BYTES_MAX } from '../../base/kv-limits.js';
 import {
-  type Event,
   Event_EventType,
   WatchCreateRequest_FilterType as Filter,
+  type ResponseHeader,
   type WatchCreateRequest,
   WatchRequest,
   WatchResponse,
   WatchService,
 } from '../../gen/etcdserverpb/etcd.js';
-import { eventBytes, fragmentsOf, keyText, RESPONSE_BYTES, type SharedEvent } from '../../kv/watches/events.js';
+import { fragmentsOf, keyText, RESPONSE_BYTES, type SharedEvent } from '../../kv/watches/events.js';
 import type { EncodedEvents } from '../../kv/watches/large-revision.js';
 import type { Subscriber, Watch, WatchHub } from '../../kv/watches/watch-hub.js';
 import { contains, type KeySpan } from '../../kv/watches/watch-index.js';
+import { type Bytes, encode, joined, type MessageInput, Pieces } from '../../wire/index.js';
+import { Burst, Outbox } from '../calls/bursts.js';
 import type { Call } from '../calls/call.js';
 import { callerError } from '../calls/error-status.js';
 import { type Handlers, watch } from '../calls/handler.js';
 import { serveRequests } from '../calls/request-stream.js';
-import { serverCodecs } from '../raftctl/kv-service.js';
 import type { EtcdContext } from './context.js';
 
-/** The memory of a waiting response, without its events. */
+/** The memory of a waiting response, without its bytes. */
 const responseOverheadBytes = 512;
-/** Interval of the progress notices for idle watches, and of the check for a stalled client. */
-const tickMs = 5000;
+/** Interval of the check for a stalled client. */
+const stallCheckMs = 5000;
 /** The watch id of a refusal, and of a response for all watches of a stream. */
 const noWatch = '-1';
 const emptyResponse = WatchResponse.create();
+const fragmentFlag = encodeFields({ fragment: true });
 
 type Context = Pick<EtcdContext, 'header' | 'logger'> & {
+  readonly config: Pick<EtcdContext['config'], 'watchProgressMs'>;
   readonly node: Pick<EtcdContext['node'], 'requireBootstrapped'>;
   readonly store: Pick<EtcdContext['store'], 'catchUp'>;
 };
 
-/** A response whose events may be encoded already. */
-type Response = WatchResponse & { readonly parts?: EncodedEvents['parts'] };
-
-const codecs = serverCodecs(WatchRequest, WatchResponse);
-
-export const watchDefinition: WatchService = {
+/** The handler encodes its responses itself, and sends them in bursts. */
+export const watchDefinition = {
   watch: {
     ...WatchService.watch,
-    ...codecs,
-    responseSerialize: (response: Response) => {
-      const bytes = codecs.responseSerialize(response);
-      return response.parts === undefined ? bytes : Buffer.concat([bytes, ...response.parts]);
+    requestDeserialize: (input: MessageInput) => WatchRequest.decode(input),
+    responseSerialize: (message: Bytes) => {
+      const bytes = joined(message);
+      return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes);
     },
+    responseDeserialize: (bytes: Buffer) => new Burst([bytes]),
   },
 };
 
 /** etcd's Watch service. Each node serves it from its own store. It needs a leader only once after its start. */
-export function watchService(context: Context, hub: WatchHub): Handlers<WatchService> {
-  return { watch: watch((_, call) => new WatchStream(context, hub, call).run()) };
+export function watchService(context: Context, hub: WatchHub): Handlers<typeof watchDefinition> {
+  const headers = new HeaderCache(context);
+  return { watch: watch((_, call) => new WatchStream(context, headers, hub, call).run()) };
+}
+
+/** Encodes a part of a response. Joined, the parts encode one response with all their fields. */
+function encodeFields(fields: Partial<WatchResponse>): Uint8Array {
+  return encode(WatchResponse, { ...emptyResponse, ...fields });
+}
+
+/** Encodes headers. It keeps the last one, because all watches of an event get the same. */
+class HeaderCache {
+  #last: (ResponseHeader & { readonly encoded: Uint8Array }) | undefined;
+
+  constructor(private readonly context: Context) {}
+
+  at(revision: number): Uint8Array {
+    const header = this.context.header(revision);
+    if (this.#last?.revision !== revision || this.#last.raftTerm !== header.raftTerm) {
+      this.#last = { encoded: encodeFields({ header }), ...header };
+    }
+    return this.#last.encoded;
+  }
 }
 
 /** Identifies a caller for its limit of watches. */
@@ -65,18 +86,21 @@ export function ownerOf({ caller }: Pick<Call, 'caller'>): string {
 class WatchStream implements Subscriber {
   readonly owner: string;
   readonly #watches = new Map<string, KeyWatch>();
+  readonly #outbox: Outbox;
   #nextId = 0;
   #unsentBytes = 0;
   #isBlocked = false;
-  /** No response has left since the last tick, although one was waiting. */
+  /** No response has left since the last check, although one was waiting. */
   #isStalled = false;
   #owesProgress = false;
 
   constructor(
     private readonly context: Context,
+    private readonly headers: HeaderCache,
     readonly hub: WatchHub,
-    private readonly call: Call<WatchResponse>,
+    private readonly call: Call<Burst>,
   ) {
+    this.#outbox = new Outbox(call);
     this.owner = ownerOf(call);
   }
 
@@ -89,7 +113,10 @@ class WatchStream implements Subscriber {
     // The watch would otherwise continue in whichever cluster this node joins.
     this.context.node.requireBootstrapped();
     hub.open(this);
-    const timer = setInterval(() => this.#onTick(), tickMs).unref();
+    const timers = [
+      setInterval(() => this.#checkStall(), stallCheckMs).unref(),
+      setInterval(() => this.#notifyIdle(), this.context.config.watchProgressMs).unref(),
+    ];
     try {
       call.stream.pause();
       await this.context.store.catchUp(call);
@@ -98,7 +125,7 @@ class WatchStream implements Subscriber {
       // Watches continue after the client has closed its half. An empty stream must end: jetcd never ends it.
       if (this.#watches.size > 0 && !call.signal.aborted) await once(call.signal, 'abort');
     } finally {
-      clearInterval(timer);
+      for (const timer of timers) clearInterval(timer);
       for (const one of this.#watches.values()) hub.remove(one);
       hub.close(this);
     }
@@ -113,17 +140,23 @@ class WatchStream implements Subscriber {
   }
 
   /** Resolves when the response has left, or the call has ended. */
-  respond(fields: Partial<Response>, revision = this.hub.revision): Promise<void> {
-    const response = { ...emptyResponse, header: this.context.header(revision), ...fields };
-    let bytes = response.events.reduce((sum, event) => sum + eventBytes(event), responseOverheadBytes);
-    for (const part of response.parts ?? []) bytes += part.length;
+  respond(fields: Partial<WatchResponse>): Promise<void> {
+    return this.send([encodeFields(fields)], this.hub.revision);
+  }
+
+  /**
+   * Like `respond`, with encoded fields. The header gets the revision.
+   * @param isShared the parts are those of a large revision
+   */
+  send(parts: readonly Uint8Array[], revision: number, isShared = false): Promise<void> {
+    const response = new Pieces([this.headers.at(revision), ...parts]);
+    const bytes = response.length + responseOverheadBytes;
     const release = () => {
       this.#isStalled = false;
       this.#addUnsent(-bytes);
     };
-    this.hub.counts.events += response.events.length;
     this.#addUnsent(bytes);
-    return this.call.send(response).then(release, release);
+    return (isShared ? this.#outbox.sendShared(response) : this.#outbox.send(response)).then(release, release);
   }
 
   /** Like etcd, it does not answer for an unknown id. */
@@ -186,13 +219,16 @@ class WatchStream implements Subscriber {
     return this.respond({ watchId: noWatch });
   }
 
-  #onTick(): void {
+  #checkStall(): void {
+    if (this.#isStalled && this.hub.isFull) {
+      this.abort(new RaftctlError('E_CONN_TIMEOUT', 'the caller reads nothing, and other watches need the memory'));
+    }
+    this.#isStalled = this.#unsentBytes > 0;
+  }
+
+  #notifyIdle(): void {
     const { hub } = this;
     try {
-      if (this.#isStalled && hub.isFull) {
-        throw new RaftctlError('E_CONN_TIMEOUT', 'the caller reads nothing, and other watches need the memory');
-      }
-      this.#isStalled = this.#unsentBytes > 0;
       hub.advance();
       if (this.isBlocked || hub.isLagging(this)) return;
       for (const one of this.#watches.values()) one.notifyIfIdle();
@@ -215,6 +251,7 @@ class KeyWatch implements Watch {
   readonly end: string | undefined;
   next: number;
   readonly #wants: Record<'puts' | 'deletes' | 'prevKv' | 'fragment' | 'progressNotify', boolean>;
+  readonly #encodedId: Uint8Array;
   #isIdle = true;
 
   constructor(
@@ -227,6 +264,7 @@ class KeyWatch implements Watch {
     this.next = Number(startRevision) || stream.hub.revision + 1;
     const [puts, deletes] = [!filters.includes(Filter.NOPUT), !filters.includes(Filter.NODELETE)];
     this.#wants = { puts, deletes, prevKv, fragment, progressNotify };
+    this.#encodedId = encodeFields({ watchId });
   }
 
   /** Such a watch gets no progress notice. Its client would resume from there, and get events before its start. */
@@ -235,21 +273,22 @@ class KeyWatch implements Watch {
   }
 
   send(candidates: readonly SharedEvent[], upTo: number): number | undefined {
-    const events: Event[] = [];
+    const events: Uint8Array[] = [];
     let bytes = 0;
+    let [current, eventsBefore] = [0, 0];
     for (const candidate of candidates) {
       const { revision } = candidate.stored;
       if (revision < this.next || !this.#accepts(candidate)) continue;
-      if (bytes >= RESPONSE_BYTES && revision !== events.at(-1)?.kv?.modRevision) {
+      if (revision !== current && bytes >= RESPONSE_BYTES) {
         this.#respond(events, revision - 1);
         return revision;
       }
-      const event = this.#eventOf(candidate);
+      if (revision !== current) [current, eventsBefore] = [revision, events.length];
+      const event = candidate.encoded(this.#wants.prevKv);
       events.push(event);
-      bytes += eventBytes(event);
+      bytes += event.length;
       if (bytes <= KV_ANSWER_BYTES_MAX) continue;
-      const earlier = events.filter(({ kv }) => kv?.modRevision !== revision);
-      this.#respond(earlier, revision - 1);
+      this.#respond(events.slice(0, eventsBefore), revision - 1);
       this.#cancelAt(revision);
       return undefined;
     }
@@ -262,20 +301,13 @@ class KeyWatch implements Watch {
     return JSON.stringify([this.start, this.end, puts, deletes, prevKv]);
   }
 
-  select(candidate: SharedEvent): Event | undefined {
-    return this.#accepts(candidate) ? this.#eventOf(candidate) : undefined;
+  select(candidate: SharedEvent): Uint8Array | undefined {
+    return this.#accepts(candidate) ? candidate.encoded(this.#wants.prevKv) : undefined;
   }
 
   sendEncoded({ parts, count, bytes }: EncodedEvents, revision: number): void {
     if (bytes > KV_ANSWER_BYTES_MAX) this.#cancelAt(revision);
-    else if (count > 0) {
-      this.#isIdle = false;
-      this.stream.hub.counts.events += count;
-      const responses = this.#wants.fragment ? parts.map((part) => [part]) : [parts];
-      for (const one of responses) {
-        void this.stream.respond({ watchId: this.watchId, parts: one, fragment: one !== responses.at(-1) }, revision);
-      }
-    }
+    else this.#sendAll(this.#wants.fragment ? parts.map((part) => [part]) : [parts], count, revision, true);
   }
 
   onCompacted(compactRevision: number): void {
@@ -296,22 +328,23 @@ class KeyWatch implements Watch {
     void this.stream.cancel(this.watchId, { cancelReason });
   }
 
-  #eventOf(candidate: SharedEvent): Event {
-    return this.#wants.prevKv ? candidate.withPrev : candidate.stored.event;
-  }
-
   #accepts({ key, stored: { event } }: SharedEvent): boolean {
     const { puts, deletes } = this.#wants;
     return contains(this, key) && (event.type === Event_EventType.PUT ? puts : deletes);
   }
 
   /** The header names the revision up to which the watch is complete, because some clients resume after that one. */
-  #respond(all: Event[], upTo: number): void {
-    if (all.length === 0) return;
+  #respond(events: Uint8Array[], upTo: number): void {
+    this.#sendAll(this.#wants.fragment ? fragmentsOf(events, RESPONSE_BYTES) : [events], events.length, upTo);
+  }
+
+  #sendAll(fragments: readonly Uint8Array[][], count: number, upTo: number, isShared = false): void {
+    if (count === 0) return;
     this.#isIdle = false;
-    const parts = this.#wants.fragment ? fragmentsOf(all, RESPONSE_BYTES) : [all];
-    for (const events of parts) {
-      void this.stream.respond({ watchId: this.watchId, events, fragment: events !== parts.at(-1) }, upTo);
+    this.stream.hub.countResponse(count);
+    for (const fragment of fragments) {
+      const flag = fragment === fragments.at(-1) ? [] : [fragmentFlag];
+      void this.stream.send([this.#encodedId, ...flag, ...fragment], upTo, isShared);
     }
   }
 }

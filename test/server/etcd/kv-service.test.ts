@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { crc32 } from 'node:zlib';
 import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import KvGet from '../../../commands/kv/get.js';
@@ -9,6 +10,7 @@ import { newToken, tokenLine } from '../../../src/credentials/index.js';
 import type { Daemon, DaemonOptions } from '../../../src/daemon/index.js';
 import { ForwardStream } from '../../../src/daemon/relay/forward-stream.js';
 import {
+  type KeyValue,
   KVClient,
   KVService,
   LeaseService,
@@ -16,6 +18,9 @@ import {
   PutRequest,
   type PutResponse,
   RangeRequest,
+  RangeRequest_SortOrder,
+  RangeRequest_SortTarget,
+  type RangeStreamResponse,
   type RequestOp,
   TxnRequest,
 } from '../../../src/gen/etcdserverpb/etcd.js';
@@ -219,4 +224,43 @@ test('a node with another state machine does not implement the API', async () =>
   const { dial, startAlone } = prepare();
   const call = dial(await startAlone({ stateMachine: 'register' }));
   expect(await refusal(call(KVService.put, put('a')))).toMatch(/^UNIMPLEMENTED .*this cluster runs register$/);
+});
+
+test('a viewer streams a range, and the merged chunks are the response of Range', async () => {
+  const { daemons, clientTokens, dial, startAlone } = prepare();
+  const node = await startAlone({ clientTokens });
+  const call = dial(node, { token: tokens.operator });
+  const client = daemons.clientOf(KVClient, node);
+  const chunksOf = async (request: Partial<RangeRequest>, token = tokens.viewer) => {
+    const stream = client.rangeStream({ ...all, ...request }, Metadata.fromHttp2Headers({ token }));
+    return Array.fromAsync(stream, ({ rangeResponse }: RangeStreamResponse) => rangeResponse!);
+  };
+  for (const key of 'abcde') await call(KVService.put, put(key, key.repeat(150_000)));
+  expect((await chunksOf({})).map(({ kvs }) => kvs.length)).toEqual([2, 2, 1]);
+  const requests: Partial<RangeRequest>[] = [
+    ...[{}, { keysOnly: true }, { countOnly: true }, { revision: '4' }, { serializable: true }],
+    ...['-1', '2', '3', '5', '9223372036854775807'].map((limit) => ({ limit })),
+    ...['c', 'z'].map((key) => ({ key: Buffer.from(key), rangeEnd: Buffer.of() })),
+    { sortOrder: RangeRequest_SortOrder.ASCEND },
+  ];
+  const brief = ({ key, value, modRevision }: KeyValue) => `${key}@${modRevision} ${crc32(value)}`;
+  for (const request of requests) {
+    const chunks = await chunksOf(request);
+    const whole = await call(KVService.range, { ...all, ...request });
+    expect(chunks.flatMap(({ kvs }) => kvs).map(brief)).toEqual(whole.kvs.map(brief));
+    expect({ ...chunks.pop(), kvs: [] }).toEqual({ ...whole, kvs: [] });
+    for (const chunk of chunks) expect({ ...chunk, kvs: [] }).toEqual({ kvs: [], more: false, count: 0 });
+  }
+
+  const sorted = 'UNIMPLEMENTED RangeStream does not support custom sort orders';
+  for (const [request, expected] of [
+    [{ sortOrder: RangeRequest_SortOrder.DESCEND }, sorted],
+    [{ sortTarget: RangeRequest_SortTarget.MOD }, sorted],
+    [{ maxCreateRevision: '3' }, 'UNIMPLEMENTED RangeStream does not support revision filters'],
+    [{ key: Buffer.of(), minModRevision: '3' }, 'INVALID_ARGUMENT etcdserver: key is not provided'],
+    [{ revision: '99' }, 'OUT_OF_RANGE etcdserver: mvcc: required revision is a future revision'],
+  ] as const) {
+    expect(await refusal(chunksOf(request))).toBe(expected);
+  }
+  expect(await refusal(chunksOf({}, newToken()))).toBe('UNAUTHENTICATED etcdserver: invalid auth token');
 });

@@ -16,16 +16,20 @@ import {
 import { KvCommand } from '../../../src/gen/raftctl/v1/kv.js';
 import { inRange } from '../../../src/kv/machine/history.js';
 import { readEvents } from '../../../src/kv/machine/index.js';
+import { SharedEvent } from '../../../src/kv/watches/events.js';
 import { LargeRevision } from '../../../src/kv/watches/large-revision.js';
 import { defaultWatchLimits, WatchHub } from '../../../src/kv/watches/watch-hub.js';
 import { WatchIndex } from '../../../src/kv/watches/watch-index.js';
 import type { Caller } from '../../../src/server/callers/callers.js';
+import type { Burst } from '../../../src/server/calls/bursts.js';
 import { Call, type CallStream } from '../../../src/server/calls/call.js';
 import { callerError } from '../../../src/server/calls/error-status.js';
 import { toEtcdStatus } from '../../../src/server/etcd/errors.js';
 import { watchDefinition, watchService } from '../../../src/server/etcd/watch-service.js';
 import { afterThisTest } from '../../clean-up.js';
 import { bytes, put, Replica, remove, text, txnCommand } from '../../kv/machine/kv-requests.js';
+
+const progressMs = 700;
 
 /** A store with a hub. The test decides when entries are applied. */
 class Store {
@@ -42,6 +46,7 @@ class Store {
     this.hub = new WatchHub(node, (thrown) => callerError(thrown, silentLogger), {
       ...defaultWatchLimits,
       sliceMs: Infinity,
+      gatherMsPerResponse: 0,
       ...limits,
     });
   }
@@ -64,13 +69,16 @@ class Store {
 /** The client of one stream. It can stop reading. */
 class Client {
   readonly responses: WatchResponse[] = [];
+  writes = 0;
   readonly ended: Promise<unknown>;
   readonly leave: () => Promise<unknown>;
   readonly stream = new Duplex({
     objectMode: true,
     read() {},
-    write: (response, _, done) => {
-      this.responses.push(WatchResponse.decode(watchDefinition.watch.responseSerialize(response)));
+    write: ({ messages }: Burst, _, done) => {
+      this.writes++;
+      for (const one of messages)
+        this.responses.push(WatchResponse.decode(watchDefinition.watch.responseSerialize(one)));
       done();
     },
   });
@@ -80,10 +88,11 @@ class Client {
     const stream = Object.assign(this.stream, surface);
     const caller = { name, from: '10.0.0.1:5000' } as Caller;
     const permits = { ask: () => undefined, found() {}, untilRoom: () => undefined };
-    const call = new Call<WatchResponse>(stream, undefined, caller, 'client', permits, undefined, toEtcdStatus);
+    const call = new Call<Burst>(stream, undefined, caller, 'client', permits, undefined, toEtcdStatus);
     const context = {
       header: (revision = 0) => ResponseHeader.create({ revision }),
       logger: silentLogger,
+      config: { watchProgressMs: progressMs },
       node: { requireBootstrapped() {} },
       store: { async catchUp() {} },
     };
@@ -234,8 +243,12 @@ test('only watches that are idle, and that asked for it, get regular progress no
   for (const key of ['a', 'b', 'c']) await client.watch(key, '', { progressNotify: key !== 'c' });
   await client.read();
   store.write(put('a'));
-  vi.advanceTimersToNextTimer();
+  vi.advanceTimersByTime(progressMs);
   expect(await client.read()).toEqual(['0: a@2', '1: progress 2']);
+  vi.advanceTimersByTime(progressMs - 1);
+  expect(await client.read()).toEqual([]);
+  vi.advanceTimersByTime(1);
+  expect(await client.read()).toEqual(['0: progress 2', '1: progress 2']);
 });
 
 test('a large revision is one response, unless the watch takes fragments', async () => {
@@ -290,7 +303,7 @@ test('clients that read nothing cannot go on asking, and one is dropped if other
     return Promise.all(Array.from({ length: 1500 }, () => client.watch('b')));
   };
   await Promise.all([other.watch('a'), flood(deaf)]);
-  expect(deaf.stream.writableLength).toBe(1024);
+  expect(store.hub.watches.total).toBe(1 + 1024);
   store.write(put('a'));
   expect(await other.read()).toEqual(['0: created', '0: a@2']);
   await flood(alsoDeaf);
@@ -322,6 +335,40 @@ test('an apply costs one read, and a key meets only its own of 10,000 watches', 
   expect([...index.match([{ key: '17/x' }]).keys()]).toEqual([new Set([{ start: '17/', end: '170' }])]);
 });
 
+test('an event is encoded once, and the responses of a stream leave in one write', async () => {
+  const [store, client] = open();
+  const other = new Client(store);
+  for (const one of [client, client, client, other]) await one.watch('a');
+  await client.read();
+  const before = client.writes;
+  const encodings = vi.spyOn(SharedEvent.prototype, 'encoded');
+  afterThisTest(() => encodings.mockRestore());
+  store.write(put('a'));
+  expect(await client.read()).toEqual(['0: a@2', '1: a@2', '2: a@2']);
+  expect(await other.read()).toEqual(['0: created', '0: a@2']);
+  expect(client.writes - before).toBe(1);
+  expect(new Set(encodings.mock.results.map(({ value }) => value)).size).toBe(1);
+});
+
+test('after many responses, new events wait for a limited time, and then share a response', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+  afterThisTest(() => vi.useRealTimers());
+  const [store, client] = open({ gatherMsPerResponse: 100, gatherMsMax: 50, streamUnsentBytesMax: 1 });
+  for (const key of 'aa') await client.watch(key);
+  await client.read();
+  store.write(put('a'));
+  expect(await client.read()).toEqual(['0: a@2', '1: a@2']);
+  store.write(put('a'));
+  vi.advanceTimersByTime(40);
+  store.write(put('a'));
+  expect(await client.read()).toEqual([]);
+  vi.advanceTimersByTime(10);
+  expect(await client.read()).toEqual(['0: a@3 a@4', '1: a@3 a@4']);
+  store.write(put('a'));
+  await client.askProgress();
+  expect(await client.read()).toEqual(['0: a@5', '1: a@5', '-1: progress 5']);
+});
+
 test('streams that lag share their reads, and a short lag does not wait for a long replay', async () => {
   const [store, client] = open({ laggingReadBytes: 1 });
   const others = Array.from({ length: 20 }, () => new Client(store));
@@ -345,6 +392,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])(
       laggingReadBytes: 900,
       revisionEventsMax: seed > 6 ? 1 + (seed % 3) : Infinity,
       sliceMs: seed % 2 ? 0 : Infinity,
+      gatherMsPerResponse: seed % 3 ? 0 : 10,
     });
     const { replica } = store;
     const watches = [{ key: bytes('a'), rangeEnd: bytes(''), startRevision: '1', watchId: '0' }];
@@ -378,7 +426,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])(
     for (let step = 0; step < 300; step++) await steps[below(steps.length)]?.();
     client.stream.uncork();
     do await nextTurn();
-    while (store.hub.laggingStreams > 0);
+    while (store.hub.laggingStreams > 0 || store.hub.revision < replica.revision);
 
     // Events carry the position of their own watch instead, which is checked below.
     const revisions = client.responses.flatMap(({ header, events }) => (events.length > 0 ? [] : header!.revision));

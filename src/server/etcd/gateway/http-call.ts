@@ -6,6 +6,7 @@ import { TLSSocket } from 'node:tls';
 import { Metadata, type MethodDefinition, status } from '@grpc/grpc-js';
 import type { Logger } from '../../../base/logger.js';
 import { permissionOf } from '../../../base/permissions.js';
+import { messagesOf } from '../../calls/bursts.js';
 import { callerError, type Status, toStatus } from '../../calls/error-status.js';
 
 /** Limits of a body. Admission cannot shed the incomplete body of a stream, so that limit is low. */
@@ -101,10 +102,12 @@ export class HttpCall extends Duplex {
 
   override _read(): void {}
 
-  override _write(message: unknown, _: BufferEncoding, done: () => void): void {
-    // Only the encoded message stays in memory while the caller reads.
-    Promise.try(this.method.responseSerialize, message)
-      .then((bytes) => this.#send(bytes))
+  override _write(written: unknown, _: BufferEncoding, done: () => void): void {
+    // Only the encoded messages stay in memory while the caller reads.
+    Promise.try((all) => all.map((one) => this.method.responseSerialize(one)), messagesOf(written))
+      .then(async (messages) => {
+        for (const message of messages) if (!this.cancelled) await this.#send(message);
+      })
       .then(done, (thrown) => this.response.destroy(callerError(thrown, this.logger)));
   }
 
