@@ -37,7 +37,11 @@ function buildEtcd(): string {
   const folder = join(cache, 'etcd');
   mkdirSync(folder, { recursive: true });
   if (!existsSync(join(folder, 'go.mod'))) go(folder, 'mod', 'init', 'current-etcd');
-  const modules = { etcd: 'go.etcd.io/etcd/server/v3', etcdctl: 'go.etcd.io/etcd/etcdctl/v3' };
+  const modules = {
+    etcd: 'go.etcd.io/etcd/server/v3',
+    etcdctl: 'go.etcd.io/etcd/etcdctl/v3',
+    etcdutl: 'go.etcd.io/etcd/etcdutl/v3',
+  };
   go(folder, 'get', ...Object.values(modules).map((module) => `${module}@latest`));
   for (const [program, module] of Object.entries(modules))
     go(folder, 'build', '-buildvcs=false', '-o', program, module);
