@@ -1,14 +1,18 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { safeJson } from '../../src/cli/command/documents.js';
-import { toRecordLine } from '../../src/cli/snapshot/contents.js';
+import { keyFileLines, toRecordLine } from '../../src/cli/snapshot/contents.js';
 import { requireLines } from '../../src/cli/status/events.js';
 import { LineWriter } from '../../src/cli/terminal/interrupted.js';
+import { progressBar } from '../../src/cli/terminal/progress-bar.js';
+import { openKeyFile } from '../../src/clusters/snapshot-formats.js';
+import { ownSnapshot } from '../../src/input/formats.js';
+import { type OnProgress, openSnapshot, reporting } from '../../src/input/snapshot-input.js';
 
 export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
   static override summary = 'print the records of a snapshot file, one JSON document per line';
   static override description =
-    "Reads only the snapshots of raftctl's own nodes. Prints state, members, changes, sessions and history, each with its type. Current keys have the type kv, and their earlier versions kv-change. Binary data is in base64. The file is verified first: if it is damaged, the command prints no records and exits with 14. For that, a pipe is copied to a temporary file.";
+    "Prints state, members, changes, sessions and history, each with its type. Of etcd's files it prints the keys, leases and members. Current keys have the type kv, and their earlier versions kv-change. Binary data is in base64. The file is verified first: if it is damaged, the command prints no records and exits with 14. For that, a pipe is copied to a temporary file.";
   static override examples = [
     'raftctl snapshot decode prod.snap',
     `raftctl snapshot decode prod.snap | jq -r 'select(.type == "kv") | [.key, .value] | @tsv'`,
@@ -21,11 +25,23 @@ export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
 
   async execute() {
     requireLines(this.format, 'records');
-    const { decodeSnapshot } = await import('../../src/offline/snapshot-files.js');
+    using bar = progressBar('decoding', 'bytes');
     const lines = new LineWriter();
-    for await (const record of decodeSnapshot(this.args.file)) {
-      await lines.write(safeJson(JSON.stringify(toRecordLine(record))));
+    for await (const batch of linesOf(this.args.file, bar.update)) {
+      if (process.stdout.isTTY) bar[Symbol.dispose]();
+      await lines.write(batch.map((line) => safeJson(JSON.stringify(line))).join('\n'));
       if (lines.gone.aborted) break;
     }
   }
+}
+
+async function* linesOf(path: string, onProgress: OnProgress): AsyncGenerator<object[]> {
+  const input = await openSnapshot(path);
+  if (input.format === ownSnapshot) {
+    const { decodeSnapshot } = await import('../../src/offline/snapshot-files.js');
+    for await (const record of decodeSnapshot(await reporting(input, onProgress))) yield [toRecordLine(record)];
+    return;
+  }
+  await using file = await openKeyFile(input, onProgress);
+  yield* keyFileLines(file);
 }

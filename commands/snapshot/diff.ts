@@ -2,13 +2,25 @@ import { Args, Flags } from '@oclif/core';
 import { RaftctlError } from '../../src/base/errors.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { safeJson } from '../../src/cli/command/documents.js';
-import { collectDifferences, differenceLine, diffSummary, nameText } from '../../src/cli/snapshot/diff.js';
+import {
+  collectDifferences,
+  type Differences,
+  differenceLine,
+  diffSummary,
+  keyDifferences,
+  nameText,
+  recordDifferences,
+} from '../../src/cli/snapshot/diff.js';
 import { LineWriter } from '../../src/cli/terminal/interrupted.js';
+import { progressBar } from '../../src/cli/terminal/progress-bar.js';
+import { openKeyFile } from '../../src/clusters/snapshot-formats.js';
+import { ownSnapshot } from '../../src/input/formats.js';
+import { discard, type OnProgress, openSnapshot, reporting } from '../../src/input/snapshot-input.js';
 
 export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   static override summary = 'compare two snapshot files, key by key';
   static override description =
-    "Lists records that were added (+), removed (-) or changed (~). Keys have the type kv, and all other records are internal. A size is that of the whole record. Both files are streamed and verified. JSON output lists the first 1000 differences and counts all of them. -o ndjson prints every difference, then the counts. Reads only the snapshots of raftctl's own nodes.";
+    "Lists records that were added (+), removed (-) or changed (~). Keys have the type kv, and all other records are internal. A size is that of the whole record. Both files are verified. If one is etcd's, it compares only the leases and the current keys, with their values, revisions and versions. JSON output lists the first 1000 differences and counts all of them. -o ndjson prints every difference, then the counts.";
   static override examples = [
     'raftctl snapshot diff monday.snap tuesday.snap',
     'raftctl snapshot diff monday.snap tuesday.snap --detailed-exitcode -q',
@@ -24,10 +36,13 @@ export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   static override kind = 'SnapshotDiff';
 
   async execute() {
-    const { diffSnapshots } = await import('../../src/offline/snapshot-files.js');
     const { before, after } = this.args;
     const lines = new LineWriter();
-    const data = await collectDifferences({ before, after }, diffSnapshots(before, after), async (difference) => {
+    using reading = progressBar('reading', 'bytes');
+    using comparing = progressBar('comparing', 'keys');
+    const found = differencesOf(before, after, reading.update, comparing.update);
+    const data = await collectDifferences({ before, after }, found, async (difference) => {
+      if (process.stdout.isTTY && this.format !== 'json') for (const bar of [reading, comparing]) bar[Symbol.dispose]();
       if (this.format === 'ndjson') await lines.write(safeJson(JSON.stringify(difference)));
       if (this.format === 'table' || this.wide) await lines.write(differenceLine(difference));
       if (this.format === 'name') await lines.write(`${difference.type}/${nameText(difference)}`);
@@ -38,4 +53,22 @@ export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
     }
     return { data: this.format === 'ndjson' ? { ...data, differences: [] } : data, text: diffSummary(data) };
   }
+}
+
+async function* differencesOf(
+  pathBefore: string,
+  pathAfter: string,
+  onBytes: OnProgress,
+  onKeys: OnProgress,
+): Differences {
+  await using inputs = new AsyncDisposableStack();
+  const before = inputs.adopt(await openSnapshot(pathBefore), discard);
+  const after = inputs.adopt(await openSnapshot(pathAfter), discard);
+  if (before.format === ownSnapshot && after.format === ownSnapshot) {
+    const { diffSnapshots } = await import('../../src/offline/snapshot-files.js');
+    return yield* recordDifferences(diffSnapshots(before, await reporting(after, onBytes)));
+  }
+  await using old = await openKeyFile(before, onBytes);
+  await using now = await openKeyFile(after, onBytes);
+  return yield* keyDifferences(old, now, onKeys);
 }

@@ -2,13 +2,14 @@ import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { numberFlag } from '../../src/cli/command/flags.js';
 import { inspectionOutput } from '../../src/cli/snapshot/report.js';
+import { progressBar } from '../../src/cli/terminal/progress-bar.js';
 import { describeSnapshot } from '../../src/clusters/snapshot-formats.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 
 export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect> {
   static override summary = 'summarize a snapshot file';
   static override description =
-    "Shows where a snapshot ends, its members, and what it holds. For raftctl's own nodes, that is the number and size of keys by type and prefix. For etcd it is the revision and the number of keys and leases, and for Vault, Nomad and Consul the size of the state. Verifies the whole file, and exits with 14 on damage. Needs no cluster.";
+    "Shows where a snapshot ends, its members, and what it holds. For raftctl's own nodes and etcd, that is the revision, and the number and size of keys by type and prefix. For Vault, Nomad and Consul it is the size of the state. Verifies the whole file, and exits with 14 on damage. Needs no cluster.";
   static override examples = [
     'raftctl snapshot inspect prod.snap',
     'raftctl snapshot inspect prod.snap --depth 2',
@@ -24,7 +25,8 @@ export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect>
 
   async execute() {
     const { file } = this.args;
-    const inspected = await describeSnapshot(await openSnapshot(file), this.flags.depth);
+    using bar = progressBar('reading', 'bytes');
+    const inspected = await describeSnapshot(await openSnapshot(file), this.flags.depth, bar.update);
     return inspectionOutput(file, inspected, this.tableOptions);
   }
 }

@@ -1,6 +1,7 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
+import { progressBar } from '../../src/cli/terminal/progress-bar.js';
 import { verifySnapshot } from '../../src/clusters/snapshot-formats.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 
@@ -21,7 +22,8 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   async execute() {
     const files = [];
     for (const path of this.args.files) {
-      files.push({ path, snapshot: await verifySnapshot(await openSnapshot(path)), stale: null });
+      using bar = progressBar('verifying', 'bytes');
+      files.push({ path, snapshot: await verifySnapshot(await openSnapshot(path), bar.update), stale: null });
     }
     const text = files.map((file) => snapshotFileText(file, 'verified', this.tableOptions.width)).join('\n');
     return { data: { files: files.map(snapshotFileData) }, text, paths: this.args.files };

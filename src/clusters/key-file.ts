@@ -33,6 +33,14 @@ export interface StoredLease {
   readonly ttlSeconds: number;
 }
 
+/** A member at the time of the snapshot. */
+export interface SnapshotMember {
+  readonly id: string;
+  readonly name: string | null;
+  readonly role: 'voter' | 'learner';
+  readonly peerAddresses: readonly string[];
+}
+
 /** The keys from `start`, and before `end`. For one key, `end` is that key and a zero byte. */
 export interface KeyBounds {
   readonly start?: Uint8Array | undefined;
@@ -51,6 +59,7 @@ interface FileFacts {
   readonly compactedRevision: number;
   /** The number of current keys. Undefined if they are too many to count. */
   readonly keys: number | undefined;
+  readonly members: readonly SnapshotMember[];
   /** In the order of their ids, taken as unsigned numbers. */
   leases(): AsyncGenerator<StoredLease[]>;
 }
@@ -86,9 +95,9 @@ export interface StoredVersion extends KeyPair {
 }
 
 export function keyFileOf(format: string, source: KeySource): KeyFile {
-  const { name, bytes, sha256, revision, compactedRevision, keys } = source;
+  const { name, bytes, sha256, revision, compactedRevision, keys, members } = source;
   return {
-    ...{ name, format, bytes, sha256, revision, compactedRevision, keys },
+    ...{ name, format, bytes, sha256, revision, compactedRevision, keys, members },
     leases: () => source.leases(),
     changes: () => changesOf(source),
     pairs: (bounds = {}, at = 0) => pairsOf(source, bounds, at || revision),

@@ -1,8 +1,10 @@
 /** Backups in terms that fit every kind: the ability to download one, and the formats of the files. */
 import type { Format } from '../input/formats.js';
 import type { SnapshotInput } from '../input/snapshot-input.js';
-import type { KeySource } from './key-file.js';
+import type { KeySource, SnapshotMember } from './key-file.js';
 import type { Details, MemberId, NotChecked } from './observation.js';
+
+export type { SnapshotMember };
 
 /** The ability of a cluster to send a backup. */
 export interface Snapshots {
@@ -65,14 +67,6 @@ export interface VerifiedSnapshot {
   readonly notChecked: readonly NotChecked[];
   /** Further fields of JSON output. */
   readonly details: Details;
-}
-
-/** A member at the time of the snapshot. */
-export interface SnapshotMember {
-  readonly id: string;
-  readonly name: string | null;
-  readonly role: 'voter' | 'learner';
-  readonly peerAddresses: readonly string[];
 }
 
 /** The result of `snapshot inspect`. */

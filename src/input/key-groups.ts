@@ -60,3 +60,8 @@ function prefixOf(key: Uint8Array, depth: number): string {
   }
   return end > 0 && isUtf8(key) ? Buffer.from(key.buffer, key.byteOffset, end).toString() : '';
 }
+
+/** A key as text, or `0x` and its bytes if it is not UTF-8. */
+export function recordName(key: Uint8Array): string {
+  return isUtf8(key) ? Buffer.from(key).toString() : `0x${Buffer.from(key).toString('hex')}`;
+}

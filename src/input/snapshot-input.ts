@@ -177,10 +177,12 @@ export async function openStoredSnapshot(path: string): Promise<SnapshotInput> {
   throw usageError(message, 'save the snapshot to a file, and name that; it may be compressed with gzip');
 }
 
-/** Opens one of our own snapshots for two passes. The first pass copies a pipe to a temporary file. */
-export async function openSnapshotTwice(path: string) {
-  const first = await openOwnSnapshot(path);
-  if (!(await isStream(path))) return { first, second: () => openOwnSnapshot(path), close: async () => {} };
+/** Prepares one of our own snapshots for two passes. The first pass copies a pipe to a temporary file. */
+export async function inTwoPasses(first: SnapshotInput) {
+  const { path, onProgress } = first;
+  if (path !== undefined && !(await isStream(path))) {
+    return { first, second: async () => reporting(await openOwnSnapshot(path), onProgress), close: async () => {} };
+  }
   const copy = await namelessFile().catch(cannotCopy);
   async function* copied() {
     for await (const bytes of first.chunks) {
@@ -188,7 +190,7 @@ export async function openSnapshotTwice(path: string) {
       yield bytes;
     }
   }
-  const second = async () => ({ ...first, chunks: copy.createReadStream({ start: 0 }) });
+  const second = async () => passOver(copy, first);
   return { first: { ...first, chunks: copied() }, second, close: () => copy.close() };
 }
 

@@ -29,29 +29,9 @@ export async function* lastOfEachKey<Item extends { readonly key: Uint8Array }, 
   codec: ItemCodec<Item, Sorted>,
   limits = RUN_LIMITS,
 ): AsyncGenerator<Sorted[]> {
-  await using spill = new Spill();
-  const runs = await writeRuns(batches, codec, limits, spill);
-  // The next entry is that of the last cursor.
-  const cursors: Cursor[] = [];
-  const advance = (cursor: Cursor) => cursor.next() && cursors.splice(placeOf(cursor, cursors), 0, cursor);
-  for (const [order, blocks] of runs.entries()) advance(new Cursor(order, blocks, spill));
-  let lastKey: string | undefined;
-  while (cursors.length > 0) {
-    const batch: Sorted[] = [];
-    for (let bytes = 0; bytes < BATCH_BYTES && cursors.length > 0;) {
-      const cursor = cursors.pop()!;
-      const { block, start, keyEnd, end, key } = cursor;
-      const item =
-        key === lastKey ? undefined : codec.read(block.subarray(start + HEADER_BYTES, keyEnd), block, keyEnd);
-      if (item !== undefined) batch.push(item);
-      lastKey = key;
-      bytes += end - start;
-      advance(cursor);
-    }
-    if (batch.length > 0) yield batch;
-    // Signal handlers run here.
-    await setImmediate();
-  }
+  await using sorter = new KeySorter(codec, limits);
+  for await (const batch of batches) await sorter.add(batch);
+  yield* sorter.sorted();
 }
 
 /** Whole entries in the temporary file. */
@@ -60,35 +40,73 @@ interface Block {
   readonly bytes: number;
 }
 
-async function writeRuns<Item extends { readonly key: Uint8Array }>(
-  batches: AsyncIterable<readonly Item[]>,
-  codec: ItemCodec<Item, unknown>,
-  limits: RunLimits,
-  spill: Spill,
-): Promise<Block[][]> {
-  const runs: Block[][] = [];
-  // Latin-1 has one character for each byte, so these strings sort as the keys do.
-  const starts = new Map<string, number>();
-  let entries = Buffer.allocUnsafeSlow(limits.bytes);
-  let filled = 0;
-  for await (const batch of batches) {
+/** The steps of `lastOfEachKey`, for a caller that has other work between them. */
+export class KeySorter<Item extends { readonly key: Uint8Array }, Sorted> implements AsyncDisposable {
+  readonly #spill = new Spill();
+  readonly #runs: Block[][] = [];
+  /** The entries of the current run. Latin-1 has one character for each byte, so these strings sort as the keys do. */
+  readonly #starts = new Map<string, number>();
+  #entries: Buffer;
+  #filled = 0;
+
+  constructor(
+    private readonly codec: ItemCodec<Item, Sorted>,
+    private readonly limits = RUN_LIMITS,
+  ) {
+    this.#entries = Buffer.allocUnsafeSlow(limits.bytes);
+  }
+
+  async add(batch: readonly Item[]): Promise<void> {
     for (const item of batch) {
       const keyBytes = item.key.length;
-      const bytes = HEADER_BYTES + keyBytes + codec.bytesOf(item);
-      if (filled + bytes > entries.length || starts.size === limits.keys) {
-        runs.push(await writeRun(entries, starts, spill));
-        starts.clear();
-        filled = 0;
-        if (bytes > entries.length) entries = Buffer.allocUnsafeSlow(bytes);
-      }
-      const keyStart = entries.writeUInt32LE(keyBytes, entries.writeUInt32LE(bytes, filled));
+      const bytes = HEADER_BYTES + keyBytes + this.codec.bytesOf(item);
+      if (this.#filled + bytes > this.#entries.length || this.#starts.size === this.limits.keys) await this.#endRun();
+      if (bytes > this.#entries.length) this.#entries = Buffer.allocUnsafeSlow(bytes);
+      const entries = this.#entries;
+      const keyStart = entries.writeUInt32LE(keyBytes, entries.writeUInt32LE(bytes, this.#filled));
       entries.set(item.key, keyStart);
-      codec.write(item, entries, keyStart + keyBytes);
-      starts.set(entries.toString('latin1', keyStart, keyStart + keyBytes), filled);
-      filled += bytes;
+      this.codec.write(item, entries, keyStart + keyBytes);
+      this.#starts.set(entries.toString('latin1', keyStart, keyStart + keyBytes), this.#filled);
+      this.#filled += bytes;
     }
   }
-  return [...runs, await writeRun(entries, starts, spill)];
+
+  /** Call it once, after the last `add`. */
+  async *sorted(): AsyncGenerator<Sorted[]> {
+    await this.#endRun();
+    this.#entries = Buffer.alloc(0);
+    // The next entry is that of the last cursor.
+    const cursors: Cursor[] = [];
+    const advance = (cursor: Cursor) => cursor.next() && cursors.splice(placeOf(cursor, cursors), 0, cursor);
+    for (const [order, blocks] of this.#runs.entries()) advance(new Cursor(order, blocks, this.#spill));
+    let lastKey: string | undefined;
+    while (cursors.length > 0) {
+      const batch: Sorted[] = [];
+      for (let bytes = 0; bytes < BATCH_BYTES && cursors.length > 0;) {
+        const cursor = cursors.pop()!;
+        const { block, start, keyEnd, end, key } = cursor;
+        const item =
+          key === lastKey ? undefined : this.codec.read(block.subarray(start + HEADER_BYTES, keyEnd), block, keyEnd);
+        if (item !== undefined) batch.push(item);
+        lastKey = key;
+        bytes += end - start;
+        advance(cursor);
+      }
+      if (batch.length > 0) yield batch;
+      // Signal handlers run here.
+      await setImmediate();
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#spill[Symbol.asyncDispose]();
+  }
+
+  async #endRun(): Promise<void> {
+    this.#runs.push(await writeRun(this.#entries, this.#starts, this.#spill));
+    this.#starts.clear();
+    this.#filled = 0;
+  }
 }
 
 async function writeRun(entries: Buffer, starts: ReadonlyMap<string, number>, spill: Spill): Promise<Block[]> {

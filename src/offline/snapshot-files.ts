@@ -1,23 +1,36 @@
 import { isUtf8 } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
+import { DATA_FORMAT } from '../base/peer-facts.js';
 import type { SnapshotFileHeader } from '../gen/raftctl/v1/storage.js';
-import { type KeyGroup, KeyGroups } from '../input/key-groups.js';
-import { openOwnSnapshot, openSnapshotTwice, type SnapshotInput, withSha256 } from '../input/snapshot-input.js';
-import type { Change } from '../kv/machine/records.js';
+import { type KeyGroup, KeyGroups, recordName } from '../input/key-groups.js';
+import { inTwoPasses, openOwnSnapshot, type SnapshotInput, withSha256 } from '../input/snapshot-input.js';
+import { KeySorter } from '../input/sort.js';
+import { type Change, changeKey } from '../kv/machine/records.js';
 import type { StateRecord } from '../node/ports.js';
 import { decodeStoredRecord, type StoredRecord } from '../node/state/offline-records.js';
 import { type SnapshotOrPath, verifySnapshotFile } from '../storage/offline/snapshot-file.js';
 import { SnapshotDecoder, type SnapshotSummary } from '../storage/snapshots/snapshot-file.js';
 import { decodeMachineRecord, type MachineRecord } from './machine-records.js';
 import { readUpgraded } from './restored-snapshot.js';
+import { SnapshotTally } from './snapshot-tally.js';
 
 // Work on snapshot files outside a data directory. This entry point loads neither LMDB nor gRPC. All functions throw
 // RaftctlError E_USAGE if a file is unreadable or has another format, and E_CORRUPT if it is damaged.
 export { verifySnapshotFile } from '../storage/offline/snapshot-file.js';
 export { readRestorable, restoredSha256 } from './restored-snapshot.js';
 
+/** A verified snapshot file. */
+export type TalliedSnapshot = SnapshotSummary & { readonly tally: SnapshotTally; readonly sha256: string };
+
+/** Verifies a snapshot file, and counts its keys on the way. An old format is not converted. */
+export async function tallySnapshot(source: SnapshotInput): Promise<TalliedSnapshot> {
+  const [input, tally] = [withSha256(source), new SnapshotTally(source)];
+  const summary = await verifySnapshotFile(input, (record, header) => tally.add(record, header));
+  return { ...summary, tally, sha256: input.sha256() };
+}
+
 /** The result of `inspectSnapshot`. */
-type InspectedSnapshot = SnapshotSummary & { readonly groups: readonly KeyGroup[]; readonly sha256: string };
+type InspectedSnapshot = TalliedSnapshot & { readonly groups: readonly KeyGroup[] };
 
 /**
  * Verifies a snapshot file and counts its records. Groups are sorted by type, then by size.
@@ -25,48 +38,64 @@ type InspectedSnapshot = SnapshotSummary & { readonly groups: readonly KeyGroup[
  */
 export async function inspectSnapshot(source: SnapshotOrPath, depth: number): Promise<InspectedSnapshot> {
   const groups = new KeyGroups(depth);
-  const markCurrent = currentPairs();
   const decoder = new SnapshotDecoder();
-  const input = withSha256(typeof source === 'string' ? await openOwnSnapshot(source) : source);
-  for await (const record of recordsOf(input, decoder)) {
-    const { bytes, content } = markCurrent(readableRecord(decoder.header, record));
-    if (content.type === 'kv') groups.addKey(content.key, bytes);
-    else groups.add(content.type, bytes);
+  const input = withSha256(await opened(source));
+  const tally = new SnapshotTally(input);
+  for await (const records of readableRecords(input, decoder, tally)) {
+    for (const { bytes, content } of records) {
+      if (content.type === 'kv') groups.addKey(content.key, bytes);
+      else groups.add(content.type, bytes);
+    }
   }
-  return { ...decoder.summary, groups: groups.sorted(), sha256: input.sha256() };
+  return { ...decoder.summary, tally, groups: groups.sorted(), sha256: input.sha256() };
 }
 
 /** Yields the decoded records of a snapshot file, without indexes. Yields nothing from a damaged file. */
-export async function* decodeSnapshot(path: string): AsyncGenerator<ReadableRecord> {
-  const { first, second, close } = await openSnapshotTwice(path);
+export async function* decodeSnapshot(source: SnapshotOrPath): AsyncGenerator<ReadableRecord> {
+  const { first, second, close } = await inTwoPasses(await opened(source));
   try {
-    const { header } = await verifySnapshotFile(first);
-    const markCurrent = currentPairs();
-    for await (const stored of recordsOf(await second())) {
-      const record = markCurrent(readableRecord(header, stored));
-      if (record.content.type !== 'kv-index') yield record;
+    await verifySnapshotFile(first);
+    for await (const records of readableRecords(await second(), new SnapshotDecoder())) {
+      yield* records.filter(({ content }) => content.type !== 'kv-index');
     }
   } finally {
     await close();
   }
 }
 
+async function opened(source: SnapshotOrPath): Promise<SnapshotInput> {
+  return typeof source === 'string' ? openOwnSnapshot(source) : source;
+}
+
 /**
- * Returns a function for the records of one file, in order. It gives the type `kv` to the changes that hold the current
- * values. The keys come earlier in the file, and name the positions of those changes.
+ * Gives the type `kv` to the changes that hold the current values. The keys come earlier in the file, and name the
+ * positions of those changes. Once sorted, the positions are in the order of the changes.
  */
-function currentPairs(): (record: ReadableRecord) => ReadableRecord {
-  const positions = new Set<string>();
-  return (record) => {
-    const { content } = record;
-    if (content.type !== 'kv-key' && content.type !== 'kv-change') return record;
-    const position = `${content.at.revision}.${content.at.sub}`;
-    if (content.type === 'kv-change') {
-      return positions.delete(position) ? { ...record, content: { ...content, type: 'kv' } } : record;
+async function* readableRecords(input: SnapshotInput, decoder: SnapshotDecoder, tally?: SnapshotTally) {
+  await using sorter = new KeySorter({ bytesOf: () => 0, write: () => {}, read: (position) => position });
+  const positions = flattened(sorter.sorted());
+  let next: Buffer | undefined = Buffer.alloc(0);
+  for await (const stored of readUpgraded(input, decoder)) {
+    const header = { ...decoder.header, formatVersion: DATA_FORMAT };
+    for (const record of stored) tally?.add(record, header);
+    const records = stored.map((record) => readableRecord(header, record));
+    await sorter.add(
+      records.flatMap(({ content }) => (content.type === 'kv-key' ? [{ key: changeKey(content.at) }] : [])),
+    );
+    for (const [at, record] of records.entries()) {
+      const { content } = record;
+      if (content.type === 'kv-key') records[at] = { ...record, content: { type: 'kv-index' } };
+      if (content.type !== 'kv-change') continue;
+      const position = changeKey(content.at);
+      while (next !== undefined && next.compare(position) < 0) next = (await positions.next()).value;
+      if (next?.equals(position)) records[at] = { ...record, content: { ...content, type: 'kv' } };
     }
-    positions.add(position);
-    return { ...record, content: { type: 'kv-index' } };
-  };
+    yield records;
+  }
+}
+
+async function* flattened<Item>(batches: AsyncIterable<readonly Item[]>): AsyncGenerator<Item, undefined> {
+  for await (const batch of batches) yield* batch;
 }
 
 /** A key in which two snapshots differ. */
@@ -79,6 +108,8 @@ export interface KeyDifference {
   /** Size of key and value. Null on the side that lacks the key. */
   readonly bytesBefore: number | null;
   readonly bytesAfter: number | null;
+  /** What has changed. Only a comparison of the keys alone says that. */
+  readonly fields?: readonly string[];
 }
 
 /**
@@ -86,12 +117,12 @@ export interface KeyDifference {
  * chunk of each file at a time, so it may find damage after it has yielded differences.
  */
 export async function* diffSnapshots(
-  pathBefore: string,
-  pathAfter: string,
+  sourceBefore: SnapshotOrPath,
+  sourceAfter: SnapshotOrPath,
 ): AsyncGenerator<KeyDifference, Record<'before' | 'after', SnapshotSummary>> {
   const [before, after] = [new SnapshotDecoder(), new SnapshotDecoder()];
-  await using lefts = recordsAt(pathBefore, before);
-  await using rights = recordsAt(pathAfter, after);
+  await using lefts = recordsOf(sourceBefore, before);
+  await using rights = recordsOf(sourceAfter, after);
   let [left, right] = [(await lefts.next()).value, (await rights.next()).value];
   while (left !== undefined || right !== undefined) {
     const order = left === undefined ? 1 : right === undefined ? -1 : Buffer.compare(left.key, right.key);
@@ -126,12 +157,8 @@ function sizeOf(record: ReadableRecord | undefined): number | null {
   return 'at' in record.content ? record.content.key.length + record.content.at.valueBytes : record.bytes;
 }
 
-async function* recordsOf(input: SnapshotInput, decoder?: SnapshotDecoder): AsyncGenerator<StateRecord, undefined> {
-  for await (const records of readUpgraded(input, decoder)) yield* records;
-}
-
-async function* recordsAt(path: string, decoder: SnapshotDecoder): AsyncGenerator<StateRecord, undefined> {
-  return yield* recordsOf(await openOwnSnapshot(path), decoder);
+async function* recordsOf(source: SnapshotOrPath, decoder: SnapshotDecoder): AsyncGenerator<StateRecord, undefined> {
+  for await (const records of readUpgraded(await opened(source), decoder)) yield* records;
 }
 
 /** A decoded record of a snapshot. */
@@ -161,9 +188,7 @@ function nameOf(content: ReadableRecord['content']): string {
     case 'kv-change':
     case 'machine':
     case 'unknown':
-      return isUtf8(content.key)
-        ? Buffer.from(content.key).toString()
-        : `0x${Buffer.from(content.key).toString('hex')}`;
+      return recordName(content.key);
     case 'session':
       return content.clientId;
     case 'session-use':

@@ -1,20 +1,15 @@
 /** The keys in a snapshot of the key-value store, for `KeySource` of `src/clusters/key-file.ts`. */
 import { usageError } from '../base/errors.js';
-import { KvLease, KvRevisions } from '../gen/raftctl/v1/store.js';
-import {
-  asFile,
-  damagedInput,
-  inspectHint,
-  passOver,
-  type SnapshotInput,
-  withSha256,
-} from '../input/snapshot-input.js';
+import { DATA_FORMAT } from '../base/peer-facts.js';
+import { KvLease } from '../gen/raftctl/v1/store.js';
+import { asFile, inspectHint, passOver, type SnapshotInput, withSha256 } from '../input/snapshot-input.js';
 import { keyValueOf } from '../kv/machine/history.js';
 import { decodeChange, Table } from '../kv/machine/records.js';
 import type { StateRecord } from '../node/ports.js';
 import { KeyspacePrefix } from '../node/state/keyspace.js';
 import { SnapshotDecoder } from '../storage/snapshots/snapshot-file.js';
 import { readUpgraded } from './restored-snapshot.js';
+import { decodeRecord, SnapshotTally } from './snapshot-tally.js';
 
 /**
  * Verifies a snapshot, and opens its keys. Each pass over an old format converts it again.
@@ -25,11 +20,11 @@ export async function openOwnKeys(input: SnapshotInput) {
   const file = owner.use(await asFile(input));
   const decoder = new SnapshotDecoder();
   const hashed = withSha256(passOver(file, input));
-  let [revisions, keys] = [KvRevisions.create({ revision: 1 }), 0];
+  const tally = new SnapshotTally(input);
   for await (const records of readUpgraded(hashed, decoder)) {
-    if (decoder.header.stateMachine !== 'kv') break;
-    revisions = decodeTable(input, records, Table.revisions, KvRevisions.decode)[0] ?? revisions;
-    for (const record of records) if (tableOf(record) === Table.live) keys++;
+    const header = { ...decoder.header, formatVersion: DATA_FORMAT };
+    if (header.stateMachine !== 'kv') break;
+    for (const record of records) tally.add(record, header);
   }
   const { stateMachine } = decoder.header;
   if (stateMachine !== 'kv') {
@@ -40,15 +35,18 @@ export async function openOwnKeys(input: SnapshotInput) {
   async function* read<Item>(table: number, decode: (value: Uint8Array) => Item): AsyncGenerator<Item[]> {
     for await (const records of readUpgraded(passOver(file, input))) {
       if (records.length > 0 && tableOf(records[0]!) > table) return;
-      const items = decodeTable(input, records, table, decode);
+      const items = records
+        .filter((record) => tableOf(record) === table)
+        .map(({ value }) => decodeRecord(input, decode, value));
       if (items.length > 0) yield items;
     }
   }
   owner.move();
   return {
-    ...{ name: input.name, bytes: hashed.bytes(), sha256: hashed.sha256(), keys },
-    revision: revisions.revision,
-    compactedRevision: revisions.compacted,
+    ...{ name: input.name, bytes: hashed.bytes(), sha256: hashed.sha256(), keys: tally.keys },
+    members: tally.members(decoder.header),
+    revision: tally.revisions.revision,
+    compactedRevision: tally.revisions.compacted,
     leases: () => read(Table.leases, decodeLease),
     versions: () => read(Table.changes, (value) => keyValueOf(decodeChange(value))),
     [Symbol.asyncDispose]: () => file.close(),
@@ -58,19 +56,6 @@ export async function openOwnKeys(input: SnapshotInput) {
 /** The table of a record of the store. The cluster's own records come after all tables. */
 function tableOf({ key }: StateRecord): number {
   return key[0] === KeyspacePrefix.machine ? (key[1] ?? -1) : Number.POSITIVE_INFINITY;
-}
-
-function decodeTable<Item>(
-  input: SnapshotInput,
-  records: readonly StateRecord[],
-  table: number,
-  decode: (value: Uint8Array) => Item,
-): Item[] {
-  try {
-    return records.filter((record) => tableOf(record) === table).map(({ value }) => decode(value));
-  } catch {
-    throw damagedInput(input, 'a record of its key-value store does not decode');
-  }
 }
 
 function decodeLease(value: Uint8Array) {

@@ -58,7 +58,7 @@ describe('snapshot save', () => {
     const content = readFileSync(monday);
     const text = await save(content);
     expect([text.exitCode, text.stdout]).toEqual([0, content.toString('latin1')]);
-    expect(text.stderr).toMatch(/^saved and verified {2}-\n.* index 50 {2}term 2\n {2}sha256 \w{64}\n/);
+    expect(text.stderr).toMatch(/^saved and verified {2}-\n.* index 50 {2}term 2\n {2}members n1\n {2}sha256 \w{64}\n/);
     const json = await save(content, '--json');
     expect(json.stdout).toBe(content.toString('latin1'));
     expect(JSON.parse(json.stderr)).toMatchObject({ ok: true, data: { path: '-', index: 50, verified: true } });
@@ -118,8 +118,10 @@ describe('snapshot inspect', () => {
   test('shows the origin and the content of a file', async () => {
     const { stdout, exitCode } = await runCommand(SnapshotInspect, 'snapshot inspect', [monday]);
     expect(exitCode).toBe(0);
-    expect(stdout).toMatch(/^ID {7}50-2$/m);
-    expect(stdout).toMatch(/^INDEX {4}50$/m);
+    expect(stdout).toMatch(/^ID {8}50-2$/m);
+    expect(stdout).toMatch(/^INDEX {5}50$/m);
+    expect(stdout).toMatch(/^REVISION {2}3\nKEYS {6}2$/m);
+    expect(stdout).toMatch(/^1 +n1 +voter +10\.0\.0\.1:7400$/m);
     expect(stdout).toMatch(/incarnation \?$/m);
     expect(stdout).toMatch(/^kv +app\/ {4}2 /m);
     expect(stdout).toMatch(/^member +- {7}1 /m);

@@ -58,7 +58,9 @@ test.each([
   ['inspect', 'etcd', etcd, []],
   ['inspect', 'hashicorp', hashicorp, []],
   ['decode', 'own', own, []],
+  ['decode', 'etcd', etcd, []],
   ['diff', 'own', own, [empty]],
+  ['diff', 'etcd', etcd, [empty]],
 ])('%s gives the same result for gzip and standard input: %s', async (verb, _, bytes, more) => {
   const plain = await run(verb, fileWith(bytes), ...more);
   expect(plain).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/\w/) });
@@ -105,10 +107,10 @@ test.each([
 });
 
 test.each([
-  ['etcd', etcd],
-  ['Vault, Nomad or Consul', hashicorp],
-])('commands that cannot read a snapshot of %s name it', async (product, content) => {
-  for (const [verb = '', ...more] of [['decode'], ['diff', empty], ['restore:plan', '--dry-run']]) {
+  ['etcd', etcd, [['restore:plan', '--dry-run']]],
+  ['Vault, Nomad or Consul', hashicorp, [['decode'], ['diff', empty], ['restore:plan', '--dry-run']]],
+])('commands that cannot read a snapshot of %s name it', async (product, content, commands) => {
+  for (const [verb = '', ...more] of commands) {
     const stderr = expect.stringContaining(`is a snapshot of ${product}, which this command cannot`);
     expect(await run(verb, fileWith(content), ...more)).toMatchObject({ exitCode: 2, stderr });
   }

@@ -90,6 +90,8 @@ describe("a snapshot of raftctl's nodes", () => {
     expect(pairs.map(({ key }) => text(key))).toContain('plumless');
     expect(file).toMatchObject({ keys: pairs.length, compactedRevision: file.revision });
     expect((await all(file.changes())).map(({ isCurrent }) => isCurrent)).toEqual(pairs.map(() => true));
+    const { details, members } = await verifySnapshot(await openSnapshot(join(folder, 'saved.snap')));
+    expect([details, members]).toEqual([{ revision: null, keys: pairs.length }, file.members]);
   });
 
   test('of another state machine is refused', async () => {

@@ -1,28 +1,34 @@
+import { deepStrictEqual } from 'node:assert/strict';
 import { gzipSync } from 'node:zlib';
 import { RaftctlError } from '../../src/base/errors.js';
-import { verifySnapshot } from '../../src/clusters/snapshot-formats.js';
+import { unequalLeases, unequalPairs } from '../../src/clusters/key-differences.js';
+import { describeSnapshot, openKeyFile, verifySnapshot } from '../../src/clusters/snapshot-formats.js';
 import { recogniseSnapshot } from '../../src/input/snapshot-input.js';
 import { etcdDatabase, layoutOf, PAGE, sealMeta, withHash } from '../clusters/etcd/snapshot/database.js';
 import { entriesOf, tarOf } from '../clusters/hashicorp/archive-bytes.js';
+import { kvRecords } from '../kv/machine/kv-client.js';
+import { snapshotFile } from '../storage/snapshot-bytes.js';
 import { Chance } from './chance.js';
 import { FuzzFailure, Outcomes, type Target } from './fuzzing.js';
 import { mutate } from './mutations.js';
 
 const hangMs = 10_000;
 
-/** Fuzzes the readers of other products' snapshots. Hashes are mostly recomputed, so that the damage reaches them. */
+/** Fuzzes the readers of snapshot files. Hashes are mostly recomputed, so that the damage reaches them. */
 export const fuzzSnapshots: Target = async (first, budget) => {
   const outcomes = new Outcomes();
   for (const seed of budget.seeds(first)) {
     const chance = new Chance(seed);
-    const file = chance.oneIn(3) ? await hostileArchive(chance) : hostileDatabase(chance);
+    const file = chance.oneIn(4)
+      ? await hostileArchive(chance)
+      : (chance.oneIn(3) ? hostileStore : hostileDatabase)(chance);
     const { promise: hang, reject } = Promise.withResolvers<never>();
     using _timer = setTimeout(() => reject(new Error('the reader hangs')), hangMs);
     try {
-      await Promise.race([hang, verify(file)]);
+      await Promise.race([hang, read(file)]);
       outcomes.add('taken');
     } catch (thrown) {
-      if (!(thrown instanceof RaftctlError && ['E_CORRUPT', 'E_USAGE'].includes(thrown.code))) {
+      if (!(thrown instanceof RaftctlError && ['E_CORRUPT', 'E_USAGE', 'E_TOO_LARGE'].includes(thrown.code))) {
         throw new FuzzFailure(String((thrown as Error).stack), seed);
       }
       outcomes.add(thrown.code);
@@ -31,11 +37,36 @@ export const fuzzSnapshots: Target = async (first, budget) => {
   return outcomes;
 };
 
-async function verify(file: Buffer) {
+/** Reads a file as every command does. */
+async function read(file: Buffer): Promise<void> {
   async function* chunks() {
     yield file;
   }
-  return verifySnapshot(await recogniseSnapshot('the input', chunks()));
+  const input = () => recogniseSnapshot('the input', chunks());
+  const { format, details } = await verifySnapshot(await input());
+  const { groups = [] } = await describeSnapshot(await input(), 2);
+  if (format === 'hashicorp') return;
+  await using keys = await openKeyFile(await input());
+  const pairs = (await Array.fromAsync(keys.pairs())).flat();
+  const current = (await Array.fromAsync(keys.changes())).flat().filter(({ isCurrent }) => isCurrent);
+  await Array.fromAsync(keys.pairs({ start: Buffer.from('app/') }, keys.compactedRevision));
+  const differences = [
+    await Array.fromAsync(unequalPairs(keys, keys)),
+    await Array.fromAsync(unequalLeases(keys, keys)),
+  ];
+  deepStrictEqual(differences, [[], []]);
+  if (format !== 'etcd') return;
+  const grouped = groups.reduce((sum, group) => sum + (group.type === 'kv' ? group.keys : 0), 0);
+  deepStrictEqual([pairs.length, current.length, grouped], Array(3).fill(details['keys']));
+}
+
+const storeRecords = kvRecords([...'abcab'].map((key, at) => [`app/${key}`, 'x'.repeat(100 * at)]));
+
+/** One of our files, with a changed or missing record under checksums that fit. */
+function hostileStore(chance: Chance): Buffer {
+  const victim = storeRecords[chance.int(0, storeRecords.length)]!;
+  const changed = chance.oneIn(5) ? [] : [{ ...victim, value: mutate(Buffer.from(victim.value), chance) }];
+  return Buffer.from(snapshotFile({}, [storeRecords.flatMap((record) => (record === victim ? changed : [record]))]));
 }
 
 function hostileDatabase(chance: Chance): Buffer {

@@ -107,13 +107,12 @@ export const areas: readonly Area[] = [
   { path: 'src/clusters/kinds.ts', imports: 'clusters clusters/raftctl' },
   {
     path: 'src/clusters/snapshot-formats.ts',
-    imports: 'base clusters clusters/raftctl/snapshot-format.ts',
-    types: 'input',
+    imports: 'base clusters clusters/raftctl/snapshot-format.ts input',
   },
   {
     path: 'src/clusters/raftctl/snapshot-format.ts',
     imports: 'base input',
-    types: 'clusters',
+    types: 'clusters offline',
     onDemand: 'clusters/raftctl/diagnosis diagnosis offline',
   },
   // The rules of raftctl's own nodes need no gRPC, so commands may load them at their start.

@@ -1,6 +1,8 @@
 import { isoTime } from '../../base/units.js';
 import type { Member } from '../../client/index.js';
 import { toEvent } from '../../client/library/records.js';
+import type { KeyFile, KeyPair } from '../../clusters/key-file.js';
+import { recordName } from '../../input/key-groups.js';
 import type { ReadableRecord } from '../../offline/snapshot-files.js';
 import { encodeBytes } from '../kv/payload.js';
 import { toRecordData } from '../member/joint/change-data.js';
@@ -11,15 +13,40 @@ export function toRecordLine({ name, bytes, content }: ReadableRecord): object {
   return { type: content.type, name, bytes, ...fieldsOf(content) };
 }
 
+/** The lines for a file of another format, in batches. They have the types and fields of ours, as far as those apply. */
+export async function* keyFileLines(file: KeyFile): AsyncGenerator<object[]> {
+  const { revision, compactedRevision: compacted, members } = file;
+  yield [{ type: 'kv-revisions', name: 'kv-revisions', revision, compacted }];
+  for await (const leases of file.leases())
+    yield leases.map((lease) => ({ type: 'kv-lease', name: lease.id, ...lease }));
+  for await (const changes of file.changes()) {
+    yield changes.map((change) => {
+      const { key, value, isCurrent } = change;
+      const bytes = key.length + value.length;
+      return { type: isCurrent ? 'kv' : 'kv-change', name: recordName(key), bytes, ...changeFields(change, null) };
+    });
+  }
+  if (members.length === 0) return;
+  yield members.map(({ id, name, role, peerAddresses }) => {
+    return { type: 'member', name: id, id, member: name, address: peerAddresses[0] ?? null, role, peerAddresses };
+  });
+}
+
+/** As in `kv get`, the `version` of a key is the revision of its last write. */
+function changeFields(change: KeyPair, modifiedIndex: number | null): object {
+  const { data: key, dataEncoding: keyEncoding } = encodeBytes(change.key);
+  const { data: value, dataEncoding: valueEncoding } = encodeBytes(change.value);
+  const { modRevision: version, version: puts, createRevision, lease } = change;
+  const written = puts === 0 ? { deleted: true } : { value, valueEncoding, createRevision, puts, lease };
+  return { key, keyEncoding, ...written, version, modifiedIndex };
+}
+
 function fieldsOf(content: ReadableRecord['content']): object {
   switch (content.type) {
     case 'kv':
     case 'kv-change': {
-      const { data: key, dataEncoding: keyEncoding } = encodeBytes(content.key);
-      const { data: value, dataEncoding: valueEncoding } = encodeBytes(content.value);
-      const { revision: version, index: modifiedIndex, createRevision, lease } = content.at;
-      const written = content.at.version === 0 ? { deleted: true } : { value, valueEncoding, createRevision, lease };
-      return { key, keyEncoding, ...written, version, modifiedIndex };
+      const { key, value, at } = content;
+      return changeFields({ key, value, modRevision: at.revision, ...at }, at.index);
     }
     case 'register': {
       const { version, modifiedIndex, value } = content;

@@ -1,16 +1,57 @@
+import { isUtf8 } from 'node:buffer';
 import { counted } from '../../base/words.js';
+import { unequalLeases, unequalPairs } from '../../clusters/key-differences.js';
+import type { KeyFile, KeyPair, OnProgress } from '../../clusters/key-file.js';
+import { recordName } from '../../input/key-groups.js';
 import type { diffSnapshots, KeyDifference } from '../../offline/snapshot-files.js';
 import { storedText } from '../kv/values.js';
 
 /** A document lists this many differences, and only counts the rest. */
 const LISTED_MAX = 1000;
 
+/** A compared file. Only a comparison of two of our own snapshots knows the cluster and the log. */
+type Compared =
+  | { readonly clusterId: string; readonly index: number; readonly term: number }
+  | ({ readonly clusterId: null; readonly index: null; readonly term: null } & Pick<KeyFile, 'format' | 'revision'>);
+
+/** Yields the differences, and returns what was compared. */
+export type Differences = AsyncGenerator<KeyDifference, Record<'before' | 'after', Compared>>;
+
+/** All records in which two of our own snapshots differ. */
+export async function* recordDifferences(found: ReturnType<typeof diffSnapshots>): Differences {
+  const summaries = yield* found;
+  const compared = (side: 'before' | 'after') => {
+    const { header, info } = summaries[side];
+    return { clusterId: header.clusterId, index: info.index, term: info.term };
+  };
+  return { before: compared('before'), after: compared('after') };
+}
+
+/** The current keys and the leases in which two files of any format differ. */
+export async function* keyDifferences(before: KeyFile, after: KeyFile, onProgress: OnProgress): Differences {
+  const changeOf = (old: unknown, now: unknown) => (old ? (now ? 'changed' : 'removed') : 'added');
+  const sizeOf = (pair: KeyPair | undefined) => (pair ? pair.key.length + pair.value.length : null);
+  for await (const { before: old, after: now, fields } of unequalPairs(before, after, onProgress)) {
+    const { key } = (old ?? now)!;
+    const name = { name: recordName(key), ...(!isUtf8(key) && { nameEncoding: 'hex' as const }) };
+    const names = fields.map((field) => (field === 'version' ? 'puts' : field));
+    const sizes = { bytesBefore: sizeOf(old), bytesAfter: sizeOf(now) };
+    yield { change: changeOf(old, now), type: 'kv', ...name, ...sizes, fields: names };
+  }
+  for await (const { before: old, after: now, fields } of unequalLeases(before, after)) {
+    const name = (old ?? now)!.id;
+    yield { change: changeOf(old, now), type: 'kv-lease', name, bytesBefore: null, bytesAfter: null, fields };
+  }
+  const compared = ({ format, revision }: KeyFile) => ({ format, revision, clusterId: null, index: null, term: null });
+  return { before: compared(before), after: compared(after) };
+}
+
 type SnapshotDiffData = Awaited<ReturnType<typeof collectDifferences>>;
 
 /** Builds `data` of `snapshot diff`. @param each awaited for every difference, listed or not */
 export async function collectDifferences(
   paths: { readonly before: string; readonly after: string },
-  found: ReturnType<typeof diffSnapshots>,
+  found: Differences,
   each: (difference: KeyDifference) => Promise<void>,
 ) {
   const counts = { added: 0, removed: 0, changed: 0 };
@@ -22,11 +63,8 @@ export async function collectDifferences(
     if (differences.length < LISTED_MAX) differences.push(difference);
     await each(difference);
   }
-  const summaries = step.value;
-  const file = (side: 'before' | 'after') => {
-    const { header, info } = summaries[side];
-    return { path: paths[side], clusterId: header.clusterId, index: info.index, term: info.term };
-  };
+  const compared = step.value;
+  const file = (side: 'before' | 'after') => ({ path: paths[side], ...compared[side] });
   const total = counts.added + counts.removed + counts.changed;
   const truncated = total > differences.length;
   return { same: total === 0, ...counts, differences, truncated, before: file('before'), after: file('after') };
@@ -39,15 +77,19 @@ export function nameText({ name, nameEncoding }: KeyDifference): string {
 
 /** `+ kv app/colour  12 -> 14 bytes`. */
 export function differenceLine(difference: KeyDifference): string {
-  const { change, type, bytesBefore, bytesAfter } = difference;
+  const { change, type, bytesBefore, bytesAfter, fields = [] } = difference;
   const sign = { added: '+', removed: '-', changed: '~' }[change];
   const bytes = [bytesBefore, bytesAfter].filter((size) => size !== null).join(' -> ');
-  return `${sign} ${type}  ${nameText(difference)}  ${bytes} bytes`;
+  const parts = [`${sign} ${type}`, nameText(difference), bytes && `${bytes} bytes`, fields.join(', ')];
+  return parts.filter((part) => part !== '').join('  ');
 }
 
 /** The counts, in one line. */
 export function diffSummary({ same, added, removed, changed, before, after }: SnapshotDiffData): string {
-  const between = `index ${before.index} -> ${after.index}`;
+  const between =
+    before.index === null && after.index === null
+      ? `revision ${before.revision} -> ${after.revision}`
+      : `index ${before.index} -> ${after.index}`;
   const strangers =
     before.clusterId === after.clusterId ? '' : `   of two clusters: ${before.clusterId}, ${after.clusterId}`;
   if (same) return `no differences   ${between}${strangers}`;

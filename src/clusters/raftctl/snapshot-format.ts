@@ -1,7 +1,8 @@
+import { DATA_FORMAT } from '../../base/peer-facts.js';
 import { orUnknown } from '../../base/units.js';
-import { formatBytes } from '../../base/words.js';
+import { counted, formatBytes } from '../../base/words.js';
 import { ownSnapshot } from '../../input/formats.js';
-import { withSha256 } from '../../input/snapshot-input.js';
+import type { TalliedSnapshot } from '../../offline/snapshot-files.js';
 import type { SnapshotFormat, VerifiedSnapshot } from '../snapshots.js';
 
 /** The snapshots of raftctl's own nodes. `src/offline` reads them. */
@@ -10,17 +11,17 @@ export const ownFormat: SnapshotFormat = {
   signature: ownSnapshot,
 
   async verify(input) {
-    const { verifySnapshotFile } = await import('../../offline/snapshot-files.js');
-    const hashed = withSha256(input);
-    const { info } = await verifySnapshotFile(hashed);
-    return verified(info, hashed.sha256());
+    const { tallySnapshot } = await import('../../offline/snapshot-files.js');
+    const snapshot = await tallySnapshot(input);
+    return verified(snapshot, snapshot.header.formatVersion === DATA_FORMAT);
   },
 
   async describe(input, depth) {
     const { inspectSnapshot } = await import('../../offline/snapshot-files.js');
     const { configText } = await import('../../diagnosis/status-data.js');
     const { toConfigData } = await import('./diagnosis/configuration.js');
-    const { header, info, groups, sha256 } = await inspectSnapshot(input, depth);
+    const snapshot = await inspectSnapshot(input, depth);
+    const { header, info, groups, tally } = snapshot;
     const { clusterId, stateMachine } = header;
     const id = `${info.index}-${info.term}`;
     const createdAt = new Date(info.createdMs).toISOString();
@@ -28,12 +29,27 @@ export const ownFormat: SnapshotFormat = {
     // Old files have no incarnation.
     const incarnation = header.incarnation || null;
     const config = toConfigData(header.configIndex, header.confState);
-    const keys = groups.reduce((sum, group) => sum + group.keys, 0);
+    const records = groups.reduce((sum, group) => sum + group.keys, 0);
+    const common = verified(snapshot, true);
+    const storeFacts = [
+      ['REVISION', String(tally.revisions.revision)],
+      ['KEYS', String(tally.keys)],
+    ] as const;
     return {
-      ...verified(info, sha256),
+      ...common,
       id,
       groups,
-      details: { createdAt, clusterId, clusterName, incarnation, stateMachine, config, keys },
+      // Here `keys` is the total of the groups, so it counts every record.
+      details: {
+        ...common.details,
+        createdAt,
+        clusterId,
+        clusterName,
+        incarnation,
+        stateMachine,
+        config,
+        keys: records,
+      },
       facts: [
         ['ID', id],
         ['SIZE', formatBytes(info.bytes)],
@@ -43,7 +59,8 @@ export const ownFormat: SnapshotFormat = {
         ['CLUSTER', `${clusterName ?? '-'}  ${clusterId}   incarnation ${orUnknown(incarnation)}`],
         ['MACHINE', stateMachine],
         ['CONFIG', configText(config)],
-        ['RECORDS', String(keys)],
+        ...(stateMachine === 'kv' ? storeFacts : []),
+        ['RECORDS', String(records)],
       ],
     };
   },
@@ -51,9 +68,19 @@ export const ownFormat: SnapshotFormat = {
   openKeys: async (input) => (await import('../../offline/snapshot-keys.js')).openOwnKeys(input),
 };
 
-function verified(info: Readonly<Record<'index' | 'term' | 'bytes', number>>, sha256: string): VerifiedSnapshot {
+/** @param hasRevision false if the tally is that of an old format */
+function verified({ header, info, tally, sha256 }: TalliedSnapshot, hasRevision: boolean): VerifiedSnapshot {
   const { index, term, bytes } = info;
-  const summary = [`index ${index}`, `term ${term}`];
-  const checked = ['every checksum', 'the order of the records'];
-  return { index, term, bytes, sha256, summary, checked, notChecked: [], details: {} };
+  const { keys } = tally;
+  const revision = hasRevision ? tally.revisions.revision : null;
+  const isStore = header.stateMachine === 'kv';
+  const store = [...(hasRevision ? [`revision ${revision}`] : []), counted(keys, 'key')];
+  return {
+    ...{ index, term, bytes, sha256 },
+    summary: [...(isStore ? store : []), `index ${index}`, `term ${term}`],
+    members: tally.members(header),
+    checked: ['every checksum', 'the order of the records'],
+    notChecked: [],
+    details: isStore ? { revision, keys } : {},
+  };
 }

@@ -116,6 +116,11 @@ export class BoltWalk {
     return this.pagesInUse * this.#pageSize;
   }
 
+  /** The size of all pages, used or free. A member's file has spare pages after them. */
+  get databaseBytes(): number {
+    return this.#pageCount * this.#pageSize;
+  }
+
   /** Yields the buckets by name. The records of each come in key order, and must be read before the next bucket. */
   *buckets(): Generator<{ name: string; records: Generator<PlacedRecord> }> {
     for (const { key, value, valueAt } of this.#records(this.#node(this.#meta.u64(meta.root)), BUCKET_FLAG)) {

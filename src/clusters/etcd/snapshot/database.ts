@@ -1,5 +1,5 @@
 /** Verifies etcd's file. etcd hashes whatever it reads from its disk, so the SHA-256 alone proves little. */
-import { createHash } from 'node:crypto';
+import { createHash, type Hash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
 import { messageOf, usageError } from '../../../base/errors.js';
@@ -76,6 +76,7 @@ export class Database {
     try {
       contents.sha256 = await this.#checkHash(report);
       const walk = new BoltWalk(this.file.fd, this.#databaseBytes);
+      if (!this.hasHash) await this.#refusePadding(walk.databaseBytes);
       // Every etcd has these buckets.
       const missing = new Set(['key', 'meta']);
       for (const { name, records } of walk.buckets()) {
@@ -119,20 +120,33 @@ export class Database {
 
   /** Compares the hash at the end of the file with the database before it. Returns the SHA-256 of the whole file. */
   async #checkHash(report: (bytes: number) => void): Promise<string> {
+    const hash = await this.#hashUpTo(this.#databaseBytes, report);
+    if (!this.hasHash) return hash.digest('hex');
+    const stored = readAt(this.file.fd, this.#databaseBytes, SHA256_BYTES);
+    if (!hash.copy().digest().equals(stored)) throw new Damage('it does not end with its SHA-256');
+    return hash.update(stored).digest('hex');
+  }
+
+  /** A snapshot that was padded to whole pages has the size of a member's database, whose spare pages are zeros. */
+  async #refusePadding(end: number): Promise<void> {
+    if (end === this.bytes) return;
+    const next = readAt(this.file.fd, end, SHA256_BYTES);
+    if (next.some(Boolean) && (await this.#hashUpTo(end)).digest().equals(next)) {
+      throw new Damage('it has bytes after its SHA-256');
+    }
+  }
+
+  async #hashUpTo(end: number, report?: (bytes: number) => void): Promise<Hash> {
     const hash = createHash('sha256');
     const buffer = Buffer.allocUnsafe(1024 * 1024);
-    const end = this.#databaseBytes;
     for (let at = 0; at < end;) {
       const { bytesRead } = await this.file.read(buffer, 0, Math.min(buffer.length, end - at), at);
       if (bytesRead === 0) throw new Damage('it is cut short');
       hash.update(buffer.subarray(0, bytesRead));
       at += bytesRead;
-      report(at);
+      report?.(at);
     }
-    if (!this.hasHash) return hash.digest('hex');
-    const stored = readAt(this.file.fd, end, SHA256_BYTES);
-    if (!hash.copy().digest().equals(stored)) throw new Damage('it does not end with its SHA-256');
-    return hash.update(stored).digest('hex');
+    return hash;
   }
 
   #fail(cause: unknown): never {

@@ -49,13 +49,13 @@ export async function openEtcdKeys(input: SnapshotInput): Promise<KeySource> {
   await using owner = new AsyncDisposableStack();
   const file = owner.use(await asFile(input));
   const database = new Database(input, file, (await file.stat()).size);
-  const { sha256, revision, compactedRevision, keys } = await database.verify();
+  const { sha256, revision, compactedRevision, keys, members } = await database.verify();
   if (!Number.isSafeInteger(revision)) {
     throw new RaftctlError('E_TOO_LARGE', `${input.name} has a revision above ${Number.MAX_SAFE_INTEGER}`);
   }
   owner.move();
   return {
-    ...{ name: input.name, bytes: database.bytes, sha256, revision, compactedRevision, keys },
+    ...{ name: input.name, bytes: database.bytes, sha256, revision, compactedRevision, keys, members },
     leases: () => database.bucket('lease', decodeLease),
     versions: () => database.bucket('key', versionOf),
     readValue: (position, length) => database.read(position, length),

@@ -1,6 +1,9 @@
+import { hash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { openKeyFile } from '../../../../src/clusters/snapshot-formats.js';
+import { openSnapshot } from '../../../../src/input/snapshot-input.js';
 import { describeWithEtcd, type EtcdCluster, startEtcd } from '../cluster.js';
 
 /** Writes 100 keys in one transaction. */
@@ -18,6 +21,33 @@ async function stateOf(cluster: EtcdCluster) {
   return { revision: header.revision, keys: count, members };
 }
 
+const base64 = (bytes: Uint8Array) => Buffer.from(bytes).toString('base64');
+const digest = (text = '') => hash('sha256', text);
+
+/** etcd's keys at a revision. A lease id does not fit a JSON number. */
+async function keysOf(cluster: EtcdCluster, revision: number) {
+  await run(cluster, `etcdctl get '' --prefix --rev ${revision} -w json >keys.json`);
+  const text = readFileSync(join(cluster.home, 'keys.json'), 'utf8').replace(/"lease":(\d+)/g, '"lease":"$1"');
+  const { kvs = [] }: { kvs?: Record<string, string>[] } = JSON.parse(text);
+  return kvs.map((kv) => [
+    kv['key'],
+    digest(kv['value']),
+    kv['create_revision'],
+    kv['mod_revision'],
+    kv['version'],
+    kv['lease'] ?? '0',
+  ]);
+}
+
+/** The same of a file. */
+async function keysIn(path: string, revision: number) {
+  await using file = await openKeyFile(await openSnapshot(path));
+  return (await Array.fromAsync(file.pairs({}, revision))).flat().map((pair) => {
+    const { key, value, createRevision, modRevision, version, lease } = pair;
+    return [base64(key), digest(base64(value)), createRevision, modRevision, version, lease];
+  });
+}
+
 describeWithEtcd('a backup of etcd', () => {
   test('has the revision, keys and members that etcd reports, at each stage of its life', async () => {
     const cluster = await startEtcd({ members: 1, password: 'secret' });
@@ -33,7 +63,11 @@ describeWithEtcd('a backup of etcd', () => {
     for (const stage of stages) {
       await run(cluster, stage);
       const saved = await cluster.raftctl(['snapshot', 'save', 'backup.db', '--overwrite', '--json']);
-      expect(JSON.parse(saved.stdout).data, stage).toMatchObject(await stateOf(cluster));
+      const { data } = JSON.parse(saved.stdout);
+      expect(data, stage).toMatchObject(await stateOf(cluster));
+      for (const revision of [data.revision, data.compactRevision ?? Math.ceil(data.revision / 2)]) {
+        expect(await keysIn(join(cluster.home, 'backup.db'), revision), stage).toEqual(await keysOf(cluster, revision));
+      }
     }
     const state = { ...(await stateOf(cluster)), leases: 1, compactRevision: 18, authEnabled: true };
     await cluster.kill('infra1');
@@ -42,6 +76,8 @@ describeWithEtcd('a backup of etcd', () => {
       expect(data).toMatchObject(state);
       expect(JSON.stringify(data.notChecked)).not.toContain('not known');
     }
+    const compared = await cluster.raftctl(['snapshot', 'diff', 'backup.db', 'infra1/member/snap/db']);
+    expect(compared.stdout).toMatch(/^no differences/);
   });
 
   test("is refused if 256 KiB of the member's database are zeroed, and leaves no file", async () => {

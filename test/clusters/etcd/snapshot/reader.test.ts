@@ -5,6 +5,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { KeySet } from '../../../../src/clusters/etcd/snapshot/key-set.js';
 import { decodeChange } from '../../../../src/clusters/etcd/snapshot/records.js';
 import { verifySnapshot } from '../../../../src/clusters/snapshot-formats.js';
+import { KeyValue } from '../../../../src/gen/etcdserverpb/etcd.js';
 import { openSnapshot } from '../../../../src/input/snapshot-input.js';
 import { temporaryFolder } from '../../../end-to-end/binary.js';
 import { elementsAt, etcdDatabase, etcdSnapshot, layoutOf, PAGE, recordAt, sealMeta, withHash } from './database.js';
@@ -93,6 +94,10 @@ test.each<[string, string, (database: Buffer) => unknown]>([
   await expect(verifyChanged(damaging)).rejects.toMatchObject(damage(words));
 });
 
+test.each([1, 480, 512, PAGE - 32, PAGE])('%i bytes after the hash are damage', async (bytes) => {
+  await expect(verify(Buffer.concat([etcdSnapshot, Buffer.alloc(bytes)]))).rejects.toMatchObject(damage());
+});
+
 test('the meta page with the later transaction counts', async () => {
   const verifyWithTxId = (txId: bigint) =>
     verifyChanged((db) => {
@@ -121,6 +126,45 @@ test("another program's database is named, and not called damaged", async () => 
 test('a revision without a key, as a restore with a bump leaves it, is sound', () => {
   const record = { key: Buffer.from('000000003b9aca095f0000000000000000', 'hex'), value: Buffer.alloc(0) };
   expect(decodeChange({ ...record, valueAt: 0 })).toMatchObject({ key: Buffer.alloc(0), modRevision: 1_000_000_009 });
+});
+
+describe('a record of a key', () => {
+  const key = Buffer.from('00000000000000095f0000000000000000', 'hex');
+  const decode = (value: Uint8Array) => decodeChange({ key, value: Buffer.from(value), valueAt: 0 });
+
+  test('decodes as the generated codec has encoded it, and says where its value is', () => {
+    const pair = fc.record({
+      key: fc.uint8Array({ minLength: 1 }).map((bytes) => Buffer.from(bytes)),
+      value: fc.uint8Array({ minLength: 1, maxLength: 300, size: 'max' }).map((bytes) => Buffer.from(bytes)),
+      createRevision: fc.integer({ min: 1, max: 9 }),
+      modRevision: fc.constant(9),
+      version: fc.maxSafeNat().filter(Boolean),
+      lease: fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }).map(String),
+    });
+    const property = fc.property(pair, (expected) => {
+      const encoded = Buffer.from(KeyValue.encode(expected).finish());
+      const { valueAt = 0, ...decoded } = decode(encoded);
+      expect(decoded).toEqual({ ...expected });
+      expect(encoded.subarray(valueAt, valueAt + expected.value.length)).toEqual(expected.value);
+    });
+    return fc.assert(property, { seed: 1 });
+  });
+
+  const sound = '0a0161100918092001';
+
+  test.each(['3801', '3a0100', '3d00000000', '390000000000000000'])('may have the unknown field %s', (hex) => {
+    expect(decode(Buffer.from(sound + hex, 'hex'))).toMatchObject({ version: 1 });
+  });
+
+  test.each([
+    ['38', 'does not end'],
+    [`38${'ff'.repeat(10)}01`, 'does not end'],
+    ['2a0500', 'longer than its record'],
+    [`2a${'ff'.repeat(9)}01`, 'longer than its record'],
+    ['3b', 'wrong type'],
+    ['0000', 'has no number'],
+    [`20${'ff'.repeat(9)}01`, 'version is impossible'],
+  ])('must not end with %s', (hex, words) => expect(() => decode(Buffer.from(sound + hex, 'hex'))).toThrow(words));
 });
 
 describe('a stored free list', () => {
