@@ -18,7 +18,7 @@ test('a chunk of a snapshot has the bytes that its generated codec gives it, how
       { key: Buffer.from('b'), value: new Uint8Array(), checksum: 1 },
     ];
     const generated = encodeFrame(SnapshotFileChunk.encode({ records }).finish());
-    expect(Buffer.compare(encodeChunkFrame(records, buffer), generated)).toBe(0);
+    expect(Buffer.compare(encodeChunkFrame(records, buffer).frame, generated)).toBe(0);
     expect(inHex(decodeFrame(chunkRecords, generated))).toEqual(inHex(records));
   }
 });

@@ -49,6 +49,14 @@ export function checksumOf(record: Uint8Array): number {
   return (((record[0] ?? 0) << 24) | ((record[1] ?? 0) << 16) | ((record[2] ?? 0) << 8) | (record[3] ?? 0)) >>> 0;
 }
 
+/** Like `Buffer.compare`. For keys, a loop is several times faster than that native call. */
+export function compareKeys(a: Uint8Array, b: Uint8Array): number {
+  const length = Math.min(a.length, b.length);
+  let at = 0;
+  while (at < length && a[at] === b[at]) at++;
+  return Math.sign(at < length ? (a[at] as number) - (b[at] as number) : a.length - b.length);
+}
+
 /** A key as a string that sorts like its bytes. */
 export function keyText(key: Uint8Array): string {
   const buffer = Buffer.isBuffer(key) ? key : Buffer.from(key.buffer, key.byteOffset, key.length);

@@ -12,7 +12,7 @@ import { type EntryLog, openLog } from '../log/entry-log.js';
 import { logKey } from '../log/log-record.js';
 import { checkDataFile, hasDatabase } from '../page-check/page-check.js';
 import { COMPLETE, SNAPSHOT_FOLDER } from '../snapshots/catalog.js';
-import { chunksOf, KeyspaceReader } from '../state/keyspace-reader.js';
+import { KeyspaceReader, lazyChunksOf } from '../state/keyspace-reader.js';
 
 /**
  * Opens a database read-only for the duration of `use`, after replaying the journal of a killed node. The caller holds
@@ -83,7 +83,7 @@ export class OfflineReading {
 
   /** Visits the applied state in key order. The event loop runs in between, for example to handle Ctrl-C. */
   async eachRecord(visit: (record: StateRecord) => void): Promise<void> {
-    for (const chunk of chunksOf(this.view)) {
+    for (const chunk of lazyChunksOf(this.view)) {
       for (const record of chunk) visit(record);
       await nextTurn();
     }

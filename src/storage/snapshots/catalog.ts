@@ -59,7 +59,7 @@ export class SnapshotCatalog {
    * Writes a new snapshot file, and removes the oldest. The file gets its name only when it is complete and flushed.
    * @throws RaftctlError E_DISK, and errors of `chunks`
    */
-  async add(header: NewSnapshotHeader, chunks: Iterable<CarriedRecord[]>): Promise<SnapshotInfo> {
+  async add(header: NewSnapshotHeader, chunks: Iterable<Iterable<CarriedRecord>>): Promise<SnapshotInfo> {
     const stem = join(this.folder, `${header.index}-${header.term}`);
     const [partial, path] = [`${stem}${PARTIAL}`, `${stem}${COMPLETE}`];
     let handle: FileHandle | undefined;

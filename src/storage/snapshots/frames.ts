@@ -22,22 +22,27 @@ const TAGS = { record: 0x0a, key: 0x0a, value: 0x12, checksum: 0x1d };
  * Encodes the frame of a `SnapshotFileChunk`, into `buffer` if it is large enough. The generated codec gives the same
  * bytes, but copies each record three times, which makes a snapshot much slower.
  */
-export function encodeChunkFrame(records: readonly CarriedRecord[], buffer: Buffer): Buffer {
-  const bytes = records.reduce((sum, record) => sum + fieldBytes(encodedBytes(record)), HEADER_BYTES);
-  const frame = bytes <= buffer.length ? buffer.subarray(0, bytes) : Buffer.allocUnsafe(bytes);
+export function encodeChunkFrame(records: Iterable<CarriedRecord>, buffer: Buffer): { frame: Buffer; count: number } {
+  let frame = buffer;
   let at = HEADER_BYTES;
-  const writeField = (tag: number, field: Uint8Array) => {
-    at = writeFieldHead(frame, at, tag, field.length);
-    frame.set(field, at);
-    at += field.length;
-  };
+  let count = 0;
   for (const record of records) {
-    at = writeFieldHead(frame, at, TAGS.record, encodedBytes(record));
-    writeField(TAGS.key, record.key);
-    if (record.value.length > 0) writeField(TAGS.value, record.value);
+    const bytes = encodedBytes(record);
+    const end = at + fieldBytes(bytes);
+    if (end > frame.length) frame = Buffer.concat([frame.subarray(0, at)], end + at);
+    at = writeFieldHead(frame, at, TAGS.record, bytes);
+    at = writeField(frame, at, TAGS.key, record.key);
+    if (record.value.length > 0) at = writeField(frame, at, TAGS.value, record.value);
     if (record.checksum) at = frame.writeUInt32LE(record.checksum, frame.writeUInt8(TAGS.checksum, at));
+    count++;
   }
-  return finishFrame(frame);
+  return { frame: finishFrame(frame.subarray(0, at)), count };
+}
+
+function writeField(frame: Buffer, start: number, tag: number, field: Uint8Array): number {
+  const at = writeFieldHead(frame, start, tag, field.length);
+  frame.set(field, at);
+  return at + field.length;
 }
 
 function encodedBytes({ key, value, checksum }: CarriedRecord): number {

@@ -18,7 +18,7 @@ import { checkSameCluster } from '../directory/identity.js';
 import type { CommitQueue } from '../journal/commit-queue.js';
 import type { Sweeper } from '../journal/sweeper.js';
 import { SNAPSHOT_IDLE_MS } from '../limits.js';
-import { chunksOf, KeyspaceReader } from '../state/keyspace-reader.js';
+import { KeyspaceReader, lazyChunksOf } from '../state/keyspace-reader.js';
 import type { SnapshotCatalog } from './catalog.js';
 import { IncomingSnapshot } from './receive.js';
 
@@ -200,11 +200,15 @@ export class NodeSnapshots implements SnapshotStore {
     }
   }
 
-  *#readChunks(table: Table, held: HeldTransaction): Generator<CarriedRecord[]> {
-    for (const chunk of chunksOf(new KeyspaceReader(() => table, held))) {
+  *#readChunks(table: Table, held: HeldTransaction): Generator<Iterable<CarriedRecord>> {
+    for (const chunk of lazyChunksOf(new KeyspaceReader(() => table, held))) {
       if (this.#closed) throw storeClosed();
-      yield chunk;
-      for (const { key, value } of chunk) this.writtenBytes += key.length + value.length;
+      let bytes = 0;
+      yield Iterator.from(chunk).map((record) => {
+        bytes += record.key.length + record.value.length;
+        return record;
+      });
+      this.writtenBytes += bytes;
     }
     // Flushing the file takes long, and the database need not grow meanwhile.
     held.release();

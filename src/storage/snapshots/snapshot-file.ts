@@ -5,7 +5,7 @@ import { DATA_FORMAT } from '../../base/peer-facts.js';
 import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
 import { SnapshotFileHeader, SnapshotFileTrailer, type SnapshotRecord } from '../../gen/raftctl/v1/storage.js';
 import { damagedSnapshot, requireReadableFormat } from '../damage.js';
-import type { CarriedRecord } from '../database/sealed-record.js';
+import { type CarriedRecord, compareKeys } from '../database/sealed-record.js';
 import { SNAPSHOT_CHUNK_BYTES, STATE_KEY_BYTES_MAX } from '../limits.js';
 import {
   chunkRecords,
@@ -35,7 +35,7 @@ export interface SnapshotSummary {
 export async function writeSnapshot(
   file: { appendFile(bytes: Uint8Array): Promise<void> },
   header: NewSnapshotHeader,
-  chunks: Iterable<CarriedRecord[]> | AsyncIterable<CarriedRecord[]>,
+  chunks: Iterable<Iterable<CarriedRecord>> | AsyncIterable<Iterable<CarriedRecord>>,
 ): Promise<SnapshotInfo> {
   const totals = new Totals();
   const buffer = Buffer.allocUnsafe(2 * SNAPSHOT_CHUNK_BYTES);
@@ -45,10 +45,11 @@ export async function writeSnapshot(
   };
   await append(encodeFrame(SnapshotFileHeader.encode({ ...header, formatVersion: DATA_FORMAT }).finish()));
   for await (const chunk of chunks) {
-    if (chunk.length === 0) continue;
+    const { frame, count } = encodeChunkFrame(chunk, buffer);
+    if (count === 0) continue;
     totals.chunks++;
-    totals.records += chunk.length;
-    await append(encodeChunkFrame(chunk, buffer));
+    totals.records += count;
+    await append(frame);
   }
   await append(encodeFrame(SnapshotFileTrailer.encode(totals).finish()));
   return infoOf(header, totals.bytes, totals.checksum);
@@ -106,7 +107,7 @@ export class SnapshotDecoder {
   #decodeChunk(frame: Buffer): SnapshotRecord[] {
     const records = decodeFrame(chunkRecords, frame);
     for (const { key } of records) {
-      const isInOrder = Buffer.compare(this.#lastKey, key) < 0;
+      const isInOrder = compareKeys(this.#lastKey, key) < 0;
       if (!isInOrder || key.length > STATE_KEY_BYTES_MAX) throw damagedSnapshot('its records are out of order');
       this.#lastKey = key;
     }
