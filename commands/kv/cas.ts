@@ -32,9 +32,10 @@ export default class KvCas extends ClusterCommand<typeof KvCas> {
     const { key } = this.args;
     checkKey(key);
     const value = await readValue(this.args.value);
-    const client = await this.session();
-    const response = await client.kv.cas(key, condition, value, { ttlSeconds: this.flags.ttl, withPrevious: true });
-    if (!response.swapped) this.fail(notSwapped(`key "${key}"`, response.version));
-    return kvWriteOutput(key, response, client.clientId, response.swapped);
+    return this.withKeys(async (keys) => {
+      const response = await keys.cas(key, condition, value, this.flags.ttl);
+      if (!response.swapped) this.fail(notSwapped(`key "${key}"`, response.version));
+      return kvWriteOutput(key, response, keys.requestId, response.swapped);
+    });
   }
 }

@@ -7,6 +7,7 @@ import { proposalIdFlag } from '../../src/cli/command/flags.js';
 import { kvWriteOutput, noSuchKey, prefixDeletedOutput } from '../../src/cli/kv/kv.js';
 import { confirm } from '../../src/cli/terminal/confirm.js';
 import { escapeControl } from '../../src/cli/terminal/style.js';
+import type { Keys } from '../../src/clusters/keys.js';
 
 export default class KvDelete extends ClusterCommand<typeof KvDelete> {
   static override summary = 'delete a key, or all keys with a prefix';
@@ -28,26 +29,31 @@ export default class KvDelete extends ClusterCommand<typeof KvDelete> {
 
   async execute() {
     const { key } = this.args;
-    if (this.flags.prefix) return this.#deletePrefix(key);
-    const client = await this.session();
-    const response = await client.kv.delete(key, { withPrevious: true });
-    if (!response.deleted) this.fail(noSuchKey(key));
-    return { ...kvWriteOutput(key, { ...response, version: 0 }, client.clientId, response.deleted), names: [] };
-  }
-
-  async #deletePrefix(prefix: string) {
+    if (!this.flags.prefix) return this.withKeys((keys) => this.#deleteKey(keys, key));
     this.kind = 'KvPrefixDeletion';
     // An unset shell variable must not empty the store.
-    if (prefix === '') throw usageError('the prefix is empty', 'to delete all keys, use del "" --prefix in kv txn');
-    const client = await this.session();
-    const count = await client.kv.count({ prefix });
-    const keys = `${counted(count, 'key')} with the prefix "${prefix}"`;
-    // The cluster would refuse too, but only after other writes have waited for its count.
+    if (key === '') throw usageError('the prefix is empty', 'to delete all keys, use del "" --prefix in kv txn');
+    return this.withKeys((keys) => this.#deletePrefix(keys, key));
+  }
+
+  async #deleteKey(keys: Keys, key: string) {
+    const response = await keys.delete(key);
+    if (!response.deleted) this.fail(noSuchKey(key));
+    return { ...kvWriteOutput(key, { ...response, version: 0 }, keys.requestId, response.deleted), names: [] };
+  }
+
+  async #deletePrefix(keys: Keys, prefix: string) {
+    const count = await keys.count({ prefix });
+    const doomed = `${counted(count, 'key')} with the prefix "${prefix}"`;
+    // Other writes would wait for the deletion, or on raftctl's own nodes for the count before their refusal.
     if (count > KV_COMMAND_KEYS_MAX) {
       const hint = `one command deletes at most ${KV_COMMAND_KEYS_MAX} keys: use longer prefixes`;
-      throw new RaftctlError('E_TOO_LARGE', `there are ${keys}`, { hint });
+      throw new RaftctlError('E_TOO_LARGE', `there are ${doomed}`, { hint });
     }
-    if (!this.flags.yes) await confirm(escapeControl(`Delete ${keys} from ${this.context?.name ?? 'this cluster'}?`));
-    return prefixDeletedOutput(prefix, await client.kv.deletePrefix(prefix), client.clientId);
+    const id = await keys.clusterId?.();
+    if (id !== undefined) this.progress(`${await this.clusterLine(id)} has ${escapeControl(doomed)}`);
+    const cluster = this.context?.name ?? (id === undefined ? 'this cluster' : `cluster ${id}`);
+    if (!this.flags.yes) await confirm(escapeControl(`Delete ${doomed} from ${cluster}?`));
+    return prefixDeletedOutput(prefix, await keys.deletePrefix(prefix), keys.requestId);
   }
 }

@@ -24,8 +24,7 @@ export default class KvGet extends ClusterCommand<typeof KvGet> {
   async execute() {
     const { key } = this.args;
     const { rev, consistency } = this.flags;
-    const client = await this.connect();
-    const pair = await client.kv.get(key, { revision: rev, consistency });
+    const pair = await this.withKeys((keys) => keys.get(key, { revision: rev, consistency }));
     this.warnOfOldData();
     if (pair === undefined) this.fail(noSuchKey(key, rev));
     const data = toKvValueData(key, pair);

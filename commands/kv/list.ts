@@ -24,13 +24,12 @@ export default class KvList extends ClusterCommand<typeof KvList> {
 
   async execute() {
     const { prefix, limit, 'after-hex': rawAfter, after = rawAfter ?? '', consistency } = this.flags;
-    const client = await this.connect();
     if (this.format === 'quiet' || this.format === 'name') {
-      const names = await keyNames(client.kv, { prefix, after, consistency }, limit);
+      const names = await this.withKeys((keys) => keyNames(keys, { prefix, after, consistency }, limit));
       this.warnOfOldData();
       return { data: null, text: '', names };
     }
-    const { pairs, more, revision } = await client.kv.list({ prefix, limit, after, consistency });
+    const { pairs, more, revision } = await this.withKeys((keys) => keys.list({ prefix, limit, after, consistency }));
     this.warnOfOldData();
     const last = pairs.at(-1);
     if (more && last) this.caution({ code: 'W_MORE', message: `there are more keys: ${afterFlagFor(last)}` });

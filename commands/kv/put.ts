@@ -27,8 +27,9 @@ export default class KvPut extends ClusterCommand<typeof KvPut> {
     const { key } = this.args;
     checkKey(key);
     const value = await readValue(this.args.value);
-    const client = await this.session();
-    const response = await client.kv.put(key, value, { ttlSeconds: this.flags.ttl, withPrevious: true });
-    return kvWriteOutput(key, response, client.clientId, true);
+    return this.withKeys(async (keys) => {
+      const response = await keys.put(key, value, this.flags.ttl);
+      return kvWriteOutput(key, response, keys.requestId, true);
+    });
   }
 }

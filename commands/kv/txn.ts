@@ -24,9 +24,10 @@ export default class KvTxn extends ClusterCommand<typeof KvTxn> {
     const { file } = this.args;
     if (file === '-' && process.stdin.isTTY) this.progress('type the transaction, and end it with Ctrl-D');
     const txn = await readTxn(file);
-    const client = await this.session();
-    const result = await client.kv.txn(txn);
-    if (!result.succeeded) this.answer(comparisonFailed(result));
-    return txnOutput(result, client.clientId);
+    return this.withKeys(async (keys) => {
+      const result = await keys.txn(txn);
+      if (!result.succeeded) this.answer(comparisonFailed(result));
+      return txnOutput(result, keys.requestId);
+    });
   }
 }

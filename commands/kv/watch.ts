@@ -31,10 +31,11 @@ export default class KvWatch extends ClusterCommand<typeof KvWatch> {
     (exact ? checkKey : checkKeyPart)(prefix);
     const onStart = (address: string, next: number) => this.progress(`watching from revision ${next} at ${address}`);
     const onLoss = ({ message }: Error) => this.progress(`${escapeControl(message)}; waiting for a node`);
-    const { kv } = await this.connect();
-    const keys = exact ? { key: prefix } : { prefix };
+    const wanted = exact ? { key: prefix } : { prefix };
     const lines = new LineWriter();
-    for await (const event of lines.whileOpen((signal) => kv.watch(keys, { fromRevision, onStart, onLoss, signal })))
-      await lines.write(kvEventLine(event, this.format));
+    await this.withKeys(async (keys) => {
+      const events = lines.whileOpen((signal) => keys.watch(wanted, { fromRevision, onStart, onLoss, signal }));
+      for await (const event of events) await lines.write(kvEventLine(event, this.format));
+    });
   }
 }

@@ -1,6 +1,7 @@
 /** The interface between commands and clusters. A command asks for an ability, and never for a kind. */
 import type { RaftctlError } from '../base/errors.js';
 import type { TlsOptions } from '../client/index.js';
+import type { Keys } from './keys.js';
 import type { Membership } from './membership.js';
 import type { Advice, MemberId, Observation } from './observation.js';
 import type { RaftctlAdapter } from './raftctl/adapter.js';
@@ -43,6 +44,7 @@ export interface Cluster extends Disposable, Partial<Records> {
   watch?(signal: AbortSignal, options?: Pick<LookOptions, 'isFresh'>): AsyncGenerator<Observation | RaftctlError>;
   readonly advice: Advice;
   readonly leadership?: Leadership;
+  readonly keys?: Keys;
   readonly snapshots?: Snapshots;
   readonly membership?: Membership;
   readonly stateHashes?: StateHashes;

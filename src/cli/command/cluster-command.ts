@@ -1,9 +1,10 @@
 import type { Command } from '@oclif/core';
-import { RaftctlError, usageError } from '../../base/errors.js';
+import { orError, RaftctlError, usageError } from '../../base/errors.js';
 import { isNodeName } from '../../base/node-names.js';
 import { shellWord } from '../../base/shell-word.js';
 import type { Client, ClientOptions, ClusterView, NodeStatus } from '../../client/index.js';
 import type { ChosenCluster, ConnectionFlags, Context, Kind } from '../../clusters/choice.js';
+import type { Keys } from '../../clusters/keys.js';
 import { ownKind } from '../../clusters/kinds.js';
 import type { Ability, Cluster, LookOptions } from '../../clusters/model.js';
 import type { Observation } from '../../clusters/observation.js';
@@ -45,6 +46,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   /** Set once the cluster of another product is open. */
   #kind: Kind | undefined;
   #nodes: RaftctlAdapter | undefined;
+  readonly #writers: Writer[] = [];
   #known: Promise<KnownNodes> | undefined;
   /** The secrets that were not sent, each with the hint how to give it. */
   readonly #withheld = new Map<string, string>();
@@ -94,6 +96,28 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     return ability;
   }
 
+  /**
+   * Runs work on the keys of the cluster. Unlike `ability`, this spends no request on finding out its kind. The work
+   * starts on raftctl's own nodes, and once more if its first request has met another product.
+   */
+  protected async withKeys<Result>(work: (keys: Keys) => Promise<Result>): Promise<Result> {
+    await this.chosenCluster();
+    if ((await this.#connector.assumedKind()) === ownKind) {
+      const result = await orError(this.#session().then(({ keys }) => work(keys)));
+      if (!(result instanceof RaftctlError)) return result;
+      if (this.#nodes?.hasAnswered || (await this.#connector.kindBehind(result)) === undefined) throw result;
+    }
+    const keys = await this.ability('keys');
+    if (keys.requestId === null && this.values['request-id'] !== undefined) {
+      throw await this.refusal(
+        '--request-id',
+        'leave it out; for a write that is safe to repeat: raftctl kv cas --help',
+      );
+    }
+    this.#reportIfInterrupted(keys);
+    return work(keys);
+  }
+
   /** Whether the cluster is another product's. Its endpoints may have been exported for another tool. */
   protected async isOtherProduct(options?: Partial<ClientOptions>): Promise<boolean> {
     return (await this.#connector.detect(options)).kind !== ownKind;
@@ -124,14 +148,18 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const origin = { user: localUser(), command: this.#name };
     const own = await this.#client({ ...(node && { node }), origin, ...options, onRetry });
     this.#nodes = own;
-    if (this.mutating) this.#connector.defer(beforeFatalSignal(() => reportUnanswered(own, this.suggest)));
+    this.#reportIfInterrupted(own);
     return own;
   }
 
   /** Like `connect`, with `--request-id` as the session id, so that a second run counts as a retry. */
-  protected session(): Promise<Client> {
+  protected async session(): Promise<Client> {
+    return (await this.#session()).client;
+  }
+
+  #session(): Promise<RaftctlAdapter> {
     const clientId = this.values['request-id'];
-    return this.connect(typeof clientId === 'string' ? { clientId } : {});
+    return this.ownCluster(typeof clientId === 'string' ? { clientId } : {});
   }
 
   /** Independent clients, each with its own connections and session. */
@@ -173,6 +201,12 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     if (kind !== ownKind) throw this.#refusalBy(kind);
     await this.#explain(kind);
     return this.#connector.client(options);
+  }
+
+  /** One handler serves all writers, because it acts only if the signal has no other. */
+  #reportIfInterrupted(writer: Writer): void {
+    if (!this.mutating || this.#writers.push(writer) > 1) return;
+    this.#connector.defer(beforeFatalSignal(() => reportUnanswered(this.#writers, this.suggest)));
   }
 
   #refusalBy(kind: Kind, flag?: string, hint?: string): RaftctlError {
@@ -324,7 +358,10 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   }
 }
 
-function reportUnanswered({ unanswered }: RaftctlAdapter, suggest: (hint: string) => string): void {
+type Writer = Pick<Keys, 'unanswered'>;
+
+function reportUnanswered(writers: readonly Writer[], suggest: (hint: string) => string): void {
+  const unanswered = writers.flatMap((writer) => writer.unanswered);
   for (const hint of new Set(unanswered.map((change) => change.hint))) {
     process.stderr.write('interrupted: sent the change, and has no answer yet — it may or may not be applied\n');
     if (hint !== undefined) process.stderr.write(`hint: ${escapeControl(suggest(hint))}\n`);

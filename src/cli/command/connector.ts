@@ -1,5 +1,5 @@
 import { normalizeAddress } from '../../base/address.js';
-import { orError, RaftctlError } from '../../base/errors.js';
+import { optional, orError, RaftctlError } from '../../base/errors.js';
 import type { ClientOptions } from '../../client/index.js';
 import type { Access, ChosenCluster, ConnectionFlags, Kind, OtherKind } from '../../clusters/choice.js';
 import { toClientOptions } from '../../clusters/client-options.js';
@@ -31,6 +31,7 @@ export class Connector {
   chosen: ChosenCluster | undefined;
   #choosing: Promise<ChosenCluster> | undefined;
   #detected: Promise<Detected> | undefined;
+  #behind: Promise<OtherKind | undefined> | undefined;
   /** The timeouts in the variables of another product. */
   #timeouts: Partial<ConnectionFlags> = {};
   readonly #opened = new DisposableStack();
@@ -62,13 +63,18 @@ export class Connector {
     return this.#hasPlainToken(chosen) ? (await this.detect()).kind : (kindNamed(chosen.kind) ?? ownKind);
   }
 
-  /** The other product that has made a call for raftctl's own nodes fail, if the endpoints were not asked before. */
+  /**
+   * The other product that has made a call for raftctl's own nodes fail, if the endpoints were not asked before.
+   * `detect` then returns it too.
+   */
   async kindBehind(error: RaftctlError): Promise<Kind | undefined> {
     const { chosen } = this;
     if (chosen === undefined || chosen.kind !== undefined || this.#detected !== undefined) return undefined;
     if (!(await recognition()).mayBeStranger(error)) return undefined;
-    const found = await orError(this.#recognise(chosen, chosen.endpoints));
-    return found instanceof RaftctlError ? undefined : found;
+    this.#behind ??= optional(this.#recognise(chosen, chosen.endpoints));
+    const kind = await this.#behind;
+    if (kind !== undefined) this.#detected = Promise.resolve({ kind });
+    return kind;
   }
 
   /** Corrects the error of a call that has reached a port for Raft. */

@@ -9,11 +9,14 @@ import type {
   RegisterCondition,
   WriteResult,
 } from '../../client/index.js';
+import type { Keys } from '../../clusters/keys.js';
 import type { Output } from '../command/base-command.js';
 import { stringifyWithRaw } from '../command/documents.js';
 import type { OutputFormat } from '../command/flags.js';
 import { readPayload } from './payload.js';
 import { keyData, keyText, storedText, valueData, valueText } from './values.js';
+
+type RequestId = Keys['requestId'];
 
 /** Marks a write that an earlier run with the same request id has applied. */
 export const APPLIED_BEFORE = ' (applied before)';
@@ -26,13 +29,13 @@ export function toKvValueData(key: string, pair: PreviousPair | undefined) {
   return { ...keyData(pair), ...valueData(pair), found: true, version, modifiedIndex };
 }
 
-/** Output of `kv put`, `kv delete` and `kv cas`: `greeting version 3 index 42`. */
-export function kvWriteOutput(key: string, response: WriteResult, requestId: string, applied: boolean): Output {
-  const { index, term, version, duplicate } = response;
+/** Output of `kv put`, `kv delete` and `kv cas`: `greeting version 3 index 42`. etcd tells no index. */
+export function kvWriteOutput(key: string, response: WriteResult, requestId: RequestId, applied: boolean): Output {
+  const { index = null, term = null, version, duplicate } = response;
   const prev = response.previous === undefined ? null : toKvValueData(key, response.previous);
   const data = { key, index, term, requestId, version, applied, duplicate, prev };
   const result = version === 0 ? 'deleted' : `version ${version}`;
-  const text = `${storedText(key)} ${result} index ${index}${duplicate ? APPLIED_BEFORE : ''}`;
+  const text = `${storedText(key)} ${result}${index === null ? '' : ` index ${index}`}${duplicate ? APPLIED_BEFORE : ''}`;
   return applied ? { data, text, names: [`key/${storedText(key)}`] } : { data, text: '' };
 }
 
@@ -40,14 +43,14 @@ export function kvWriteOutput(key: string, response: WriteResult, requestId: str
 export function prefixDeletedOutput(
   prefix: string,
   result: { deleted: number; revision: number; duplicate: boolean },
-  requestId: string,
+  requestId: RequestId,
 ): Output {
   const text = `${counted(result.deleted, 'key')} deleted, revision ${result.revision}${result.duplicate ? APPLIED_BEFORE : ''}`;
   return { data: { prefix, ...result, requestId }, text, value: String(result.deleted) };
 }
 
 /** Output of `kv txn`. The text is laid out like that of etcdctl. */
-export function txnOutput(txn: KvTxnResult, requestId: string): Output {
+export function txnOutput(txn: KvTxnResult, requestId: RequestId): Output {
   const results = txn.results.map((result) =>
     result.op === 'get' ? { ...result, pairs: result.pairs.map((pair) => toKvValueData(pair.key, pair)) } : result,
   );

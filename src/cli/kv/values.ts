@@ -5,7 +5,8 @@ import { parseDuration } from '../../base/amounts.js';
 import { usageError } from '../../base/errors.js';
 import { KV_LIST_LIMIT_MAX } from '../../base/kv-limits.js';
 import { shellWord } from '../../base/shell-word.js';
-import type { Client, KvListOptions, KvPair } from '../../client/index.js';
+import type { KvListOptions, KvPair } from '../../client/index.js';
+import type { KeyReader } from '../../clusters/keys.js';
 import { inputName } from '../../input/read-input.js';
 import { RawJson } from '../command/documents.js';
 import { flagType } from '../command/flags.js';
@@ -76,7 +77,7 @@ export function keyText({ key, rawKey }: KvPair): string {
 }
 
 /** The names of the keys of all pages, at one revision. With `-q`, a script would not notice that a list is cut. */
-export async function keyNames(kv: Client['kv'], query: KvListOptions, limit = Infinity): Promise<string[]> {
+export async function keyNames(kv: KeyReader, query: KvListOptions, limit = Infinity): Promise<string[]> {
   const names: string[] = [];
   for (let page = query; ;) {
     const { pairs, more, revision } = await kv.list({

@@ -13,6 +13,7 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from '../../gen/etcdserverpb/etcd.js';
+import type { ReadConsistency } from '../machine-calls.js';
 import type { KvComparison, KvKeys, KvOperation, KvOperationResult, KvPair, KvTxn, KvTxnResult } from './types.js';
 
 /** As a key this is the first one. As the end of a range it means "no end". */
@@ -24,6 +25,26 @@ export function toRange(keys: KvKeys): { key: Uint8Array; rangeEnd: Uint8Array }
   const last = prefix.findLastIndex((byte) => byte < 0xff);
   const rangeEnd = prefix.subarray(0, last + 1).map((byte, at) => (at === last ? byte + 1 : byte));
   return { key: prefix.length === 0 ? zeroByte : prefix, rangeEnd: last < 0 ? zeroByte : rangeEnd };
+}
+
+/** A range, and how to read it. */
+export interface RangeFields extends Pick<RangeRequest, 'key' | 'rangeEnd'> {
+  readonly revision?: number | undefined;
+  readonly consistency?: ReadConsistency | undefined;
+  readonly keysOnly?: boolean | undefined;
+}
+
+export function toRangeRequest(fields: RangeFields, limit: number): RangeRequest {
+  const { key, rangeEnd, revision = 0, consistency, keysOnly = false } = fields;
+  const serializable = consistency === 'local';
+  return RangeRequest.create({
+    key,
+    rangeEnd,
+    revision: String(revision),
+    limit: String(limit),
+    serializable,
+    keysOnly,
+  });
 }
 
 export function toPair({ key, value, modRevision }: KeyValue): KvPair {

@@ -2,12 +2,12 @@
 import { Subcode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { KV_TXN_OPS_MAX } from '../../base/kv-limits.js';
-import { KVService, RangeRequest, TxnRequest, TxnResponse } from '../../gen/etcdserverpb/etcd.js';
+import { KVService, RangeRequest, type RangeResponse, TxnRequest, TxnResponse } from '../../gen/etcdserverpb/etcd.js';
 import { KvServiceService } from '../../gen/raftctl/v1/kv.js';
-import { hasWrites, proposeOnce, type ReadConsistency } from '../machine-calls.js';
-import { callLeader, callNearest, unary } from '../routing/calls.js';
+import { hasWrites, proposeOnce, type ReadConsistency, readWith } from '../machine-calls.js';
+import { callLeader, unary } from '../routing/calls.js';
 import type { ClientContext } from '../routing/context.js';
-import { toPair, toRange, toTxnRequest, toTxnResult } from './messages.js';
+import { type RangeFields, toPair, toRange, toRangeRequest, toTxnRequest, toTxnResult } from './messages.js';
 import type { KvKeys, KvPair, KvTxn, KvTxnResult } from './types.js';
 
 /** Reads a key as it was. @throws RaftctlError E_NO_REVISION for a compacted or future revision */
@@ -17,11 +17,14 @@ export async function getAt(
   revision: number,
   consistency?: ReadConsistency,
 ): Promise<KvPair | undefined> {
-  const serializable = consistency === 'local';
-  const request = RangeRequest.create({ ...toRange({ key }), revision: String(revision), serializable });
-  const read = (serializable ? callNearest : callLeader)(context, unary(KVService.range, request));
-  const { kvs } = await read.catch((thrown) => rethrowInOwnWords(thrown, `revision ${revision}`));
+  const { kvs } = await readRange(context, { ...toRange({ key }), revision, consistency }, 0);
   return kvs.map(toPair)[0];
+}
+
+/** @param limit 0 for none @throws RaftctlError as `getAt` */
+export function readRange(context: ClientContext, fields: RangeFields, limit: number): Promise<RangeResponse> {
+  const read = readWith(context, fields.consistency ?? 'quorum', unary(KVService.range, toRangeRequest(fields, limit)));
+  return read.catch((thrown) => rethrowInOwnWords(thrown, `revision ${fields.revision}`));
 }
 
 export async function countKeys(context: ClientContext, keys: KvKeys): Promise<number> {
@@ -50,7 +53,7 @@ export async function deletePrefix(context: ClientContext, prefix: string) {
 }
 
 /** The store refuses in etcd's words, which do not say what to do. */
-function rethrowInOwnWords(thrown: unknown, revision: string): never {
+export function rethrowInOwnWords(thrown: unknown, revision: string): never {
   if (!(thrown instanceof RaftctlError)) throw thrown;
   const words: Record<string, readonly [message: string, hint: string]> = {
     [Subcode.futureRevision]: [`${revision} does not exist yet`, 'for the current revision: raftctl kv list --json'],

@@ -16,13 +16,43 @@ export interface KeyWatchOptions {
   readonly onLoss?: ((reason: RaftctlError) => void) | undefined;
 }
 
+/** The servers of a watch. */
+export interface WatchSource {
+  /** A watch that has not started by then fails. On the clock of `performance.now()`. */
+  readonly startDeadlineMs: number;
+  /** Finds a server, at first and after each loss. */
+  open(): Promise<{ readonly address: string; watch(request: WatchCreateRequest): AsyncIterable<WatchResponse> }>;
+  onResponse?(address: string): void;
+  /** @param attempt counts from 1 */
+  backOff(attempt: number): Promise<void>;
+}
+
+/** A watch on raftctl's own nodes. @throws RaftctlError as `resumeWatch` */
+export function watchKeys(
+  context: ClientContext,
+  keys: KvKeys,
+  options: KeyWatchOptions,
+  signal: AbortSignal,
+): AsyncGenerator<KvEvent> {
+  const source: WatchSource = {
+    startDeadlineMs: context.deadline(),
+    async open() {
+      const stream = await sharedStream(context);
+      return { address: stream.node.address, watch: (request) => stream.watch(request, signal) };
+    },
+    onResponse: (address) => refreshMembers(context, address),
+    backOff: (attempt) => backOff(context, attempt),
+  };
+  return resumeWatch(source, keys, options, signal);
+}
+
 /**
  * Yields each change once and in order, until the signal is aborted. Revisions are the same on all nodes, so the watch
  * can resume on any node. Once it has started, it waits through outages of any length.
  * @throws RaftctlError E_NO_REVISION if the next revision has been compacted
  */
-export async function* watchKeys(
-  context: ClientContext,
+export async function* resumeWatch(
+  source: WatchSource,
   keys: KvKeys,
   { fromRevision = 0, onStart, onLoss }: KeyWatchOptions,
   signal: AbortSignal,
@@ -31,34 +61,33 @@ export async function* watchKeys(
   const wanted = WatchCreateRequest.create({ ...toRange(keys), fragment: true, progressNotify: true });
   let next = fromRevision;
   let state: 'new' | 'running' | 'lost' = 'new';
-  const startDeadlineMs = context.deadline();
   for (let attempt = 1; !signal.aborted; attempt++) {
     let hasNode = false;
     try {
-      const stream = await sharedStream(context);
+      const stream = await source.open();
       hasNode = true;
-      const responses = stream.watch({ ...wanted, startRevision: String(next) }, signal);
+      const responses = stream.watch({ ...wanted, startRevision: String(next) });
       for await (const { events, response } of joinFragments(responses)) {
         if (response.canceled) throw cancellation(response, next);
         const revision = events.at(-1)?.version ?? response.header?.revision ?? 0;
         // Older events may follow the first response, so its revision counts only for a watch that starts now.
         if (!response.created || next === 0) next = Math.max(next, revision + 1);
-        if (state !== 'running') onStart?.(stream.node.address, next);
+        if (state !== 'running') onStart?.(stream.address, next);
         state = 'running';
         attempt = 1;
-        refreshMembers(context, stream.node.address);
+        source.onResponse?.(stream.address);
         yield* events;
       }
     } catch (thrown) {
       if (signal.aborted) return;
-      const cannotStart = state === 'new' && (!hasNode || performance.now() >= startDeadlineMs);
+      const cannotStart = state === 'new' && (!hasNode || performance.now() >= source.startDeadlineMs);
       if (cannotStart || !(thrown instanceof RaftctlError)) throw thrown;
       if (!(state === 'new' ? mayPass(thrown) : mayPassAfterStart(thrown))) throw thrown;
       if (state === 'running') {
         state = 'lost';
         onLoss?.(thrown);
       }
-      await backOff(context, attempt);
+      await source.backOff(attempt);
     }
   }
 }

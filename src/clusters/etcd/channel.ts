@@ -4,9 +4,11 @@ import { type ChannelOptions, Client, type ClientReadableStream, Metadata, type 
 import { hostOf, isSecureUrl, normalizeAddress, socketPathOf } from '../../base/address.js';
 import { claimsIdentity } from '../../base/certificate-identity.js';
 import { orError, RaftctlError } from '../../base/errors.js';
+import { onAbort } from '../../base/until-aborted.js';
 import type { TlsOptions } from '../../client/index.js';
 import { channelOptions, codecOf, type Method } from '../../client/routing/connection.js';
 import { downloadOptions, whileServerAnswers } from '../../client/routing/download.js';
+import { disconnectError } from '../../client/routing/status-error.js';
 import { foreignContext, plainText, tlsSecurity } from '../../client/security/tls.js';
 import { HealthService } from '../../gen/grpc/health/v1/health.js';
 import { MaintenanceService } from '../../gen/wide/etcdserverpb/etcd.js';
@@ -142,6 +144,30 @@ export class Channel {
       call?.cancel();
       own.close();
     }
+  }
+
+  /** Sends one request on a stream, and yields the responses until it breaks. etcd ends it if it loses its leader. */
+  async *follow<Request, Response>(
+    method: Method<Request, Response>,
+    request: Request,
+    signal: AbortSignal,
+    token?: string,
+  ): AsyncGenerator<Response> {
+    signal.throwIfAborted();
+    const metadata = metadataOf(token);
+    metadata.set('hasleader', 'true');
+    const call = this.#client.makeBidiStreamRequest(...codecOf(method), metadata);
+    const release = onAbort(signal, () => call.cancel());
+    call.write(request);
+    try {
+      yield* call;
+    } catch (error) {
+      throw fromEtcdStatus(error as ServiceError, this.url, method.path);
+    } finally {
+      release();
+      call.cancel();
+    }
+    throw disconnectError(`${this.url} has ended the stream`);
   }
 
   /** The first connection on which this member answers. A load balancer chooses a member for each connection. */

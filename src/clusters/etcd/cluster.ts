@@ -9,6 +9,7 @@ import type { Cluster } from '../model.js';
 import { advice } from './advice.js';
 import type { EtcdOptions } from './channel.js';
 import { EtcdConnection } from './connection.js';
+import { EtcdKeys } from './keys.js';
 import { look } from './look.js';
 import { etcdMembership } from './membership.js';
 import { toObservation } from './observe.js';
@@ -29,6 +30,7 @@ export function openCluster(options: EtcdOptions): Cluster {
     advice,
     leadership: { transfer: (to, maxLag) => transferLeader(connection, to?.toString(), maxLag) },
     membership: etcdMembership(connection, observe),
+    keys: new EtcdKeys(connection),
     snapshots: etcdSnapshots(connection),
     stateHashes: stateHashesOf(connection),
     space: new EtcdSpace(connection),

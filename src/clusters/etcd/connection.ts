@@ -45,6 +45,11 @@ export class EtcdConnection {
     return this.#last;
   }
 
+  /** The last survey, or a first one. */
+  async lastSurvey(): Promise<Survey> {
+    return this.#last ?? this.survey();
+  }
+
   /** A new status of a member. Undefined if it does not answer. */
   async statusOf({ id, url }: SurveyedMember): Promise<Status | undefined> {
     if (url === undefined) return undefined;
@@ -99,7 +104,7 @@ export class EtcdConnection {
 
   /** Streams the responses to a request. There is no timeout. */
   async *stream<Request, Response>(to: Receiver, method: Method<Request, Response>, request: Request) {
-    const url = await this.#urlOf(to);
+    const url = await this.urlOf(to);
     const { first, rest } = await this.#loggedIn(async (token) => {
       const responses = this.#channel(url).stream(method, request, token, isMember(to) ? to : undefined);
       return { first: await responses.next(), rest: responses };
@@ -110,6 +115,11 @@ export class EtcdConnection {
     } finally {
       await rest.return();
     }
+  }
+
+  /** Follows a stream without an end. It uses the login of earlier calls. */
+  follow<Request, Response>(url: string, method: Method<Request, Response>, request: Request, signal: AbortSignal) {
+    return this.#channel(url).follow(method, request, signal, this.#token ?? this.options.token);
   }
 
   /** Sends a request to a URL. */
@@ -136,14 +146,15 @@ export class EtcdConnection {
   }
 
   async #send<Request, Response>(to: Receiver, method: Method<Request, Response>, request: Request, timeoutMs: number) {
-    const url = await this.#urlOf(to);
+    const url = await this.urlOf(to);
     const response = await this.callAt(url, method, request, timeoutMs);
     const sender = hexId((response as { header?: ResponseHeader }).header?.memberId);
     if (isMember(to) && sender !== '0' && sender !== to) throw otherMemberError(url, to);
     return response;
   }
 
-  async #urlOf(to: Receiver): Promise<string> {
+  /** The URL that reaches a receiver now. */
+  async urlOf(to: Receiver): Promise<string> {
     const last = this.#last && urlIn(this.#last, to) ? this.#last : await this.survey();
     if (last.twoClustersError) throw last.twoClustersError;
     const url = urlIn(last, to);

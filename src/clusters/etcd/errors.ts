@@ -1,6 +1,6 @@
 import { type ServiceError, status } from '@grpc/grpc-js';
 import { isSecureUrl, parseAddress, withoutScheme } from '../../base/address.js';
-import type { ErrorCode } from '../../base/error-codes.js';
+import { type ErrorCode, Subcode } from '../../base/error-codes.js';
 import { type ErrorDetails, RaftctlError } from '../../base/errors.js';
 import { fromStatus, startHint, timeoutError } from '../../client/routing/status-error.js';
 import { probePort } from '../port-probe.js';
@@ -37,6 +37,12 @@ const known: readonly [RegExp, ErrorCode, ErrorDetails][] = [
   [/member not found/, 'E_NOT_FOUND', { hint: 'raftctl member list' }],
   [/already exist/, 'E_CONFLICT', { hint: 'raftctl member list' }],
   [/space exceeded/, 'E_NO_SPACE', { hint: 'raftctl cluster maintain' }],
+  [/has been compacted/, 'E_NO_REVISION', { subcode: Subcode.compacted }],
+  [/future revision/, 'E_NO_REVISION', { subcode: Subcode.futureRevision }],
+  [/duplicate key/, 'E_USAGE', { subcode: Subcode.duplicateKey }],
+  [/key is not provided|too many operations/, 'E_USAGE', {}],
+  [/request is too large/, 'E_TOO_LARGE', { hint: "write less at once, or raise etcd's --max-request-bytes" }],
+  [/lease not found/, 'E_NOT_FOUND', {}],
   [/corrupt/, 'E_CORRUPT', { hint: 'raftctl cluster verify' }],
 ];
 
@@ -59,6 +65,13 @@ export function fromEtcdStatus(error: ServiceError, url: string, path: string, d
     const details = { hint, changed: 'unknown', cause: error } as const;
     return new RaftctlError(isDisk ? 'E_DISK' : 'E_REFUSED', `${url} answers "${text}"`, details);
   }
+  // These are the words of grpc-js. etcd has sent a response, so it has run the request.
+  if (text.startsWith('Received message larger than max')) {
+    const details = { hint: 'read less at once, or raise ETCDCTL_MAX_RECV_BYTES', changed: 'unknown' } as const;
+    return new RaftctlError('E_TOO_LARGE', `the answer of ${url} is too large: ${text}`, details);
+  }
+  if (text.startsWith('Attempted to send message'))
+    return new RaftctlError('E_TOO_LARGE', `the request is too large: ${text}`);
   const failure = fromStatus(error, { address: url, path, secured: isSecureUrl(url), deadlineMs });
   if (failure.code === 'E_NOT_RAFTNODE') {
     const hint = 'give a client URL of etcd (usually port 2379), not a peer URL (2380)';

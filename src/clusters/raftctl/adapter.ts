@@ -25,6 +25,8 @@ import * as log from '../../gen/raftctl/v1/log.js';
 import * as member from '../../gen/raftctl/v1/member.js';
 import * as nodes from '../../gen/raftctl/v1/node.js';
 import * as snapshot from '../../gen/raftctl/v1/snapshot.js';
+import type { Keys } from '../keys.js';
+import { ownKeys } from './keys.js';
 
 /**
  * The client of raftctl's own nodes. The commands for status, diagnosis, members and snapshots show the messages of
@@ -34,6 +36,7 @@ export class RaftctlAdapter {
   readonly client: Client;
   /** For the functions of `src/client`. */
   readonly context: ClientContext;
+  readonly keys: Keys;
 
   readonly changes = {
     list: (limit?: number) => members.listChanges(this.context, limit),
@@ -50,6 +53,12 @@ export class RaftctlAdapter {
   constructor(options: ClientOptions) {
     this.context = new ClientContext(toSettings(options));
     this.client = new Client(this.context);
+    this.keys = ownKeys(this.client, this.context);
+  }
+
+  /** Whether a member has ever answered this client. */
+  get hasAnswered(): boolean {
+    return this.context.directory.stateMachine !== '';
   }
 
   /** The writes in flight. If the program ends now, their outcome is unknown. */

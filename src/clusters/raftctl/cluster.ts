@@ -13,6 +13,7 @@ export function openCluster({ nodes }: Target): Cluster {
       transfer: (to, maxLag) => nodes.transferLeader(to === undefined ? to : Number(to), maxLag),
     },
     membership: { engine: 'joint', nodes },
+    keys: nodes.keys,
     snapshots: ownSnapshots(nodes),
     stateHashes: stateHashesOf(nodes),
     space: 'automatic',
