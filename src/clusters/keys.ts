@@ -22,6 +22,8 @@ export interface KeyReader {
   get(key: string, options: KvGetOptions): Promise<KvPair | undefined>;
   /** One page, read at one revision. It ends at the limit, or with the pair that fills `KV_LIST_BYTES_MAX`. */
   list(options: KvListOptions): Promise<KvPage>;
+  /** All pages, if that is faster than a call of `list` for each. */
+  listAll?(options: KvListOptions): AsyncIterable<KvPair[]>;
 }
 
 /**

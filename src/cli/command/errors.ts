@@ -54,6 +54,7 @@ function otherCommandHint(message: string, { id }: CommandInfo): string | undefi
 const forgottenFlags: Readonly<Record<string, string>> = {
   'check:disk': '--dir',
   'kv:list': '--prefix',
+  'kv:usage': '--snapshot',
   'member:change': '--voters',
   'member:diff': '--file',
   'member:plan': '--voters',

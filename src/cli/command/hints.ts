@@ -66,7 +66,8 @@ export function lacksConnection(text: string): boolean {
 
 function needsConnection(command: string): boolean {
   // These commands ask no cluster, or name their nodes themselves.
-  if (/ (?:--help|-e|--endpoints|--context|bootstrap)(?: |$)/.test(command.replace(quotedPattern, ''))) return false;
+  if (/ (?:--help|-e|--endpoints|--context|--snapshot|bootstrap)(?: |$)/.test(command.replace(quotedPattern, '')))
+    return false;
   return Object.entries(verbMethods).some(
     ([verb, method]) => method !== undefined && `${command} `.startsWith(`raftctl ${verb} `),
   );

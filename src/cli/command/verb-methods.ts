@@ -46,6 +46,7 @@ export const verbMethods: Readonly<Record<string, string | undefined>> = {
   'kv list': 'KvService/List',
   'kv put': 'KvService/Put',
   'kv txn': 'KvService/Transact',
+  'kv usage': 'etcdserverpb.KV/Range',
   'kv watch': 'etcdserverpb.Watch/Watch',
   'leader show': 'ClusterService/GetStatus',
   'leader prefer': 'LeaderService/PreferZone',

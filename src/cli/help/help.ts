@@ -13,7 +13,7 @@ Members   member list | change | add | replace | remove | change revert
 Nodes     node start | drain | undrain | ok-to-stop
 Cluster   cluster bootstrap   leader transfer
 Backup    snapshot save | restore
-Data      kv get | put | list | delete | watch   register read | write   propose
+Data      kv get | put | list | watch | usage   register read | write   propose
 Access    certs create   auth whoami   audit list
 
 Choose a cluster:  -e HOST:PORT, or see raftctl help contexts

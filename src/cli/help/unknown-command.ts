@@ -20,6 +20,7 @@ const otherNames: Readonly<Record<string, readonly string[]>> = {
   'kv get': ['read', 'kv read'],
   'kv list': ['ls', 'keys', 'kv ls', 'kv export'],
   'kv put': ['set', 'write', 'kv set', 'kv write', 'lease'],
+  'kv usage': ['du', 'kv du', 'kv size', 'kv stats'],
   'leader transfer': ['move-leader', 'transfer-leader', 'failover', 'switchover'],
   'member add': ['join', 'add-peer', 'node add'],
   'member list': ['members', 'peers', 'list-peers', 'member ls', 'get members'],

@@ -9,7 +9,7 @@ import type { KvListOptions, KvPair } from '../../client/index.js';
 import type { KeyReader } from '../../clusters/keys.js';
 import { inputName } from '../../input/read-input.js';
 import { RawJson } from '../command/documents.js';
-import { flagType } from '../command/flags.js';
+import { flagType, inputFlag } from '../command/flags.js';
 import { isJson } from '../files/read-file.js';
 import { isDeeperThan } from '../files/yaml-file.js';
 import { escapeControl } from '../terminal/style.js';
@@ -18,6 +18,7 @@ import { readPayload } from './payload.js';
 
 export const valueArg = Args.string({ description: 'text, @FILE, or - for standard input', required: true });
 export const rawFlag = Flags.boolean({ description: 'print the exact value: add no newline, escape nothing' });
+export const snapshotFlag = inputFlag({ description: 'read this snapshot file, and no cluster' });
 /** The value is in seconds. */
 export const ttlFlag = flagType('DURATION', parseTtl)({ description: 'delete the key after this time, at most 24d' });
 
@@ -79,14 +80,18 @@ export function keyText({ key, rawKey }: KvPair): string {
 /** The names of the keys of all pages, at one revision. With `-q`, a script would not notice that a list is cut. */
 export async function keyNames(kv: KeyReader, query: KvListOptions, limit = Infinity): Promise<string[]> {
   const names: string[] = [];
+  for await (const pairs of kv.listAll?.(query) ?? pagesOf(kv, query, limit)) {
+    for (const pair of pairs) if (names.push(`key/${keyText(pair)}`) === limit) return names;
+  }
+  return names;
+}
+
+async function* pagesOf(kv: KeyReader, query: KvListOptions, limit: number): AsyncGenerator<KvPair[]> {
   for (let page = query; ;) {
-    const { pairs, more, revision } = await kv.list({
-      ...page,
-      limit: Math.min(limit - names.length, KV_LIST_LIMIT_MAX),
-    });
-    names.push(...pairs.map((pair) => `key/${keyText(pair)}`));
+    const { pairs, more, revision } = await kv.list({ ...page, limit: Math.min(limit, KV_LIST_LIMIT_MAX) });
+    yield pairs;
     const last = pairs.at(-1);
-    if (!more || last === undefined || names.length >= limit) return names;
+    if (!more || last === undefined) return;
     page = { ...query, after: last.rawKey ?? last.key, revision };
   }
 }

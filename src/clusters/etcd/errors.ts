@@ -41,7 +41,7 @@ const known: readonly [RegExp, ErrorCode, ErrorDetails][] = [
   [/future revision/, 'E_NO_REVISION', { subcode: Subcode.futureRevision }],
   [/duplicate key/, 'E_USAGE', { subcode: Subcode.duplicateKey }],
   [/key is not provided|too many operations/, 'E_USAGE', {}],
-  [/request is too large/, 'E_TOO_LARGE', { hint: "write less at once, or raise etcd's --max-request-bytes" }],
+  [/request is too large/, 'E_TOO_LARGE', { hint: 'write less at once; by default etcd takes 1.5 MiB' }],
   [/lease not found/, 'E_NOT_FOUND', {}],
   [/corrupt/, 'E_CORRUPT', { hint: 'raftctl cluster verify' }],
 ];

@@ -27,7 +27,11 @@ const freeBytesMin = 100 * 1024 ** 2;
 /** etcd's default heartbeat interval. Slower flushes can cause elections. */
 const flushMsMax = 100;
 
-const makeRoom = ['raftctl cluster maintain', 'if that frees too little: delete keys, or raise --quota-backend-bytes'];
+const makeRoom = [
+  'raftctl cluster maintain',
+  'if that frees too little: delete keys, or raise --quota-backend-bytes',
+  'to see first what fills it: raftctl kv usage',
+];
 
 export function findingsOf(facts: Facts): Finding[] {
   return Object.values(rules).flatMap((rule) => [...rule(facts)]);

@@ -8,12 +8,13 @@ import { describeWithEtcd } from '../etcd/cluster.js';
 import { describeWith, poll } from '../hashicorp/servers.js';
 import { startNomad } from '../nomad/cluster.js';
 import { startVault } from '../vault/cluster.js';
+import { keysContract } from './keys.js';
 import { certificateDays, etcd, hashicorp, ownNodes, type Subject } from './subjects.js';
 
 const secured = { tls: true, acl: true, certificateDays };
 
-describe('raftctl', () => contract(ownNodes));
-describeWithEtcd('etcd', () => contract(etcd));
+describe('raftctl', () => contract(ownNodes, { hasKeys: true }));
+describeWithEtcd('etcd', () => contract(etcd, { hasKeys: true }));
 describeWith('vault', 'Vault', () =>
   contract(async () => hashicorp(await startVault(secured, afterThisFile), 'path "x" { capabilities = ["read"] }')),
 );
@@ -21,11 +22,13 @@ describeWith('nomad', 'Nomad', () =>
   contract(async () => hashicorp(await startNomad(secured, afterThisFile), 'node { policy = "read" }')),
 );
 describeWith('consul', 'Consul', () =>
-  contract(async () => hashicorp(await startConsul(secured, afterThisFile), 'key "x" { policy = "read" }'), false),
+  contract(async () => hashicorp(await startConsul(secured, afterThisFile), 'key "x" { policy = "read" }'), {
+    isWhole: false,
+  }),
 );
 
 /** @param isWhole false for Consul, which shares with Nomad the code of the cases about access */
-function contract(start: () => Promise<Subject>, isWhole = true): void {
+function contract(start: () => Promise<Subject>, { isWhole = true, hasKeys = false } = {}): void {
   const aboutAccess = isWhole ? test : () => {};
   let cluster: Subject;
   type Options = Parameters<Subject['run']>[1];
@@ -90,6 +93,8 @@ function contract(start: () => Promise<Subject>, isWhole = true): void {
       expect(stdout).not.toMatch(/writes have stopped|recover|restore|peers\.json/);
     }
   });
+
+  if (hasKeys) keysContract(() => cluster);
 
   test('one down: the first look names it, and no other voter may stop', async () => {
     const { one, other } = await roles();

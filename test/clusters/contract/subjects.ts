@@ -12,6 +12,8 @@ export interface Subject {
   readonly names: readonly string[];
   /** Only a leader tells the members, so a quorum is never known to be lost. */
   readonly hidesMembers?: boolean;
+  /** The working directory of the commands. */
+  readonly folder: string;
   /** Runs raftctl, by default with all members as endpoints and with all rights. */
   run<Data>(args: readonly string[], options?: RunOptions): Promise<CommandResult<Data>>;
   /** Waits for a leader, and returns its name. */
@@ -55,6 +57,7 @@ export async function ownNodes(): Promise<Subject> {
   const names = ids.map((id) => `n${id}`);
   return {
     names,
+    folder: cluster.folder,
     run: (args, { via = names, isWeak } = {}) =>
       raftctl([...args, '-e', cluster.endpoints(via.map(idOf)), ...as(isWeak ? 'guest' : 'ops')], cluster.folder),
     leader: () =>
@@ -74,6 +77,7 @@ export async function etcd(): Promise<Subject> {
   const names = ['infra1', 'infra2', 'infra3'];
   return {
     names,
+    folder: cluster.home,
     run: (args, { via = names, isWeak } = {}) =>
       cluster.raftctl(args, {
         ETCDCTL_ENDPOINTS: via.map((name) => cluster.member(name).clientUrl).join(','),
@@ -91,6 +95,7 @@ export async function hashicorp(servers: Servers, weakPolicy: string): Promise<S
   const names = servers.members.map(({ name }) => name);
   return {
     names,
+    folder: servers.home,
     hidesMembers: servers.program === 'vault',
     run: (args, { via = names, isWeak } = {}) =>
       servers.raftctl([...args, '-e', via.map((name) => servers.member(name).url).join(',')], isWeak ? weak : {}),

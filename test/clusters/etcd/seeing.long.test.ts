@@ -51,8 +51,8 @@ describeWithEtcd('a healthy etcd cluster', () => {
     const url = etcd.member('infra1').clientUrl;
     const shown = await etcd.raftctl(['member', 'show', 'infra2', '-e', `127.0.0.1:1,${url.slice(7)}`], noEndpoints);
     expect(shown.stdout).toContain(etcd.member('infra2').peerUrl);
-    const refused = await etcd.raftctl(['kv', 'put', 'a', '1', '-e', url], noEndpoints);
-    expect(refused).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('hint: etcdctl put KEY VALUE') });
+    const refused = await etcd.raftctl(['propose', 'a', '-e', url], noEndpoints);
+    expect(refused).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('hint: raftctl kv put KEY VALUE') });
     const watch = etcd.startRaftctl(['status', '--watch', '-e', url], noEndpoints);
     expect(String(await once(watch.stdout ?? watch, 'data'))).toContain('HEALTH  healthy');
     watch.kill();

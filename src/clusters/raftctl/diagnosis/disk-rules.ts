@@ -35,6 +35,7 @@ export const diskRules = {
         `free some space in ${status.storage?.dataDir} on ${name}`,
         ...history.next,
         ...shrinkAdvice(status),
+        ...(status.stateMachine === 'kv' ? ['to see what fills the store: raftctl kv usage'] : []),
       ];
       if (space === 'low' || space === 'full') {
         const effect = space === 'low' ? 'takes no writes as a leader' : 'acknowledges no more entries';

@@ -1,0 +1,86 @@
+import { Flags } from '@oclif/core';
+import { optional } from '../../src/base/errors.js';
+import { formatDuration } from '../../src/base/words.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { consistencyFlag, durationFlag, numberFlag } from '../../src/cli/command/flags.js';
+import { withKeyFile } from '../../src/cli/kv/snapshot-file.js';
+import { type Database, type Layout, storedOutput, writesOutput } from '../../src/cli/kv/usage-report.js';
+import { snapshotFlag } from '../../src/cli/kv/values.js';
+import { progressBar } from '../../src/cli/terminal/progress-bar.js';
+import { isUtf8 } from '../../src/cli/terminal/style.js';
+import { measureCluster, measureFile, measureWrites } from '../../src/clusters/usage/measure.js';
+import { USAGE_DEPTH_MAX } from '../../src/clusters/usage/prefix-tree.js';
+
+export default class KvUsage extends ClusterCommand<typeof KvUsage> {
+  static override summary = 'show what fills the database';
+  static override description =
+    'Shows the keys, live bytes and history of each large prefix, the largest and the most rewritten keys, and the keys by lease. A cluster is read in pages, with a rest after each. It does not tell the size of old revisions, so they are estimated, and deleted keys are missing. A snapshot file gives exact figures.';
+  static override examples = [
+    'raftctl kv usage',
+    'raftctl kv usage --snapshot prod.snap',
+    'raftctl kv usage --watch 3s',
+    'raftctl kv usage --prefix ships/ --depth 2 --json',
+  ];
+  static override flags = {
+    snapshot: snapshotFlag,
+    watch: durationFlag({
+      description: 'rank the writes of this period instead',
+      range: { least: '1s', most: '24h' },
+      exclusive: ['snapshot'],
+    }),
+    prefix: Flags.string({ description: 'only keys with this prefix', default: '', helpValue: 'TEXT' }),
+    depth: numberFlag({ description: 'show N parts of each prefix [default: by size]', min: 1, max: USAGE_DEPTH_MAX }),
+    top: numberFlag({ description: 'keys and leases in each list', min: 1, max: 1000, default: 3 }),
+    consistency: consistencyFlag,
+  };
+  static override kind = 'KvUsage';
+
+  async execute() {
+    const { snapshot, watch } = this.flags;
+    if (snapshot !== undefined) return this.#ofFile(snapshot);
+    return watch === undefined ? this.#ofCluster() : this.#ofWrites(watch);
+  }
+
+  #ofFile(path: string) {
+    return withKeyFile(path, async (file) => {
+      const database = { name: file.name, bytes: file.bytes, inUseBytes: null, quotaBytes: null };
+      const origin = { source: 'snapshot', prefix: this.flags.prefix, database, needsMaintenance: false } as const;
+      return storedOutput(await measureFile(file, this.flags), origin, this.#layout);
+    });
+  }
+
+  async #ofCluster() {
+    const keys = await this.ability('keys');
+    const database = await this.#database();
+    using bar = progressBar('reading', 'keys');
+    const usage = await measureCluster(keys, this.flags, bar.update);
+    const needsMaintenance = typeof (await this.open()).space === 'object';
+    return storedOutput(
+      usage,
+      { source: 'cluster', prefix: this.flags.prefix, database, needsMaintenance },
+      this.#layout,
+    );
+  }
+
+  /** The largest one, because that member reaches its limit first. */
+  async #database(): Promise<Database | null> {
+    const { members = [] } = (await optional(this.observe())) ?? {};
+    const databases = members.flatMap(({ name, figures: { dbBytes, dbInUseBytes = null, quotaBytes = null } = {} }) =>
+      dbBytes ? { name, bytes: dbBytes, inUseBytes: dbInUseBytes, quotaBytes } : [],
+    );
+    return databases.sort((a, b) => b.bytes - a.bytes)[0] ?? null;
+  }
+
+  async #ofWrites(periodMs: number) {
+    this.kind = 'KvWriteUsage';
+    const usage = await measureWrites(await this.ability('keys'), this.flags, periodMs, {
+      onStart: () => this.progress(`counting the writes of ${formatDuration(periodMs)}`),
+      onLoss: ({ message }) => this.caution({ code: 'W_WATCH_LOST', message: `${message}; writes may be missing` }),
+    });
+    return writesOutput(usage, this.flags.prefix, periodMs, this.#layout);
+  }
+
+  get #layout(): Layout {
+    return { ...this.tableOptions, ...(this.wide && { width: undefined }), isUtf8: isUtf8(process.env) };
+  }
+}
