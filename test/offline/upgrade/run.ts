@@ -3,8 +3,8 @@
  *
  *     node dist/test/offline/upgrade/run.js OLD/bin/raftctl.js MACHINE test/testdata/upgrade/FORMAT-MACHINE.tar.br
  *
- * Formats 1 to 4 come from the commits 13c83b5, fdf2ebf, c4e5df6 and 78edb30. Learner 2 is killed early. Voter 1 saves
- * a snapshot later, and is killed right after some more writes.
+ * Formats 1 to 5 come from the commits 13c83b5, fdf2ebf, c4e5df6, 78edb30 and 2dda77a. Learner 2 is killed early.
+ * Voter 1 saves a snapshot later, and is killed right after some more writes.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -21,6 +21,8 @@ import { KvCommand, KvQuery } from '../../../src/gen/raftctl/v1/kv.js';
 import * as proposal from '../../../src/gen/raftctl/v1/proposal.js';
 import { RegisterCommand } from '../../../src/gen/raftctl/v1/register.js';
 import { freePorts } from '../../end-to-end/ports.js';
+import * as etcd from '../../kv/machine/kv-requests.js';
+import { JsonClient } from '../../server/etcd/json-client.js';
 
 /** The answers of the old release, in base64. */
 export interface Told {
@@ -29,7 +31,11 @@ export interface Told {
   readonly query: string;
   readonly atSnapshot: string;
   readonly atEnd: string;
+  /** From format 5 on: reads of the history and of the leases through the JSON gateway. */
+  readonly reads?: Record<'atSnapshot' | 'atEnd', Read[]> | undefined;
 }
+
+type Read = { path: string; request: object; answer: object };
 
 const [binary = '', machine = '', output = ''] = process.argv.slice(2);
 const folder = mkdtempSync(join(tmpdir(), 'raftctl-record-'));
@@ -86,8 +92,37 @@ function kvCommands(round: number): KvCommand['op'][] {
   ];
 }
 
+/** Each round grants two leases, and ends one of the last round. It also deletes a range with leased keys. */
+function storeCommands(round: number): KvCommand['op'][] {
+  const [kept, ended] = [String(round), String(-round)];
+  const puts = (name: string, lease: string) =>
+    [0, 1, 2].map((at) => etcd.put(`lease/${name}/${round}/${at}`, `\xff${at}`, { lease }));
+  return [
+    ...[kept, ended].map((id) => ({ $case: 'grant', value: { id, ttlSeconds: 9000 } }) as const),
+    etcd.txnCommand({ success: [...puts('kept', kept), ...puts('ended', ended), ...puts('deleted', kept)] }),
+    { $case: 'put', value: { key: `ttl/${round}`, value: 'x', ttlSeconds: 9000 } },
+    { $case: 'revoke', value: { id: String(1 - round), serial: 0 } },
+    etcd.txnCommand({ success: [etcd.remove('lease/deleted/', `lease/deleted/${round}`)] }),
+    ...(round === 3 ? [{ $case: 'compact', value: 10 } as const] : []),
+  ];
+}
+
+/** Reads every tenth revision, of which the first is compacted, and the keys of the leases. */
+function readStore(): Promise<Read[]> {
+  const ranges = Array.from({ length: 8 }, (_, at) => ({ key: 'AA==', range_end: 'AA==', revision: 9 + 10 * at }));
+  const call = async (path: string, request: object) => {
+    const { header: _, TTL: __, ...answer } = (await new JsonClient(first).call(path, request)).body;
+    return { path, request, answer };
+  };
+  return Promise.all([
+    ...ranges.map((range) => call('/v3/kv/range', range)),
+    ...[1, 2, 3, 4, -3].map((ID) => call('/v3/lease/timetolive', { ID, keys: true })),
+  ]);
+}
+
 function payloadsOf(round: number): Uint8Array[] {
-  if (machine === 'kv') return kvCommands(round).map((op) => KvCommand.encode({ op }).finish());
+  const commands = [...kvCommands(round), ...(hasStore ? storeCommands(round) : [])];
+  if (machine === 'kv') return commands.map((op) => KvCommand.encode({ op }).finish());
   const expect = { condition: { $case: 'version', value: 2 * round - 1 } } as const;
   const value = Buffer.from(`round ${round}`);
   return [{ value }, { value, expect }].map((command) => RegisterCommand.encode(command).finish());
@@ -119,24 +154,28 @@ async function fillHistory(): Promise<void> {
 const [killFirst, killSecond] = await Promise.all([start(1, first), start(2, second)]);
 raftctl(`cluster bootstrap --node 1=${first} --learner 2=${second}`);
 raftctl('wait leader');
+const { formatVersion } = JSON.parse(readFileSync(join(folder, 'n1/identity.json'), 'utf8'));
+const hasStore = machine === 'kv' && formatVersion >= 5;
 await write(1);
 await write(2);
 raftctl('snapshot trigger 2');
 await killSecond();
 await write(3);
 await write(4);
-const { formatVersion } = JSON.parse(readFileSync(join(folder, 'n1/identity.json'), 'utf8'));
 if (machine === 'kv' && formatVersion === 1) await fillHistory();
 const [third = 0] = await freePorts(1);
 const killThird = await start(3, `127.0.0.1:${third}`);
 raftctl(`member add 127.0.0.1:${third} --yes`);
 raftctl('member remove 3 --yes');
 await killThird();
+const early = hasStore ? await readStore() : undefined;
 raftctl('snapshot save saved.snap');
 const atSnapshot = await read();
 await write(5);
+// The last round changes none of these answers. Reads after it would give the database time to get its writes.
+const reads = early && { atSnapshot: early, atEnd: await readStore() };
 await write(6);
-const told: Told = { proposals, query: base64(query), atSnapshot, atEnd: await read() };
+const told: Told = { proposals, query: base64(query), atSnapshot, atEnd: await read(), reads };
 await killFirst();
 client.close();
 writeFileSync(join(folder, 'told.json'), JSON.stringify(told));

@@ -20,6 +20,7 @@ import type { Upgrade } from '../../../src/storage/open-store.js';
 import { afterThisTest } from '../../clean-up.js';
 import { InProcessCluster } from '../../end-to-end/in-process-cluster.js';
 import { localPairs, PlainClient } from '../../end-to-end/plain-client.js';
+import { JsonClient } from '../../server/etcd/json-client.js';
 import type { Told } from './run.js';
 
 const bytes = (base64: string) => Buffer.from(base64, 'base64');
@@ -41,24 +42,31 @@ async function oldCluster(format: number, machine = 'kv') {
     client.call<{ result: Buffer; duplicate: boolean }>('raftctl.v1.ProposalService', method, request, 45_000);
   const source = machine === 'counter' ? 'test/testdata/upgrade/counter.mjs' : machine;
   const start = async (...ids: number[]) => {
-    const config = { tickMs: 20, keepEntries: 9999 };
+    const config = { tickMs: 20, keepEntries: 9999, historyMs: 0 };
     await Promise.all(ids.map((id) => cluster.startNode(id, { stateMachine: source, config })));
     await cluster.succeed(['wait', 'leader', '--timeout', '45s'], [1]);
   };
   const read = async () => (await call('Query', { query: bytes(told.query) })).result;
-  return { cluster, told, source, start, call, read, snapshot: join(cluster.folder, 'saved.snap') };
+  const expectReads = async (reads = told.reads?.atEnd ?? []) => {
+    for (const { path, request, answer } of reads) {
+      const { header: _, TTL: __, ...now } = (await new JsonClient(cluster.address(1)).call(path, request)).body;
+      expect(now, JSON.stringify(request)).toEqual(answer);
+    }
+  };
+  return { cluster, told, source, start, call, read, expectReads, snapshot: join(cluster.folder, 'saved.snap') };
 }
 
-/** The pairs of an old answer, with strings as their text. */
-function converted(answer: string) {
+/** The pairs of an old answer, with JSON strings as their text. */
+function converted(answer: string, format: number) {
   return KvAnswer.decode(bytes(answer)).pairs.map((pair) => {
+    if (format >= 5) return pair;
     const parsed = JSON.parse(pair.value);
     return { ...pair, value: typeof parsed === 'string' && parsed.isWellFormed() ? parsed : pair.value };
   });
 }
 
 describe.each([
-  ...[1, 2, 3, 4].map((format) => ({ format, machine: 'kv' })),
+  ...[1, 2, 3, 4, 5].map((format) => ({ format, machine: 'kv' })),
   ...[1, 4].flatMap((format) => ['register', 'counter'].map((machine) => ({ format, machine }))),
 ])('a killed $machine cluster of format $format', ({ format, machine }) => {
   test('has the same state whether the old release or this one applied its entries', async () => {
@@ -77,10 +85,11 @@ describe.each([
   });
 
   test('keeps its data and its answers, and agrees with a laggard and a new member', async () => {
-    const { cluster, told, start, call, read } = await oldCluster(format, machine);
+    const { cluster, told, start, call, read, expectReads } = await oldCluster(format, machine);
     await start(1, 2, 4);
-    if (machine === 'kv') expect(KvAnswer.decode(await read()).pairs).toEqual(converted(told.atEnd));
+    if (machine === 'kv') expect(KvAnswer.decode(await read()).pairs).toEqual(converted(told.atEnd, format));
     else expect(await read()).toEqual(bytes(told.atEnd));
+    await expectReads();
     const propose = (payload: string, sequence: number) =>
       call('Propose', {
         kind: 'COMMAND_KIND_MACHINE',
@@ -110,10 +119,10 @@ describe.each([
   });
 });
 
-describe.each([1, 4])('the files of format %i', (format) => {
+describe.each([1, 4, 5])('the files of format %i', (format) => {
   test('a snapshot shows its keys, and restores them', async () => {
-    const { cluster, told, snapshot, start, read } = await oldCluster(format);
-    const pairs = converted(told.atSnapshot);
+    const { cluster, told, snapshot, start, read, expectReads } = await oldCluster(format);
+    const pairs = converted(told.atSnapshot, format);
     const { header, groups } = await files.inspectSnapshot(snapshot, 0);
     expect(header.formatVersion).toBe(format);
     expect(groups.find(({ type }) => type === 'kv')?.keys).toBe(pairs.length);
@@ -125,6 +134,8 @@ describe.each([1, 4])('the files of format %i', (format) => {
     await offline.applyRestore({ ...plan, resultSha256: await files.restoredSha256(snapshot, plan) }, options);
     await start(1);
     expect(KvAnswer.decode(await read()).pairs).toEqual(pairs);
+    // A restore compacts the history.
+    await expectReads(told.reads?.atSnapshot.filter(({ path }) => path.includes('lease')));
 
     const later = join(cluster.folder, 'later.snap');
     await cluster.succeed(['kv', 'put', 'plumless', 'new'], [1]);
@@ -142,7 +153,7 @@ describe.each([1, 4])('the files of format %i', (format) => {
     expect(identityIn(dataDir).formatVersion).toBe(format);
     await offline.applyRecovery(plan, { dataDir, planId });
     await cluster.startNode(2);
-    expect((await localPairs(cluster.address(2))).get('2/0')?.value).toBe('green');
+    expect((await localPairs(cluster.address(2))).get('2/0')?.value).toBe(format >= 5 ? '"green"' : 'green');
   });
 });
 
