@@ -40,8 +40,8 @@ export interface StateView {
   /** The records of a range, ordered by the bytes of their keys. */
   range(range: StateRange): Iterable<StateRecord>;
   /**
-   * Counts the first keys of a range without reading their records. Where it stops differs from node to node, so no
-   * command may use it.
+   * Counts the first keys of a range without reading their records. Where it stops differs from node to node, so a
+   * command may use only the sum for a whole range.
    * @param effort the work is about that of counting this many keys; at least 1
    */
   count(range: Pick<StateRange, 'start' | 'end'>, effort: number): StateCount;

@@ -5,13 +5,13 @@ import type { SizeEstimate, StateView } from '../../node/ports.js';
 import { tryDecode } from '../../wire/index.js';
 import { countLive, type KeyRange, liveKeys } from './history.js';
 import { NO_BYTES, NO_LEASE, readLease } from './records.js';
+import { COUNTED_PER_READ } from './slices.js';
 import { keysOfValue } from './txn.js';
 
 /** The first byte of a `KvCommand` with a transaction. Other commands have no limit of keys. */
 const TXN_TAG = KvCommand.encode({ op: { $case: 'txn', value: NO_BYTES } }).finish()[0];
-/** The work of one turn, in keys to count. Reading a record takes about as long as counting `READ_EFFORT` keys. */
+/** The work of one turn, in keys to count. */
 const EFFORT_MAX = 4 * KV_COMMAND_KEYS_BASIC_MAX;
-const READ_EFFORT = 32;
 /** The keys in the first step of a count. Each step is twice the last. */
 const COUNT_STEP_MIN = 128;
 
@@ -76,10 +76,10 @@ export class KeyEstimate implements SizeEstimate {
   }
 
   #keysWithValues(range: KeyRange): number {
-    if (!this.#spend(READ_EFFORT)) return Infinity;
+    if (!this.#spend(COUNTED_PER_READ)) return Infinity;
     let keys = 0;
     for (const { at } of liveKeys(this.view, range)) {
-      if (!this.#spend(READ_EFFORT)) return Infinity;
+      if (!this.#spend(COUNTED_PER_READ)) return Infinity;
       keys += 1 + keysOfValue(at);
     }
     return keys;
@@ -87,7 +87,7 @@ export class KeyEstimate implements SizeEstimate {
 
   #mayOverfillLease({ lease }: PutRequest): boolean {
     if (lease === NO_LEASE) return false;
-    const read = () => (this.#spend(READ_EFFORT) ? (readLease(this.view, lease)?.keys ?? 0) : Infinity);
+    const read = () => (this.#spend(COUNTED_PER_READ) ? (readLease(this.view, lease)?.keys ?? 0) : Infinity);
     return this.#leaseKeys.getOrInsertComputed(lease, read) + this.puts > KV_COMMAND_KEYS_BASIC_MAX;
   }
 

@@ -3,6 +3,8 @@ import type { Found } from './history.js';
 
 /** The cost of a key, in the units of `Slice`. */
 export const Work = { read: 1, write: 4 } as const;
+/** Reading a record takes about as long as counting this many keys. */
+export const COUNTED_PER_READ = 32;
 
 /** Work that yields when its slice is used up, and continues in the next one. No cursor is open during a pause. */
 export type Paused<Result = void> = Generator<undefined, Result>;

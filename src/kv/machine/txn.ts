@@ -9,15 +9,17 @@ import {
 } from '../../gen/etcdserverpb/etcd.js';
 import { KvRefusal, type KvTxnOutcome } from '../../gen/raftctl/v1/kv.js';
 import { type KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
-import type { Slice, StateView } from '../../node/ports.js';
-import { checkRevision, type KeyRange, liveKeys } from './history.js';
+import type { Slice, StateCount, StateView } from '../../node/ports.js';
+import { checkRevision, countLive, type KeyRange, liveKeys } from './history.js';
 import { NO_BYTES, NO_LEASE, readChange, readLease, readVersion } from './records.js';
 import { KvError } from './refusals.js';
-import { type Paused, visitKeys, Work } from './slices.js';
+import { COUNTED_PER_READ, type Paused, visitKeys, Work } from './slices.js';
 import type { Writer } from './writer.js';
 
 /** A stored value that a command reads counts as one more key for each of these. */
 const BYTES_PER_KEY = 4096;
+/** The work of one step of a count, even if the slice is endless. */
+const COUNT_WORK_MAX = 1024;
 const missing = KvVersion.create();
 
 /** A put with the key's current version, or a deletion. */
@@ -112,12 +114,21 @@ export class TxnPlan {
     this.#writes.push({ put, prev });
   }
 
+  /** Only counts the keys. `write` reads and verifies them. */
   *#delete(range: KeyRange): Paused {
-    yield* visitKeys(this.#keysOf(range), range.key, this.slice, () => {
-      this.#read(1);
-      this.work += Work.write;
-      return true;
-    });
+    const { slice, writer } = this;
+    for (let key: Uint8Array | undefined = range.key; key !== undefined;) {
+      if (slice.workLeft <= 0) yield;
+      const effort = Math.min(slice.workLeft, COUNT_WORK_MAX) * COUNTED_PER_READ;
+      const { count, next }: StateCount =
+        range.rangeEnd.length === 0
+          ? { count: Number(readVersion(writer.txn, key) !== undefined) }
+          : countLive(writer.txn, { key, rangeEnd: range.rangeEnd }, effort);
+      this.#count(count);
+      this.work += count * Work.write;
+      slice.workLeft -= Math.ceil((next === undefined ? count : effort) / COUNTED_PER_READ);
+      key = next;
+    }
     this.#writes.push({ range });
   }
 

@@ -7,6 +7,7 @@ import {
   Compare_CompareResult as Result,
   RangeRequest_SortTarget as Sort,
   Compare_CompareTarget as Target,
+  TxnRequest,
 } from '../../../src/gen/etcdserverpb/etcd.js';
 import { KvCommand } from '../../../src/gen/raftctl/v1/kv.js';
 import {
@@ -18,6 +19,8 @@ import {
   skipKvRevisions,
 } from '../../../src/kv/machine/index.js';
 import { writeLease } from '../../../src/kv/machine/records.js';
+import { TxnPlan } from '../../../src/kv/machine/txn.js';
+import { Writer } from '../../../src/kv/machine/writer.js';
 import { bytes, everything, finish, nested, put, Replica, range, remove, text, txnCommand } from './kv-requests.js';
 
 let kv: Replica;
@@ -149,6 +152,18 @@ describe('a lease', () => {
     kv.delete('a');
     expect(kv.txn(put('b', '', { lease: '7' })).succeeded).toBe(true);
   });
+});
+
+it.each([1, 2, Infinity])('counts the keys of deletions exactly, in slices of %d', (work) => {
+  kv.txn(...Array.from({ length: 100 }, (_, at) => put(`k${at}`)));
+  const decide = (keysMax: number) => {
+    const slice = { workLeft: work };
+    const plan = new TxnPlan(new Writer(kv.keyspace, 1), slice, keysMax);
+    const request = TxnRequest.create({ success: [remove('k', 'l'), remove('k7'), remove('missing')] });
+    for (const _ of plan.decide(request)) slice.workLeft = work;
+  };
+  expect(() => decide(101)).not.toThrow();
+  expect(() => decide(100)).toThrow('use smaller ranges');
 });
 
 it('shows bytes that are not UTF-8 in fields of their own', () => {
