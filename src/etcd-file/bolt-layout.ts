@@ -14,8 +14,15 @@ export const BUCKET_FLAG = 1;
 // The offsets of fields, and the size of each structure.
 export const header = { id: 0, type: 8, count: 10, overflow: 12, bytes: 16 };
 export const meta = {
-  ...{ magic: 16, version: 20, pageSize: 24 },
-  ...{ root: 32, freeList: 48, pages: 56, txId: 64, sum: 72, bytes: 80 },
+  magic: 16,
+  version: 20,
+  pageSize: 24,
+  root: 32,
+  freeList: 48,
+  pages: 56,
+  txId: 64,
+  sum: 72,
+  bytes: 80,
 };
 export const branchElement = { position: 0, keyBytes: 4, child: 8 };
 export const leafElement = { flags: 0, position: 4, keyBytes: 8, valueBytes: 12 };

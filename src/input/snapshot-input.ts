@@ -88,10 +88,14 @@ const restoreCommands: ReadonlyMap<Format, string> = new Map([
   [raftArchive, 'use vault operator raft snapshot restore, nomad operator snapshot restore or consul snapshot restore'],
 ]);
 
-/** Like `openSnapshot`, but it names and refuses the snapshot of another product. */
-export async function openOwnSnapshot(path: string, purpose: 'read' | 'restore' = 'read'): Promise<SnapshotInput> {
+/** Like `openSnapshot`, but it names and refuses the snapshot of another product, except `other`. */
+export async function openOwnSnapshot(
+  path: string,
+  purpose: 'read' | 'restore' = 'read',
+  other?: Format,
+): Promise<SnapshotInput> {
   const input = await openSnapshot(path);
-  if (input.format === ownSnapshot) return input;
+  if (input.format === ownSnapshot || input.format === other) return input;
   await discard(input);
   const message = `${input.name} is ${input.format.name}, which this command cannot ${purpose}`;
   throw usageError(message, purpose === 'read' ? inspectHint(input) : restoreCommands.get(input.format));
@@ -170,9 +174,13 @@ async function isStream(path: string): Promise<boolean> {
   return path === STANDARD_INPUT || (found !== undefined && !found.isFile() && !found.isDirectory());
 }
 
-/** Opens one of our own snapshots for a restore, which reads it several times. @throws RaftctlError as `openSnapshot` */
-export async function openStoredSnapshot(path: string): Promise<SnapshotInput> {
-  if (!(await isStream(path))) return openOwnSnapshot(path, 'restore');
+/**
+ * Opens one of our own snapshots for a restore, which reads it several times.
+ * @param other the format of another product that the caller takes too
+ * @throws RaftctlError as `openSnapshot`
+ */
+export async function openStoredSnapshot(path: string, other?: Format): Promise<SnapshotInput> {
+  if (!(await isStream(path))) return openOwnSnapshot(path, 'restore', other);
   const message = `${inputName(path)} is not a file, and this command reads the snapshot several times`;
   throw usageError(message, 'save the snapshot to a file, and name that; it may be compressed with gzip');
 }

@@ -2,6 +2,7 @@ import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { RaftctlError, rethrowAfterChanges } from '../base/errors.js';
 import { nodeList } from '../base/words.js';
+import type { OnProgress } from '../input/snapshot-input.js';
 import {
   type RestoredNode,
   type RestorePlan,
@@ -35,6 +36,7 @@ interface RestoreOptions {
   /** Folder for the backup. Default: the parent of the data directory. */
   readonly backupDir: string | undefined;
   readonly onStep?: (step: RestoreStep) => void;
+  readonly onProgress?: OnProgress;
 }
 
 /**
@@ -48,7 +50,7 @@ interface RestoreOptions {
  * E_DATA_DIR_LOCKED if the node runs, E_CORRUPT if the file is damaged
  */
 export async function applyRestore(plan: RestorePlan & RestoreResult, options: RestoreOptions): Promise<RestoredNode> {
-  const { file, planId, onStep } = options;
+  const { planId, onStep } = options;
   const path = resolve(options.dataDir);
   const directory = await RestoredDirectory.open(path);
   try {
@@ -58,7 +60,7 @@ export async function applyRestore(plan: RestorePlan & RestoreResult, options: R
     let backup = note?.backup ?? '';
     if (!already) {
       onStep?.('check');
-      await checkFile(plan, file);
+      await checkFile(plan, options);
       if (note === undefined) await checkOldContent(plan, directory, id);
       onStep?.('build');
       const staging = await directory.createStaging();
@@ -99,8 +101,8 @@ function memberOf({ members }: RestorePlan, { path, identity }: RestoredDirector
   });
 }
 
-async function checkFile({ snapshot }: RestorePlan, file: string): Promise<void> {
-  const { sha256 } = await readRestorable(file);
+async function checkFile({ snapshot }: RestorePlan, { file, onProgress }: RestoreOptions): Promise<void> {
+  const { sha256 } = await readRestorable(file, onProgress);
   if (sha256 === snapshot.sha256) return;
   throw new RaftctlError('E_REFUSED', `${file} is not the snapshot of this plan`, {
     facts: [`sha256 of the file: ${sha256}`, `of the plan: ${snapshot.sha256}`],
@@ -135,12 +137,14 @@ async function checkOldContent(plan: RestorePlan, directory: RestoredDirectory, 
 /** Builds the new data directory in `folder`. */
 async function build(
   plan: RestorePlan & RestoreResult,
-  { file: source, planId }: RestoreOptions,
+  { file: source, planId, onProgress }: RestoreOptions,
   folder: string,
   nodeId: number,
 ): Promise<void> {
   const file = join(folder, 'restored.snap');
-  if ((await withFile(file, 'wx', (handle) => restoredSha256(source, plan, handle))) !== plan.resultSha256) {
+  if (
+    (await withFile(file, 'wx', (output) => restoredSha256(source, plan, { output, onProgress }))) !== plan.resultSha256
+  ) {
     throw new RaftctlError('E_REFUSED', 'this version restores a different state than the plan expects', {
       hint: 'apply the plan with the version that made it, on all nodes',
     });

@@ -3,8 +3,9 @@ import type { FileHandle } from 'node:fs/promises';
 import { RaftctlError } from '../base/errors.js';
 import { DATA_FORMAT } from '../base/peer-facts.js';
 import { ConfState } from '../gen/raft/v1/raft.js';
-import type { BootstrapSpec } from '../gen/raftctl/v1/cluster.js';
-import { openStoredSnapshot, withSha256 } from '../input/snapshot-input.js';
+import { BootstrapSpec } from '../gen/raftctl/v1/cluster.js';
+import { etcdSnapshot } from '../input/formats.js';
+import { type OnProgress, openStoredSnapshot, reporting, withSha256 } from '../input/snapshot-input.js';
 import { skipKvRevisions } from '../kv/machine/index.js';
 import { readRevisions, Table } from '../kv/machine/records.js';
 import type { PlanOrigin, StateRecord, StateTxn } from '../node/ports.js';
@@ -27,6 +28,7 @@ import {
 } from '../storage/offline/snapshot-file.js';
 import { SnapshotDecoder, writeSnapshot } from '../storage/snapshots/snapshot-file.js';
 import { namedNode } from './collect.js';
+import { importedChunks, importFacts, openImport } from './imported-keys.js';
 
 /** A restore changes only these two ranges. The data and the sessions lie between them. */
 const KV_REVISIONS = {
@@ -51,11 +53,20 @@ export async function* readUpgraded(
   yield* upgradeSnapshot(all(), decoder.header);
 }
 
+async function openRestorable(path: string, onProgress: OnProgress | undefined) {
+  return reporting(await openStoredSnapshot(path, etcdSnapshot), onProgress);
+}
+
 /** Verifies a snapshot file and returns the facts that a restore needs. @throws RaftctlError as `readSnapshotFile` */
-export async function readRestorable(path: string): Promise<SnapshotFacts> {
+export async function readRestorable(path: string, onProgress?: OnProgress): Promise<SnapshotFacts> {
+  const opened = await openRestorable(path, onProgress);
+  if (opened.format === etcdSnapshot) {
+    await using file = await openImport(opened);
+    return await importFacts(file);
+  }
   const members: NamedNode[] = [];
   let preferredZone: string | undefined;
-  const input = withSha256(await openStoredSnapshot(path));
+  const input = withSha256(opened);
   const { header, info } = await verifySnapshotFile(input, (record) => {
     if (record.key[0] !== KeyspacePrefix.members && record.key[0] !== KeyspacePrefix.leaderPreference) return;
     const stored = decodeStoredRecord(record);
@@ -82,19 +93,27 @@ export async function readRestorable(path: string): Promise<SnapshotFacts> {
 /**
  * Computes the snapshot file that every restored node starts from, and returns its SHA-256 in hex. It has the data and
  * sessions of the file at `path`, and the members of the plan.
- * @param output receives the file, if given
+ * @param options `output` receives the file
  * @throws RaftctlError as `readSnapshotFile`
  */
-export async function restoredSha256(path: string, plan: RestorePlan, output?: FileHandle): Promise<string> {
-  const { bootstrap } = await readSnapshotHeader(path);
+export async function restoredSha256(
+  path: string,
+  plan: RestorePlan,
+  { output, onProgress }: { output?: FileHandle; onProgress?: OnProgress | undefined } = {},
+): Promise<string> {
+  const { imported } = plan.snapshot;
+  const bootstrap = imported ? firstMembers(plan) : (await readSnapshotHeader(path)).bootstrap;
   const { clusterId, clusterName, lastConfiguration, start, members, by, reason, incarnation, snapshot } = plan;
   const header = firstHeader(plan, bootstrap && { ...bootstrap, clusterId, name: clusterName });
   const { index: configIndex, confState } = lastConfiguration;
   const before = { index: snapshot.index, term: snapshot.term, confState, configIndex };
+  const source = imported
+    ? `${imported.format} at revision ${imported.revision}`
+    : `index ${snapshot.index}, taken ${snapshot.createdAt}`;
   const became = replacesCluster(plan)
     ? `incarnation ${incarnation.before} -> ${incarnation.after}`
-    : `a new cluster, copied from ${snapshot.clusterId}`;
-  const text = `restored from a snapshot of index ${snapshot.index}, taken ${snapshot.createdAt}: ${became}, voters ${start.confState.voters.join(',')}`;
+    : `a new cluster, copied from ${imported?.format ?? snapshot.clusterId}`;
+  const text = `restored from a snapshot of ${source}: ${became}, voters ${start.confState.voters.join(',')}`;
   const event = {
     atMs: header.createdMs,
     text,
@@ -104,7 +123,9 @@ export async function restoredSha256(path: string, plan: RestorePlan, output?: F
     laterRevision: (last: number) => laterRevision(last, plan),
   };
   const skip = (txn: StateTxn) => continueKvRevisions(txn, plan);
-  const read = readUpgraded(path);
+  const input = await openRestorable(path, onProgress);
+  await using keys = imported && (await openImport(input));
+  const read = keys ? importedChunks(keys, start.index) : readUpgraded(input);
   const skipped = plan.stateMachine === 'kv' ? rewrittenChunks(read, KV_REVISIONS, skip) : read;
   const chunks = rewrittenChunks(skipped, CLUSTER_RECORDS, (txn) => restoreRecords(txn, before, header, event));
   const hash = createHash('sha256');
@@ -114,6 +135,11 @@ export async function restoredSha256(path: string, plan: RestorePlan, output?: F
   };
   await writeSnapshot({ appendFile }, header, chunks);
   return hash.digest('hex');
+}
+
+/** Another product's cluster had no bootstrap, so the plan stands for one. */
+function firstMembers({ members, start }: RestorePlan): BootstrapSpec {
+  return BootstrapSpec.fromPartial({ ...start.confState, members: [...members] });
 }
 
 /** Moves the key-value store to the revision at which it continues after the plan. */

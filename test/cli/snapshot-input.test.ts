@@ -106,14 +106,17 @@ test.each([
   }
 });
 
-test.each([
-  ['etcd', etcd, [['restore:plan', '--dry-run']]],
-  ['Vault, Nomad or Consul', hashicorp, [['decode'], ['diff', empty], ['restore:plan', '--dry-run']]],
-])('commands that cannot read a snapshot of %s name it', async (product, content, commands) => {
-  for (const [verb = '', ...more] of commands) {
-    const stderr = expect.stringContaining(`is a snapshot of ${product}, which this command cannot`);
-    expect(await run(verb, fileWith(content), ...more)).toMatchObject({ exitCode: 2, stderr });
+test('commands that cannot read a snapshot of Vault, Nomad or Consul name it', async () => {
+  for (const [verb = '', ...more] of [['decode'], ['diff', empty], ['restore:plan', '--dry-run']]) {
+    const stderr = expect.stringContaining('is a snapshot of Vault, Nomad or Consul, which this command cannot');
+    expect(await run(verb, fileWith(hashicorp), ...more)).toMatchObject({ exitCode: 2, stderr });
   }
+});
+
+test('a recovery names a snapshot of etcd, which it cannot install', async () => {
+  await withStore(mkdtempSync(join(folder, 'node-')), { nodeId: 1, stateMachine: 'kv' }, async (store) => {
+    await expect(installSnapshotFile(store, fileWith(etcd))).rejects.toThrow('is a snapshot of etcd');
+  });
 });
 
 test('the database of an etcd member is verified without a hash, and a part of it is damaged', async () => {

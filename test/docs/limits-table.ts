@@ -31,6 +31,7 @@ import { defaultListenerLimits as listener } from '../../src/server/connections/
 import * as streams from '../../src/server/connections/receive-window.js';
 import { bodyBytesMax } from '../../src/server/etcd/gateway/http-call.js';
 import * as json from '../../src/server/etcd/gateway/json.js';
+import { ETCD_SNAPSHOTS_MAX } from '../../src/server/etcd/snapshot-stream.js';
 import { healthWatchersMax } from '../../src/server/raftctl/health.js';
 import { FRAME_BYTES_MAX } from '../../src/transport/transport-config.js';
 
@@ -78,6 +79,7 @@ const topics: Record<string, Record<string, string>> = {
     'open calls of clients': `${count(admitted.callsMax)}, and ${count(admitted.adminCalls)} more for admins`,
     'open calls of strangers': `${count(admitted.strangerCallsMax)}; ${count(admitted.loginsMax)} logins and health checks on authenticated connections`,
     'open streams': count(calls.streamsMax),
+    'calls of `etcdctl snapshot save`': count(ETCD_SNAPSHOTS_MAX),
     'calls of `Lock`, `Campaign` and `Observe`': `${count(calls.waitsMax)}, with ${size(calls.waitBytesMax)} of requests; they do not count as streams`,
     'watches of keys': `${count(watch.watches.nodeMax)} in ${count(watch.streams.nodeMax)} streams; for one name at one host, ${count(watch.watches.callerMax)} in ${count(watch.streams.callerMax)}`,
     'unsent events': `${size(watch.streamUnsentBytesMax)} on a stream, ${size(watch.unsentBytesMax)} in all; then watches wait, and lose nothing`,

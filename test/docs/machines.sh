@@ -24,7 +24,7 @@ systemctl() {
       flock --no-fork running $command >>node.log 2>&1 &
       echo $! >pid
       ;;
-    'start etcd')
+    'start etcd' | 'start --no-block etcd')
       flock --no-fork running etcd $(<etc/etcd.flags) >>node.log 2>&1 &
       echo $! >pid
       ;;
@@ -72,6 +72,18 @@ etcd_member() {
     --{listen,advertise}-client-urls="$url:2379" --{listen,initial-advertise}-peer-urls="$url:2380" \
     --initial-cluster "${peers#,}" --initial-cluster-state "$2" | ssh "infra$1" 'cat >/etc/etcd.flags'
   ssh "infra$1" systemctl start etcd
+}
+
+# etcd_machines N…: machines on which etcd is set up as Debian does it, but has no data and does not run.
+etcd_machines() {
+  local id url
+  for id; do
+    url=http://10.0.1.$id
+    machines "infra$id"
+    ssh "infra$id" mkdir /var/lib/etcd
+    echo --name "infra$id" --data-dir /var/lib/etcd/default --{listen,advertise}-client-urls="$url:2379" \
+      --listen-peer-urls="$url:2380" | ssh "infra$id" 'cat >/etc/etcd.flags'
+  done
 }
 
 # etcd_id N: the id of the member on the machine infraN. Fails if there is none.

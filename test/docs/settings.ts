@@ -19,6 +19,7 @@ export interface Setting {
 }
 
 const unit = readFileSync(join(binary, '../../contrib/systemd/raftnode.service'), 'utf8');
+const unitFile = `cat >raftnode.service <<'EOF'\n${unit}EOF`;
 const write = 'raftctl kv put answer 42';
 const read = 'prints 42 raftctl kv get answer';
 const members = (ids: string) => `prints '${ids}' raftctl member list -q`;
@@ -65,7 +66,7 @@ export const settings: Readonly<Record<string, Setting>> = {
   },
   'docs/install.md': {
     follows: null,
-    given: `machines n1 n2 n3; cat >raftnode.service <<'EOF'\n${unit}EOF`,
+    given: `machines n1 n2 n3; ${unitFile}`,
     before: { bootstrap: 'listening 10.0.0.{1,2,3}:7400' },
     excused: {
       'npm install -g': 'it needs root and a registry; `npm run verify` checks the content of the package',
@@ -122,6 +123,18 @@ export const settings: Readonly<Record<string, Setting>> = {
     given: `${write}; raftctl snapshot save prod.snap; raftctl kv put answer 43; machines r1 r2 r3
       prod=$(export -p | grep RAFTCTL_)`,
     check: `${read}; eval "$prod"; prints 43 raftctl kv get answer`,
+  },
+  'docs/move-from-etcd.md': {
+    follows: null,
+    needs: 'etcd',
+    given: `${unitFile}
+      machines r1 r2 r3; etcd_member 1 new 1; export ETCDCTL_ENDPOINTS=10.0.0.1:2379; eventually etcdctl put answer 42`,
+    check: `${read}; raftctl snapshot diff etcd-now.db prod.snap --detailed-exitcode`,
+  },
+  'docs/move-to-etcd.md': {
+    needs: 'etcd',
+    given: `${write} --ttl 1h; etcd_machines 1 2 3`,
+    check: "prints 'answer 42' etcdctl get answer; raftctl snapshot diff prod-now.snap etcd-now.db --detailed-exitcode",
   },
   'docs/rolling-restart.md': {
     given: 'cat ../n?/pid >old-pids',

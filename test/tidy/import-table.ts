@@ -76,12 +76,6 @@ export const areas: readonly Area[] = [
       'base credentials gen input kv kv/machine node offline/upgrade proposals raft server state-machine storage transport',
     packages: `${grpc} pino @prometheus-io/client yaml`,
   },
-  {
-    path: 'src/offline',
-    imports:
-      'base daemon gen input kv/machine node offline/upgrade planning/members planning/recovery raft state-machine storage',
-    packages: 'node:*',
-  },
   { path: 'src/library/file-storage', imports: 'base raft storage', packages: `${protobuf} node:*` },
   { path: 'src/library/storage-tests', imports: 'raft', packages: 'node:*', forbids: deterministic },
   {
@@ -103,6 +97,12 @@ export const areas: readonly Area[] = [
     imports: 'base base/poll.ts client credentials etcd-file gen input planning/members',
     types: 'clusters/raftctl',
     packages: `${grpc} modern-tar`,
+  },
+  {
+    path: 'src/offline',
+    imports:
+      'base clusters daemon gen input kv/machine node offline/upgrade planning/members planning/recovery raft state-machine storage wire',
+    packages: 'node:*',
   },
   { path: 'src/clusters/kinds.ts', imports: 'clusters clusters/raftctl' },
   {

@@ -6,6 +6,7 @@ import { resolveNode } from '../../../src/cli/command/node-names.js';
 import { readSealed } from '../../../src/cli/recovery/plan-command.js';
 import { restoreConfirmedBy, restoredText, restoreStepText } from '../../../src/cli/recovery/restore.js';
 import { confirmName } from '../../../src/cli/terminal/confirm.js';
+import { progressBar } from '../../../src/cli/terminal/progress-bar.js';
 
 export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRestoreApply> {
   static override summary = 'step 2: apply a restore plan on one stopped node';
@@ -33,14 +34,20 @@ export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRes
     const nodeId = id === undefined ? undefined : await ofFlag('--id', () => resolveNode(id, plan));
     await confirmName(restoreConfirmedBy(plan), `apply ${planFile} to ${dataDir}`, confirm);
     const { applyRestore } = await import('../../../src/offline/index.js');
+    let bar = progressBar('  ', 'bytes');
     const node = await applyRestore(plan, {
       dataDir,
       backupDir,
       file,
       nodeId,
       planId: plan.sha256,
-      onStep: (step) => this.progress(`  ${restoreStepText[step]}`),
-    });
+      onStep: (step) => {
+        bar[Symbol.dispose]();
+        this.progress(`  ${restoreStepText[step]}`);
+        bar = progressBar('  ', 'bytes');
+      },
+      onProgress: (done, total) => bar.update(done, total),
+    }).finally(() => bar[Symbol.dispose]());
     this.cluster = { id: plan.clusterId, name: plan.clusterName, incarnation: node.incarnation };
     const data = { ...node, others: plan.members.map(({ id }) => id).filter((id) => id !== node.id) };
     return { data, text: restoredText(data, { plan: planFile, snapshot: file }), names: [`node/${node.id}`] };

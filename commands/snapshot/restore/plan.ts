@@ -19,12 +19,13 @@ import {
   restoreConfirmedBy,
   restorePlanText,
 } from '../../../src/cli/recovery/restore.js';
-import { planRestore, sealDocument, WRONG_CLOCK } from '../../../src/planning/recovery/index.js';
+import { withProgressBar } from '../../../src/cli/terminal/progress-bar.js';
+import { OVERSIZED_KEYS, planRestore, sealDocument, WRONG_CLOCK } from '../../../src/planning/recovery/index.js';
 
 export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRestorePlan> {
   static override summary = 'step 1: plan the restore of a cluster from a snapshot file';
   static override description =
-    'By default the result is a new cluster with its own id, and the original may keep running. Use --same-cluster to replace a lost cluster: it keeps the id, so certificates and contexts stay valid. --same-cluster exits with 9 if the nodes at the old addresses have a leader, or do not identify themselves. Versions and indexes continue from the time of the plan, so the clock of this machine must be right. To replace data from a recovery or restore after the snapshot, give --latest-incarnation; raftctl offline info shows it. The members are those of the snapshot, unless you give --peer. Make one plan, and apply that same plan everywhere.';
+    'By default the result is a new cluster with its own id, and the original may keep running. Use --same-cluster to replace a lost cluster: it keeps the id, so certificates and contexts stay valid. --same-cluster exits with 9 if the nodes at the old addresses have a leader, or do not identify themselves. Versions and indexes continue from the time of the plan, so the clock of this machine must be right. To replace data from a recovery or restore after the snapshot, give --latest-incarnation; raftctl offline info shows it. The members are those of the snapshot, unless you give --peer. A snapshot of etcd, or its member/snap/db, always makes a new cluster, and needs --name and --peer. Its current keys and leases are restored, but not its users. It exits with 9 if a key or a value is too large; --accept-risk oversized-keys leaves those keys out. Make one plan, and apply that same plan everywhere.';
   static override examples = [
     'raftctl snapshot restore plan prod.snap --dry-run',
     'raftctl snapshot restore plan prod.snap --name drill --peer 1=10.0.9.1:7400 --peer 2=10.0.9.2:7400 --peer 3=10.0.9.3:7400 --out restore.json --confirm drill',
@@ -46,7 +47,10 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
       min: 1,
       dependsOn: ['same-cluster'],
     }),
-    'accept-risk': riskFlag({ description: 'accept this risk', options: [UNIDENTIFIED_NODE, WRONG_CLOCK] }),
+    'accept-risk': riskFlag({
+      description: 'accept this risk',
+      options: [UNIDENTIFIED_NODE, WRONG_CLOCK, OVERSIZED_KEYS],
+    }),
   };
   static override kind = 'RestorePlan';
 
@@ -55,7 +59,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
     const { peer, learner, name, reason, 'same-cluster': isSame } = this.flags;
     const { snapshot } = this.args;
     const out = this.outFile(this.flags);
-    const facts = await readRestorable(snapshot);
+    const facts = await withProgressBar('reading', (update) => readRestorable(snapshot, update));
     const voters = peer && (await ofFlag('--peer', () => resolvePlaces(peer, facts)));
     const learners = learner && (await ofFlag('--learner', () => resolvePlaces(learner, facts)));
     const plan = planRestore(facts, {
@@ -80,8 +84,10 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
       file: out,
     };
     const text = await restorePlanText(data, this.style, this.tableOptions);
-    const seal = async () =>
-      sealDocument('RestorePlan', { ...plan, resultSha256: await restoredSha256(snapshot, plan) });
+    const seal = () =>
+      withProgressBar('computing the result', async (onProgress) =>
+        sealDocument('RestorePlan', { ...plan, resultSha256: await restoredSha256(snapshot, plan, { onProgress }) }),
+      );
     const next = applySteps(
       plan.members.map(({ id }) => id),
       { plan: out ?? '', snapshot },

@@ -1,15 +1,19 @@
 import { hostOf } from '../../base/address.js';
 import { shellWord } from '../../base/shell-word.js';
 import { formatIds } from '../../base/units.js';
-import { nameOrDefault } from '../../base/words.js';
+import { counted, nameOrDefault } from '../../base/words.js';
 import { fatalZone } from '../../planning/members/placement/distances.js';
 import {
+  type ImportedKeys,
+  type KeySample,
+  laterRevision,
   type PlacedNode,
   type RestoredMember,
   type RestoredNode,
   type RestorePlan,
   replacesCluster,
   type SnapshotFacts,
+  sampleLines,
 } from '../../planning/recovery/index.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
@@ -91,21 +95,22 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
     : `new cluster ${clusterName} ${clusterId}`;
   const title = `${style.bold('RESTORE PLAN')} ${escapeControl(`${file ?? ''}  ${becomes}`)}`;
   const { voters, learners } = lastConfiguration.confState;
-  const { index, term, createdAt, sha256 } = snapshot;
+  const { index, term, createdAt, sha256, imported } = snapshot;
   const oldCluster = isReplaced
     ? `is replaced: nodes of incarnation ${incarnation.before} and before are refused by every node of incarnation ${incarnation.after}`
-    : 'is not touched: nodes of the two clusters refuse each other';
+    : `is not touched: ${imported ? 'its clients can still write to it' : 'nodes of the two clusters refuse each other'}`;
+  const configThen = `voters ${formatIds(voters)}   learners ${formatIds(learners)} @${lastConfiguration.index}`;
   const facts = factsText([
-    ['  snapshot', `index ${index}, term ${term}, taken ${createdAt}`],
+    ['  snapshot', imported ? importText(imported) : `index ${index}, term ${term}, taken ${createdAt}`],
     ['  sha256', sha256],
-    ['  config then', `voters ${formatIds(voters)}   learners ${formatIds(learners)} @${lastConfiguration.index}`],
+    ...(imported ? importFacts(imported, data) : [['  config then', configThen] as const]),
     ['  config now', `voters ${formatIds(start.confState.voters)}   learners ${formatIds(start.confState.learners)}`],
     ...(dropped.length === 0
       ? []
       : [['  dropped', dropped.map(({ id, name }) => nameOrDefault(id, name)).join(', ')] as const]),
     ...(data.preferredZone ? [['  leader', preferenceText(data.preferredZone, members)] as const] : []),
     ...(isReplaced ? [['  incarnation', incarnationText] as const] : []),
-    ['  log resumes', resumesText(start)],
+    ...(imported ? [] : [['  log resumes', resumesText(start)] as const]),
     ['  lost', 'all that was written after the snapshot was taken'],
     ['  old cluster', oldCluster],
     ['  certs', certificatesText(data)],
@@ -120,6 +125,28 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
   ].map((warning) => style.red(`  ! ${warning}`));
   const wrap = (line: string) => fitSentence(line, options.width, ' '.repeat('  old cluster  '.length));
   return [wrap(title), ...facts.split('\n').map(wrap), '', table, ...warnings].join('\n');
+}
+
+function importText({ format, revision, keys, leases }: ImportedKeys): string {
+  return `of ${format}, revision ${revision}: ${counted(keys, 'key')} and ${counted(leases, 'lease')} are restored`;
+}
+
+/** What happens to the content of another product's snapshot. */
+function importFacts({ revision, oversized, detached }: ImportedKeys, plan: RestorePlan): [string, string][] {
+  const listed = (name: string, sample: KeySample, fate: string): [string, string][] =>
+    sample.count === 0
+      ? []
+      : [
+          [name, `${counted(sample.count, 'key')}, ${fate}`],
+          ...sampleLines(sample).map((line): [string, string] => ['', line]),
+        ];
+  return [
+    ['  keys', 'keep their values, revisions, versions and leases; each lease starts with its full time'],
+    ...listed('  left out', oversized, 'too large for the store'),
+    ...listed('  no lease', detached, 'whose lease is not in the snapshot, will never expire'),
+    ['  revision', `jumps to ${laterRevision(revision, plan)}; the history is compacted, so watchers must list again`],
+    ['  users', 'users, roles and passwords do not travel: clients need certificates or tokens'],
+  ];
 }
 
 /** A plan's line about its incarnation. */

@@ -52,6 +52,15 @@ export function progressBar(
   };
 }
 
+/** Shows a bar of bytes while one piece of work runs. */
+export async function withProgressBar<Result>(
+  label: string,
+  work: (update: ProgressBar['update']) => Promise<Result>,
+): Promise<Result> {
+  using shown = progressBar(label, 'bytes');
+  return await work(shown.update);
+}
+
 function bar(share: number, columns: number, env: NodeJS.ProcessEnv): string {
   const [full, empty] = isUtf8(env) ? ['█', '░'] : ['#', '.'];
   return full.repeat(Math.floor(share * columns)).padEnd(columns, empty);

@@ -27,7 +27,7 @@ import { ttlLeaseId } from './ttl-leases.js';
 /** A read of the past follows at most this many links of a key. An entry point for each put would slow writes down. */
 const LINKS_MAX = 32;
 /** etcd's limit. */
-const LEASE_TTL_SECONDS_MAX = 9_000_000_000;
+export const LEASE_TTL_SECONDS_MAX = 9_000_000_000;
 
 /** Whether a change that makes this version gets a record in `Table.ended`. A deletion makes version 0. */
 export function isEntryPoint({ version }: KvVersion): boolean {

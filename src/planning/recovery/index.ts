@@ -26,8 +26,10 @@ export type {
 export { isRivalIncarnation, laterRevision, WRONG_CLOCK } from './later-incarnation.js';
 export { configurationsAlong } from './logs.js';
 export { contentDigest, planRecovery, type RecoveryRequest } from './plan-recovery.js';
-export { type NewCluster, planRestore, replacesCluster } from './plan-restore.js';
+export { type NewCluster, OVERSIZED_KEYS, planRestore, replacesCluster, sampleLines } from './plan-restore.js';
 export type {
+  ImportedKeys,
+  KeySample,
   Plan,
   PlannedSurvivor,
   RecoveryPlan,

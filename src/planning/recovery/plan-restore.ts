@@ -2,11 +2,11 @@ import { isDialable } from '../../base/address.js';
 import { RaftctlError } from '../../base/errors.js';
 import { nameProblem } from '../../base/limits.js';
 import { FIRST_INCARNATION } from '../../base/peer-facts.js';
-import { nameIn } from '../../base/words.js';
+import { counted, nameIn } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import type { PlacedNode } from './collected-node.js';
 import { checkClock, laterStart } from './later-incarnation.js';
-import type { Plan, RestoredMember, RestorePlan, SnapshotFacts } from './plans.js';
+import type { ImportedKeys, KeySample, Plan, RestoredMember, RestorePlan, SnapshotFacts } from './plans.js';
 
 /** The identity of a cluster that is restored as a copy. */
 export interface NewCluster {
@@ -34,7 +34,8 @@ interface RestoreRequest extends Pick<Plan, 'by' | 'reason' | 'createdAt'> {
  * members, E_REFUSED
  */
 export function planRestore(facts: SnapshotFacts, request: RestoreRequest): RestorePlan {
-  const { stateMachine, configuration } = facts;
+  const { stateMachine, configuration, imported } = facts;
+  if (imported !== undefined) checkImport(imported, request);
   const members = membersAfter(facts, request);
   checkMembers(members);
   const idsOf = (role: RestoredMember['role']) => members.filter((member) => member.role === role).map(({ id }) => id);
@@ -44,7 +45,7 @@ export function planRestore(facts: SnapshotFacts, request: RestoreRequest): Rest
   const { sha256, bytes, index, term, clusterId, incarnation } = facts;
   const known = incarnation ?? FIRST_INCARNATION;
   const before = Math.max(known, request.latestIncarnation ?? known);
-  if (newCluster === undefined)
+  if (newCluster === undefined && facts.createdAt !== null)
     checkClock(createdAt, { name: 'the snapshot', at: facts.createdAt }, request.acceptedRisks);
   const later = laterStart(index, before, createdAt);
   // The term is new too, because the state differs from the snapshot's.
@@ -53,7 +54,16 @@ export function planRestore(facts: SnapshotFacts, request: RestoreRequest): Rest
     clusterId: newCluster?.id ?? clusterId,
     clusterName: newCluster?.name ?? facts.clusterName,
     ...{ createdAt, by, reason, stateMachine },
-    snapshot: { sha256, bytes, index, term, createdAt: facts.createdAt, clusterId, incarnation },
+    snapshot: {
+      sha256,
+      bytes,
+      index,
+      term,
+      createdAt: facts.createdAt,
+      clusterId,
+      incarnation,
+      ...(imported && { imported }),
+    },
     incarnation:
       newCluster === undefined ? { before, after: later.incarnation } : { before: 0, after: FIRST_INCARNATION },
     lastConfiguration: configuration,
@@ -61,6 +71,37 @@ export function planRestore(facts: SnapshotFacts, request: RestoreRequest): Rest
     dropped: facts.members.filter(({ id }) => !members.some((member) => member.id === id)),
     start,
   };
+}
+
+/** The risk of leaving out the keys that do not fit. */
+export const OVERSIZED_KEYS = 'oversized-keys';
+/** Revisions and the lease ids made from them are safe integers. This leaves half of them for the new cluster. */
+const IMPORTED_REVISION_MAX = 2 ** 51;
+
+function checkImport({ format, revision, oversized }: ImportedKeys, request: RestoreRequest): void {
+  const { newCluster, voters, acceptedRisks = [] } = request;
+  if (!newCluster?.name || voters === undefined) {
+    const hint = 'give --name NAME, and --peer ID=HOST:PORT for each voter';
+    throw new RaftctlError('E_USAGE', `a snapshot of ${format} makes a new cluster, which needs a name and members`, {
+      hint: newCluster === undefined ? `omit --same-cluster; ${hint}` : hint,
+    });
+  }
+  if (revision > IMPORTED_REVISION_MAX) {
+    throw new RaftctlError('E_REFUSED', `the revision of the snapshot is higher than ${IMPORTED_REVISION_MAX}`, {
+      hint: 'copy the keys without their revisions: etcdctl make-mirror --help',
+    });
+  }
+  if (oversized.count === 0 || acceptedRisks.includes(OVERSIZED_KEYS)) return;
+  throw new RaftctlError('E_REFUSED', `the store cannot hold ${counted(oversized.count, 'key')} of the snapshot`, {
+    facts: sampleLines(oversized),
+    hint: `delete or shorten them, and save again; to leave them out, add --accept-risk ${OVERSIZED_KEYS}`,
+  });
+}
+
+/** One line for each named key, and one for the rest. */
+export function sampleLines({ count, first }: KeySample): string[] {
+  const rest = count > first.length ? [`and ${count - first.length} more`] : [];
+  return [...first.map(({ key, reason }) => `${key}: ${reason}`), ...rest];
 }
 
 /** Whether the restored cluster replaces the snapshot's cluster. */

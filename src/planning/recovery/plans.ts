@@ -89,13 +89,35 @@ export interface SnapshotFacts extends Pick<CollectedNode, 'clusterId' | 'cluste
   readonly bytes: number;
   readonly index: number;
   readonly term: number;
-  /** RFC 3339. */
-  readonly createdAt: string;
+  /** RFC 3339. Null if the file does not tell. */
+  readonly createdAt: string | null;
   /** Null in files of old versions. */
   readonly incarnation: number | null;
   readonly configuration: ConfigurationAt;
   /** The zone to which the leadership returns, also after the restore. */
   readonly preferredZone?: string | undefined;
+  /** Set for the snapshot of another product. It has no members, its cluster id is empty, and its index is 0. */
+  readonly imported?: ImportedKeys;
+}
+
+/** The content of another product's snapshot. */
+export interface ImportedKeys {
+  /** As in the output of `snapshot inspect`. */
+  readonly format: string;
+  readonly revision: number;
+  /** The number of keys that are restored. */
+  readonly keys: number;
+  readonly leases: number;
+  /** The keys that exceed a limit of the store. They are left out. */
+  readonly oversized: KeySample;
+  /** The keys whose lease is not in the file. They are restored without one. */
+  readonly detached: KeySample;
+}
+
+/** A number of keys, and the first few. A long key is cut short, and one that is not UTF-8 is `0x` and its bytes. */
+export interface KeySample {
+  readonly count: number;
+  readonly first: readonly { readonly key: string; readonly reason: string }[];
 }
 
 /** The result of applying a restore plan to one node. */

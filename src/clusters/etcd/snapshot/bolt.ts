@@ -1,14 +1,24 @@
 /**
  * Reads a bbolt database that comes from outside. It checks every number before it uses it, and holds only the nodes
  * between a root and one leaf, and one bit for each page.
- *
- * The file is an array of pages. Pages 0 and 1 are the meta pages. A node of a B+ tree is a page and its overflow
- * pages: a header, a table of elements, and then their keys and values without gaps. The keys of the root tree name
- * the buckets, and each bucket is another tree. Numbers have the byte order of the machine that wrote them.
  */
 import { readSync } from 'node:fs';
 import { RaftctlError } from '../../../base/errors.js';
 import { formatBytes } from '../../../base/words.js';
+import {
+  BUCKET_FLAG,
+  branchElement,
+  bucketHeader,
+  ELEMENT_BYTES,
+  header,
+  leafElement,
+  MAGIC,
+  meta,
+  metaSum,
+  NO_FREE_LIST,
+  PageType,
+  VERSION,
+} from '../../../etcd-file/bolt-layout.js';
 
 /** The file breaks a rule of its format. The message says where. */
 export class Damage extends Error {}
@@ -31,19 +41,6 @@ const KEY_BYTES_MAX = 32_768;
 const DEPTH_MAX = 48;
 /** Of a larger node, the rest is read record by record. */
 const LOADED_BYTES_MAX = 2 * 1024 * 1024;
-
-const MAGIC = 0xed0cdaed;
-const NO_FREE_LIST = 2n ** 64n - 1n;
-const PageType = { branch: 1, leaf: 2, meta: 4, freeList: 16 } as const;
-const BUCKET_FLAG = 1;
-
-// The offsets of fields, and the size of each structure.
-const header = { id: 0, type: 8, count: 10, overflow: 12, bytes: 16 };
-const meta = { magic: 16, version: 20, pageSize: 24, root: 32, freeList: 48, pages: 56, txId: 64, sum: 72, bytes: 80 };
-const branchElement = { position: 0, keyBytes: 4, child: 8 };
-const leafElement = { flags: 0, position: 4, keyBytes: 8, valueBytes: 12 };
-const ELEMENT_BYTES = 16;
-const bucketHeader = { root: 0, bytes: 16 };
 
 /** Bytes with numbers in the file's byte order. */
 class Fields {
@@ -159,8 +156,8 @@ export class BoltWalk {
       page.u64(header.id) === BigInt(id) &&
       page.u16(header.type) === PageType.meta &&
       page.u32(meta.magic) === MAGIC &&
-      page.u32(meta.version) === 2 &&
-      page.u64(meta.sum) === fnv1a(bytes.subarray(meta.magic, meta.sum));
+      page.u32(meta.version) === VERSION &&
+      page.u64(meta.sum) === metaSum(bytes);
     if (!isValid) throw new Damage(`meta page ${id} is invalid`);
     return page;
   }
@@ -284,8 +281,4 @@ export function readAt(fd: number, position: number, length: number): Buffer {
   const bytes = Buffer.allocUnsafe(length);
   if (readSync(fd, bytes, 0, length, position) < length) throw new Damage('it is cut short');
   return bytes;
-}
-
-function fnv1a(bytes: Uint8Array): bigint {
-  return bytes.reduce((hash, byte) => BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n), 0xcbf29ce484222325n);
 }
