@@ -39,7 +39,10 @@ commands on them in turns with etcdutl snapshot status. Needs Linux.
 
 const MB = 1_000_000;
 const MIB = 1024 ** 2;
-const run = promisify(execFile);
+/** No child outlives the benchmark. */
+const exited = new AbortController();
+process.once('exit', () => exited.abort());
+const run = (program: string, args: string[]) => promisify(execFile)(program, args, { signal: exited.signal });
 
 /** Two snapshots of one etcd. The later one has other values for `changed` keys. */
 interface Files {

@@ -16,7 +16,7 @@ export interface RunLimits {
   readonly bytes: number;
 }
 
-const RUN_LIMITS: RunLimits = { keys: 100_000, bytes: 16 * 1024 * 1024 };
+const RUN_LIMITS: RunLimits = { keys: 50_000, bytes: 8 * 1024 * 1024 };
 /** The merge holds one block of each run. */
 const BLOCK_BYTES = 32 * 1024;
 const BATCH_BYTES = 64 * 1024;
