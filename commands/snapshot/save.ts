@@ -1,30 +1,45 @@
 import { Args, Flags } from '@oclif/core';
+import { usageError } from '../../src/base/errors.js';
+import type { Output } from '../../src/cli/command/base-command.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { memberFlag, overwriteFlag, reasonFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import {
+  dirFlag,
+  memberFlag,
+  numberFlag,
+  overwriteFlag,
+  reasonFlag,
+  wholeClusterFlags,
+} from '../../src/cli/command/flags.js';
 import { resolveMember } from '../../src/cli/command/node-names.js';
 import { refuseToOverwrite, standardOutput } from '../../src/cli/files/write-file.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
-import {
-  refuseTerminal,
-  saveSnapshotFile,
-  streamSnapshot,
-  withProgress,
-  withRestarts,
-} from '../../src/cli/snapshot/save.js';
+import { addBackup, prepareBackupFolder, type Rotation, removeExpired } from '../../src/cli/snapshot/rotation.js';
+import { refuseTerminal, saveSnapshotFile, streamSnapshot, withRestarts } from '../../src/cli/snapshot/save.js';
+import { escapeControl } from '../../src/cli/terminal/style.js';
+import type { InFormat } from '../../src/clusters/snapshot-formats.js';
+import type { Download, VerifiedSnapshot } from '../../src/clusters/snapshots.js';
+
+const keepFlag = (description: string) => numberFlag({ description, min: 1, dependsOn: ['dir'] });
 
 export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   static override summary = 'save a verified backup of the cluster';
   static override description =
-    'The snapshot contains every write that was acknowledged before the call. You get a complete, verified file, or none. With - as the file, it streams to stdout and prints the result on stderr; check the exit code. --stale also works without a leader. For etcd, Vault, Nomad and Consul, the file is the one that their own tools save. An etcd member whose data has diverged is never the source. Vault has neither --stale nor --from, and Nomad and Consul take --from only with --stale.';
+    'The snapshot contains every write that was acknowledged before the call. You get a complete, verified file, or none. With --dir, the file is named after the cluster and the time. The --keep flags then remove older backups of that cluster, and no other files. With - as the file, it streams to stdout and prints the result on stderr; check the exit code. --stale also works without a leader. For etcd, Vault, Nomad and Consul, the file is the one that their own tools save. An etcd member whose data has diverged is never the source. Vault has neither --stale nor --from, and Nomad and Consul take --from only with --stale.';
   static override examples = [
-    'raftctl snapshot save "prod-$(date +%F).snap"',
     'raftctl snapshot save prod.snap --overwrite --reason nightly',
+    'raftctl snapshot save --dir backups --gzip --keep 24 --keep-daily 7',
+    'raftctl snapshot save "prod-$(date +%F).snap"',
     'raftctl snapshot save last.snap --from 3 --stale',
     "raftctl snapshot save - | ssh backup 'f=$(mktemp -p .) && cat >$f && raftctl snapshot verify $f && mv $f a.snap'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = { file: Args.string({ description: 'file to write, or - for stdout', required: true }) };
+  static override args = { file: Args.string({ description: 'file to write, or - for stdout' }) };
   static override flags = {
+    dir: dirFlag({ description: 'instead of FILE: add a backup to this folder', exclusive: ['overwrite'] }),
+    keep: keepFlag('keep the newest N backups; with no --keep flag, all stay'),
+    'keep-daily': keepFlag('keep the last backup of N days'),
+    'keep-weekly': keepFlag('keep the last backup of N weeks'),
+    gzip: Flags.boolean({ description: 'compress the file', default: false }),
     from: memberFlag({ description: 'source node [default: the leader; without one, the most up-to-date node]' }),
     stale: Flags.boolean({ description: 'skip the quorum check; recent writes may be missing', default: false }),
     overwrite: overwriteFlag,
@@ -33,30 +48,69 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   static override kind = 'SnapshotFile';
 
   async execute() {
-    const { from, stale, overwrite, reason } = this.flags;
     const { file } = this.args;
-    const isStreamed = file === standardOutput;
-    if (isStreamed) {
-      refuseTerminal(process.stdout);
-      this.resultStream = process.stderr;
-    } else {
-      await refuseToOverwrite(file, overwrite);
-    }
+    const { dir } = this.flags;
+    if (dir !== undefined && file === undefined) return this.#toFolder(dir);
+    if (dir === undefined && file !== undefined) return file === standardOutput ? this.#toPipe() : this.#toFile(file);
+    throw usageError(
+      'name either a file or a folder',
+      'raftctl snapshot save prod.snap, or: raftctl snapshot save --dir backups',
+    );
+  }
+
+  async #toFile(path: string): Promise<Output> {
+    const { overwrite, gzip } = this.flags;
+    await refuseToOverwrite(path, overwrite);
+    const saved = await this.#save(async (download) => ({
+      snapshot: await saveSnapshotFile(path, download, { gzip }),
+    }));
+    return this.#output(path, saved);
+  }
+
+  async #toPipe(): Promise<Output> {
+    if (this.flags.gzip) throw usageError('--gzip is for files', 'raftctl snapshot save - | gzip >prod.snap.gz');
+    refuseTerminal(process.stdout);
+    this.resultStream = process.stderr;
+    const saved = await this.#save(async (download) => ({ snapshot: await streamSnapshot(process.stdout, download) }));
+    return { ...this.#output(standardOutput, saved), paths: [] };
+  }
+
+  async #toFolder(folder: string): Promise<Output> {
+    const { gzip, keep: last = 0, 'keep-daily': daily = 0, 'keep-weekly': weekly = 0 } = this.flags;
+    await prepareBackupFolder(folder);
+    const snapshots = await this.ability('snapshots');
+    const timeMs = Date.now();
+    const saved = await this.#save(async (download) =>
+      addBackup(folder, { ...(await snapshots.identify()), timeMs }, download, { gzip }),
+    );
+    const { removed, warning, error }: Rotation =
+      last + daily + weekly === 0
+        ? { removed: [] }
+        : await removeExpired(folder, saved.backup, { last, daily, weekly });
+    if (warning !== undefined) this.caution(warning);
+    this.fail(error);
+    const { data, text, paths } = this.#output(saved.backup.path, saved);
+    const lines = [text, ...removed.map((path) => `removed  ${escapeControl(path)}`)];
+    return { data: { ...data, removed }, text: lines.join('\n'), paths };
+  }
+
+  /** Passes a download to `save`, and another one if its source is lost. */
+  async #save<Saved>(save: (download: Download) => Promise<Saved>) {
+    const { from, stale, reason } = this.flags;
     const snapshots = await this.ability('snapshots');
     const id = from === undefined ? undefined : resolveMember(from, (await (await this.open()).observe()).members);
     // A pipe cannot take bytes back, and a named source has no substitute.
-    const restartsMax = isStreamed || from !== undefined ? 0 : 2;
-    const { snapshot, source } = await withRestarts(restartsMax, {
+    const restartsMax = this.args.file === standardOutput || from !== undefined ? 0 : 2;
+    return withRestarts(restartsMax, {
       open: () => snapshots.download({ from: id, stale, reason }),
-      save: async (sent) => {
-        const download = process.stderr.isTTY ? withProgress(sent, this.progress) : sent;
-        const saving = isStreamed ? streamSnapshot(process.stdout, download) : saveSnapshotFile(file, download);
-        return { snapshot: await saving, source: download.source };
-      },
+      save: async (download) => ({ ...(await save(download)), source: download.source }),
       report: this.progress,
     });
-    const saved = { path: file, snapshot, stale, source };
+  }
+
+  #output(path: string, { snapshot, source }: { snapshot: InFormat<VerifiedSnapshot>; source: string | undefined }) {
+    const saved = { path, snapshot, stale: this.flags.stale, source };
     const text = snapshotFileText(saved, 'saved and verified', this.tableOptions.width);
-    return { data: snapshotFileData(saved), text, paths: isStreamed ? [] : [file] };
+    return { data: snapshotFileData(saved), text, paths: [path] };
   }
 }

@@ -1,31 +1,50 @@
 import { Args } from '@oclif/core';
+import { durationMsOf, parseDuration } from '../../src/base/amounts.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { flagType } from '../../src/cli/command/flags.js';
+import { filesToVerify } from '../../src/cli/snapshot/backup-folder.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
 import { progressBar } from '../../src/cli/terminal/progress-bar.js';
 import { verifySnapshot } from '../../src/clusters/snapshot-formats.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 
+/** An age may be longer than a timer can wait. */
+const ageFlag = flagType('DURATION', (text) => durationMsOf(text) ?? parseDuration(text));
+
 export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
-  static override summary = 'verify snapshot files';
+  static override summary = 'verify snapshot files, or the newest backups in a folder';
   static override description =
-    "Reads each file to its end, and says what it has checked and what it could not. It takes snapshots of raftctl, etcd, Vault, Nomad and Consul, and a copy of etcd's member/snap/db. Exits with 14 at the first damaged or truncated file, and with 2 at a file of another format. Needs no cluster. If you compress a snapshot with gzip, its size and SHA-256 stay those of the saved file.";
+    "Reads each file to its end, and says what it has checked and what it could not. It takes snapshots of raftctl, etcd, Vault, Nomad and Consul, and a copy of etcd's member/snap/db. Exits with 14 at the first damaged or truncated file, and with 2 at a file of another format. In a folder of snapshot save --dir, it reads the newest backup of each cluster; with --max-age, it exits with 5 if there is none or one is too old. Needs no cluster. If you compress a snapshot with gzip, its size and SHA-256 stay those of the saved file.";
   static override examples = [
     'raftctl snapshot verify prod.snap',
     'raftctl snapshot verify prod-*.snap -q',
     'raftctl snapshot verify prod.snap --json',
   ];
   static override args = {
-    files: Args.string({ description: 'snapshot files, or - for standard input', required: true, multiple: true }),
+    files: Args.string({
+      description: 'snapshot files, folders, or - for standard input',
+      required: true,
+      multiple: true,
+    }),
+  };
+  static override flags = {
+    'max-age': ageFlag({ description: 'fail if the newest backup in a folder is older' }),
   };
   static override kind = 'SnapshotFileList';
 
   async execute() {
+    const paths = [];
+    for (const given of this.args.files) {
+      const found = await filesToVerify(given, this.flags['max-age']);
+      paths.push(...found.paths);
+      this.fail(found.error);
+    }
     const files = [];
-    for (const path of this.args.files) {
+    for (const path of paths) {
       using bar = progressBar('verifying', 'bytes');
       files.push({ path, snapshot: await verifySnapshot(await openSnapshot(path), bar.update), stale: null });
     }
     const text = files.map((file) => snapshotFileText(file, 'verified', this.tableOptions.width)).join('\n');
-    return { data: { files: files.map(snapshotFileData) }, text, paths: this.args.files };
+    return { data: { files: files.map(snapshotFileData) }, text, paths };
   }
 }

@@ -10,6 +10,15 @@ export type { SnapshotMember };
 export interface Snapshots {
   /** Chooses a source, and starts the download. @throws RaftctlError E_USAGE if the product cannot do what is asked */
   download(request: SnapshotRequest): Promise<Download>;
+  /** Tells the cluster from others, once a download has started. It needs no further right. */
+  identify(): Promise<SnapshotOrigin>;
+}
+
+export interface SnapshotOrigin {
+  /** In lower-case letters, such as `etcd`. */
+  readonly product: string;
+  /** The id of the cluster. Undefined if the product has none; the ids of its members are then random. */
+  readonly id: string | undefined;
 }
 
 export interface SnapshotRequest {

@@ -3,6 +3,7 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from '
 import { createServer, type Server } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { parseAllDocuments } from 'yaml';
 import { helpTopics } from '../../src/cli/help/topics.js';
 import { checkout } from '../tidy/source-tree.js';
 import { binary } from './binary.js';
@@ -163,25 +164,33 @@ describe('recipes for scripts', () => {
   });
 
   test('save on a schedule, verify, and keep the newest files', async () => {
-    const page = readFileSync(join(checkout, 'docs/backup.md'), 'utf8');
-    const [, script = ''] = /```sh\n(#!\/bin\/sh\n[^`]+)```/.exec(page) ?? [];
-    writeFileSync(join(cluster.folder, 'bin', 'backup.sh'), script, { mode: 0o755 });
+    const save = 'raftctl snapshot save --dir saved -q --keep';
     const files = () => readdirSync(join(cluster.folder, 'saved')).sort();
-    for (let run = 0; run < 2; run++)
-      expect(await shell('backup.sh saved 2')).toMatchObject({ exitCode: 0, stderr: '' });
-    const [oldest] = files();
-    expect(await shell('backup.sh saved 2')).toMatchObject({ exitCode: 0, stdout: '' });
+    const [, second, third] = (await shell(`${save} 2 && ${save} 2 --gzip && ${save} 2`)).stdout.split('\n');
     const kept = files();
-    expect([kept.length, kept.includes(oldest ?? '')]).toEqual([2, false]);
+    expect(kept.map((name) => `saved/${name}`)).toEqual([second, third]);
+    expect(await shell('raftctl snapshot verify saved --max-age 1h -q')).toMatchObject({
+      exitCode: 0,
+      stdout: `${third}\n`,
+    });
     // A failed run keeps the older files and leaves no new file.
-    expect(await shell('backup.sh saved 1', { RAFTCTL_ENDPOINTS: '127.0.0.1:1' })).toMatchObject({ exitCode: 3 });
+    expect(await shell(`${save} 1`, { RAFTCTL_ENDPOINTS: '127.0.0.1:1' })).toMatchObject({ exitCode: 3 });
+    for (const keep of ['0', '-1', '48h']) expect((await shell(`${save}=${keep}`)).exitCode).toBe(2);
     expect(files()).toEqual(kept);
-    for (const keep of ['0', '-1', '48h']) expect((await shell(`backup.sh saved ${keep}`)).exitCode).toBe(2);
-    expect(files()).toEqual(kept);
-    // A file from a clock that was ahead does not displace the new one.
-    writeFileSync(join(cluster.folder, 'saved', '29990101T000000Z-1.snap'), '');
-    expect(await shell('backup.sh saved 1')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('clock') });
-    expect(files()).toHaveLength(kept.length + 2);
+  });
+
+  test('the systemd service and the CronJob save backups that pass the check', async () => {
+    const contrib = (path: string) => readFileSync(join(checkout, 'contrib', path), 'utf8');
+    const unit = contrib('systemd/raftctl-backup.service');
+    const setting = (name: string) => new RegExp(`^${name}=(.*)`, 'm').exec(unit)?.[1] ?? '';
+    const pod = parseAllDocuments(contrib('kubernetes/backup.yaml'))[1]?.toJS().spec.jobTemplate.spec.template.spec;
+    const [{ args, volumeMounts }] = pod.containers;
+    // Each may write only to this folder.
+    const ofUnit = setting('ExecStart').replace(`/var/lib/${setting('StateDirectory')} `, 'timer ');
+    const ofJob = `raftctl ${args.join(' ').replace(`=${volumeMounts[0].mountPath}/`, '=job/')}`;
+    expect([ofUnit, ofJob].filter((command) => /[ =]\//.test(command))).toEqual([]);
+    const run = await shell(`${ofUnit} && ${ofJob} && raftctl snapshot verify timer job/* --max-age 1h`);
+    expect(run).toMatchObject({ exitCode: 0, stderr: '' });
   });
 
   test('follow events, one per line', async () => {

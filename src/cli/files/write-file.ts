@@ -49,12 +49,14 @@ export const writtenFiles: WrittenFile[] = [];
 /**
  * Replaces a file atomically: `fill` writes a temporary file, which is flushed and renamed. An error or a signal
  * removes the temporary file. Nothing fails after the rename, so an error always means that `path` is unchanged.
+ * @param finalPath replaces `path` if the name depends on the content; it must be in the same folder
  * @throws RaftctlError E_USAGE if the file cannot be created or replaced; E_DISK
  */
 export async function writeWholeFile<Result>(
   path: string,
   mode: 0o600 | 0o644,
   fill: (file: FileHandle, partialPath: string) => Promise<Result>,
+  finalPath?: (result: Result) => Promise<string>,
 ): Promise<Result> {
   await refuseSpecialFile(path);
   // A unique name keeps concurrent writers from corrupting each other's file.
@@ -65,12 +67,14 @@ export async function writeWholeFile<Result>(
     process.exit(endings[signal]);
   });
   let result: Result;
+  let written: string;
   try {
     result = await fill(file, partial);
     await file.sync();
     // A network file system may report a failed write only here.
     await file.close();
-    await rename(partial, path);
+    written = (await finalPath?.(result)) ?? path;
+    await rename(partial, written);
   } catch (thrown) {
     await Promise.allSettled([file.close(), rm(partial, { force: true })]);
     if (thrown instanceof Error && 'syscall' in thrown) cannotWrite(path)(thrown);
@@ -78,12 +82,17 @@ export async function writeWholeFile<Result>(
   } finally {
     removeHandler();
   }
-  writtenFiles.push({ path, unflushed: await flushFolderOf(path) });
+  writtenFiles.push({ path: written, unflushed: await flushFolderOf(written) });
   return result;
 }
 
+/** The name that a temporary file of `writeWholeFile` was to get. Undefined for any other file. */
+export function unfinishedName(name: string): string | undefined {
+  return /^(.+)\.[0-9a-f]{12}\.partial$/.exec(name)?.[1];
+}
+
 /** Returns the reason if it fails, as in a folder that may be written but not read. */
-async function flushFolderOf(path: string): Promise<string | undefined> {
+export async function flushFolderOf(path: string): Promise<string | undefined> {
   try {
     const folder = await open(dirname(path), 'r');
     await folder.sync().finally(() => folder.close());

@@ -1,20 +1,47 @@
 import { createHash } from 'node:crypto';
-import type { Writable } from 'node:stream';
+import type { FileHandle } from 'node:fs/promises';
+import { pipeline, type Writable } from 'node:stream';
+import { constants, createGzip } from 'node:zlib';
 import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError, reasonOf, usageError } from '../../base/errors.js';
-import { formatBytes } from '../../base/words.js';
 import { verifySnapshot } from '../../clusters/snapshot-formats.js';
-import type { Download } from '../../clusters/snapshots.js';
-import { openSnapshot, recogniseSnapshot, type SnapshotInput } from '../../input/snapshot-input.js';
+import type { Download, VerifiedSnapshot } from '../../clusters/snapshots.js';
+import { binaryFormatOf, peek, raftArchive } from '../../input/formats.js';
+import { type OnProgress, openSnapshot, recogniseSnapshot, type SnapshotInput } from '../../input/snapshot-input.js';
 import { writeWholeFile } from '../files/write-file.js';
+import { progressBar } from '../terminal/progress-bar.js';
 import { escapeControl } from '../terminal/style.js';
 
+export interface SaveOptions {
+  /** Compress the file, unless its source has done that. */
+  readonly gzip?: boolean;
+  /** See `writeWholeFile`. */
+  readonly finalPath?: (snapshot: VerifiedSnapshot) => Promise<string>;
+}
+
 /** Saves a snapshot atomically. It gets its name after it has been read back and verified. */
-export function saveSnapshotFile(path: string, download: Download) {
-  return writeWholeFile(path, 0o600, async (file, partial) => {
-    for await (const chunk of asAnnounced(download)) await file.appendFile(chunk).catch(cannotWriteSnapshot);
-    return verifyDownload(download, openSnapshot(partial, nameOf(download)));
-  });
+export function saveSnapshotFile(path: string, download: Download, options: SaveOptions = {}) {
+  const fill = async (file: FileHandle, partial: string) => {
+    const chunks = asAnnounced(download);
+    for await (const chunk of options.gzip ? gzipped(chunks) : chunks) {
+      await file.appendFile(chunk).catch(cannotWriteSnapshot);
+    }
+    using bar = progressBar('verifying', 'bytes');
+    const verified = verifyDownload(download, openSnapshot(partial, nameOf(download)), bar.update);
+    // The disk writes while the processor verifies.
+    const [snapshot] = await Promise.all([verified, file.datasync()]);
+    return snapshot;
+  };
+  return writeWholeFile(path, 0o600, fill, options.finalPath);
+}
+
+async function* gzipped(input: AsyncGenerator<Buffer>): AsyncGenerator<Buffer> {
+  const { head, chunks } = await peek(input);
+  if (binaryFormatOf(head) === raftArchive) return yield* chunks;
+  // The source holds its snapshot until the last byte, so speed counts for more than size.
+  const compressor = createGzip({ level: constants.Z_BEST_SPEED, chunkSize: 256 * 1024 });
+  // An error of the pipeline also ends its last stream, and is thrown from there.
+  yield* pipeline(chunks, compressor, () => {});
 }
 
 /** More than the hash at the end of a file, so that the bytes that are written are never a whole database. */
@@ -29,7 +56,7 @@ export async function streamSnapshot(out: Writable, download: Download) {
   let withheld = Buffer.alloc(0);
   async function* copied() {
     for await (const chunk of asAnnounced(download)) {
-      yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
+      yield chunk;
       const unwritten = Buffer.concat([withheld, chunk]);
       await write(unwritten.subarray(0, -WITHHELD_BYTES));
       withheld = unwritten.subarray(-WITHHELD_BYTES);
@@ -48,9 +75,9 @@ function cannotWriteSnapshot(cause: unknown): never {
   throw new RaftctlError('E_DISK', `the snapshot cannot be written: ${reasonOf(cause)}`, { cause });
 }
 
-async function verifyDownload(download: Download, input: Promise<SnapshotInput>) {
+async function verifyDownload(download: Download, input: Promise<SnapshotInput>, onProgress?: OnProgress) {
   try {
-    const snapshot = await verifySnapshot(await input);
+    const snapshot = await verifySnapshot(await input, onProgress);
     download.accept?.(snapshot);
     return snapshot;
   } catch (thrown) {
@@ -59,18 +86,20 @@ async function verifyDownload(download: Download, input: Promise<SnapshotInput>)
   }
 }
 
-/** Yields the chunks, and checks them against the size and the hash that their source has announced. */
-async function* asAnnounced(download: Download): AsyncGenerator<Uint8Array> {
+/** Yields the chunks with a progress bar, and checks them against the announced size and hash. */
+async function* asAnnounced(download: Download): AsyncGenerator<Buffer> {
   const { bytes: announced, sha256 } = download;
   const broken = (problem: string) => new RaftctlError('E_CORRUPT', `${nameOf(download)} ${problem}`);
   const hash = createHash('sha256');
+  using bar = progressBar('saving', 'bytes');
   let bytes = 0;
   for await (const chunk of download.chunks) {
     bytes += chunk.length;
     // Check before writing, or an endless stream would fill the disk.
     if (bytes > (announced ?? bytes)) throw broken(`has more than the ${announced} bytes that were announced`);
     if (sha256 !== undefined) hash.update(chunk);
-    yield chunk;
+    bar.update(bytes, announced);
+    yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
   }
   if (bytes !== (announced ?? bytes)) throw broken(`has ${bytes} bytes, and ${announced} were announced`);
   if (sha256 !== undefined && hash.digest('hex') !== sha256) throw broken('does not have the announced SHA-256');
@@ -103,22 +132,6 @@ export async function withRestarts<Saved>(restartsMax: number, { open, save, rep
       download.cancel();
     }
   }
-}
-
-const progressMs = 2000;
-
-/** The same download, which reports every two seconds how much has arrived. */
-export function withProgress(download: Download, report: (line: string) => void): Download {
-  const total = download.bytes === undefined ? '' : ` of ${formatBytes(download.bytes)}`;
-  async function* chunks() {
-    let bytes = 0;
-    using _timer = setInterval(() => report(`received ${formatBytes(bytes)}${total}`), progressMs);
-    for await (const chunk of download.chunks) {
-      bytes += chunk.length;
-      yield chunk;
-    }
-  }
-  return { ...download, chunks: chunks() };
 }
 
 /** @throws RaftctlError E_USAGE if binary data would go to a terminal */

@@ -29,6 +29,7 @@ export function agentSnapshots(
   call: Pick<Call, 'path' | 'needs'>,
 ): Snapshots {
   return {
+    identify: async () => ({ product: api.product.name.toLowerCase(), id: undefined }),
     async download({ from, stale }) {
       if (!stale && from !== undefined) {
         const message = `in ${api.product.name}, only the leader takes a snapshot with all writes`;

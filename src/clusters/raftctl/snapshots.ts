@@ -4,6 +4,7 @@ import type { RaftctlAdapter } from './adapter.js';
 /** A node sends the size of its snapshot first, and then the bytes. */
 export function ownSnapshots(nodes: RaftctlAdapter): Snapshots {
   return {
+    identify: async () => ({ product: 'raftctl', id: nodes.context.directory.clusterId }),
     async download({ from, stale, reason }) {
       const messages = await nodes.saveSnapshot(stale, reason, from === undefined ? undefined : Number(from));
       const first = await messages.next();

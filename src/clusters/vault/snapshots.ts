@@ -11,6 +11,12 @@ const call = {
 /** Only the active server takes a snapshot. A standby redirects to it. */
 export function vaultSnapshots(api: Api): Snapshots {
   return {
+    async identify() {
+      const own = (await api.contacts()).find(({ isOwn }) => isOwn);
+      const id = own?.identity?.marks[0];
+      if (id !== undefined) return { product: 'vault', id };
+      throw new RaftctlError('E_NO_LEADER', 'no Vault server tells the id of its cluster', { hint: 'raftctl doctor' });
+    },
     async download({ from, stale }) {
       if (stale || from !== undefined) {
         const hint = "leave it out; without an active server, stop one that survives and copy its storage's path";

@@ -22,7 +22,18 @@ async function expectBackups(servers: Servers, inspect: string, token = servers.
   const ids = (list: { id: string }[]) => list.map(({ id }) => id).sort();
   expect(ids(data.members)).toEqual(ids(await servers.peers()));
 
+  const rotate = async () => {
+    const args = ['snapshot', 'save', '--dir', 'kept', '--gzip', '--keep', '1', '--json'];
+    return JSON.parse((await servers.raftctl(args, env)).stdout).data;
+  };
+  const [first, second] = [await rotate(), await rotate()];
+  expect(second).toMatchObject({
+    path: expect.stringContaining(`kept/${inspect.split(' ')[0]}-`),
+    removed: [first.path],
+  });
+
   const theirs = await servers.shell(`set -e
+    ${inspect} kept/* >/dev/null
     ${inspect} backup.snap
     raftctl snapshot save - >piped.snap
     ${inspect} piped.snap >/dev/null`);

@@ -15,6 +15,7 @@ const SHA256_BYTES = 32;
 /** The file is the one that etcdctl would save. */
 export function etcdSnapshots(connection: EtcdConnection): Snapshots {
   return {
+    identify: async () => ({ product: 'etcd', id: (await connection.survey()).clusterId }),
     async download({ from, stale }) {
       const { id, members, sound } = await chooseSource(connection, from?.toString(), stale);
       const responses = connection.stream(id ?? 'voter', MaintenanceService.snapshot, {});

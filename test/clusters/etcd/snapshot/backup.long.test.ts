@@ -69,6 +69,17 @@ describeWithEtcd('a backup of etcd', () => {
         expect(await keysIn(join(cluster.home, 'backup.db'), revision), stage).toEqual(await keysOf(cluster, revision));
       }
     }
+    await run(
+      cluster,
+      `for n in 1 2; do raftctl snapshot save --dir kept --gzip --keep 1; done
+       raftctl snapshot verify kept --max-age 1h; gunzip -t kept/*`,
+    );
+    const { header } = JSON.parse(
+      (await cluster.etcdctl(['member', 'list', '-w', 'json'])).replace(/"cluster_id":(\d+)/, '"cluster_id":"$1"'),
+    );
+    expect(readdirSync(join(cluster.home, 'kept'))).toEqual([
+      expect.stringContaining(`etcd-${BigInt(header.cluster_id).toString(16)}-`),
+    ]);
     const state = { ...(await stateOf(cluster)), leases: 1, compactRevision: 18, authEnabled: true };
     await cluster.kill('infra1');
     for (const file of ['backup.db', 'infra1/member/snap/db']) {
