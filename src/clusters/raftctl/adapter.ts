@@ -178,7 +178,7 @@ export class RaftctlAdapter {
 
   /** Polls a node until its hash is done or missed, or until `performance.now()` reaches the deadline. */
   async awaitStateHash(id: number, index: number, deadlineMs: number): Promise<cluster.GetStateHashResponse> {
-    for (let attempt = 1; ; attempt++) {
+    for (;;) {
       const response = await callNode(this.context, id, async (node, callDeadlineMs, signal) => {
         const hash = await node.unary(cluster.ClusterServiceService.getStateHash, { index }, callDeadlineMs, signal);
         requireNode(id, hash.nodeId, node.address);
@@ -186,7 +186,8 @@ export class RaftctlAdapter {
       });
       const { DONE, MISSED } = cluster.StateHashPhase;
       if (response.phase === DONE || response.phase === MISSED || performance.now() >= deadlineMs) return response;
-      await backOff(this.context, attempt, deadlineMs);
+      // The pause does not grow, because it would add to the time of the command.
+      await backOff(this.context, 1, deadlineMs);
     }
   }
 
