@@ -34,6 +34,8 @@ export function allSections(driver: string, seed: number): Section[] {
         inGo('size: a later page of 500', 'ms', 'later page'),
         inGo('size: processor time of a put', 'µs', 'put cost', 64),
         inGo('size: processor time of a get', 'µs', 'get cost', 64),
+        inGo('upkeep: compare the members', 'ms', 'verify'),
+        inGo('upkeep: restore a backup', 'ms', 'restore'),
         ...putsAndGets('client', [1, 256], throughClient),
         ...putsAndGets('gateway', [1, 64], (contender, calls) => contender.load({ through: 'gateway', ...calls })),
         { name: 'member: a new node votes', unit: 'ms', measure: (contender) => addMember(contender, 'votes') },

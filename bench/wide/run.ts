@@ -33,8 +33,8 @@ that raftctl is better. Exits with 1 if a row fails. Needs Linux and Go.
   --seconds N     length of a turn [default: 2]
   --warm-up N     seconds of load before each group of rows [default: 10]
   --seed N        unless it is 0, varies the sizes and the concurrency
-  --etcd PATH     this etcd, and the etcdctl beside it [default: build the
-                  latest release from its Go module]
+  --etcd PATH     this etcd, with etcdctl and etcdutl beside it [default: build
+                  the latest release from its Go module]
   --against DIR   compare with the build of raftctl in DIR instead of etcd
   --profile DIR   write a CPU profile of each of our processes for each turn
   --dir DIR       parent of the data directories [default: the temporary folder]

@@ -25,8 +25,11 @@ const voters, spare = 3, 3
 type cluster struct {
 	node      func(i int) *exec.Cmd
 	bootstrap func()
-	// cli returns this system's command for "status", "put", "get" or "backup".
-	cli       func(job string) *exec.Cmd
+	// cli returns this system's command for "status", "put", "get", "backup" or "verify".
+	cli func(job string) *exec.Cmd
+	// restore returns the commands that restore the backup, and database is the main file that they make.
+	restore   func() []*exec.Cmd
+	database  string
 	spareID   int
 	processes [voters + 1]*exec.Cmd
 	clients   [voters + 1]*clientv3.Client
@@ -87,7 +90,17 @@ func newRaftctl() *cluster {
 			"put":    {"kv", "put", "cli", "value"},
 			"get":    {"kv", "get", "cli"},
 			"backup": {"snapshot", "save", backupFile()},
+			"verify": {"cluster", "verify"},
 		}[job]...)
+	}
+	c.database = "data.mdb"
+	c.restore = func() []*exec.Cmd {
+		return []*exec.Cmd{
+			raftctl("snapshot", "restore", "plan", backupFile(), "--name", "copy", "--peer", "1="+endpoint(spare),
+				"--out", planFile(), "--confirm", "copy"),
+			raftctl("snapshot", "restore", "apply", planFile(), "--snapshot", backupFile(), "--id", "1",
+				"--data-dir", restoredDir(), "--confirm", "copy"),
+		}
 	}
 	return c
 }
@@ -127,7 +140,13 @@ func newEtcd() *cluster {
 			"put":    {"put", "cli", "value"},
 			"get":    {"get", "cli"},
 			"backup": {"snapshot", "save", backupFile()},
+			"verify": {"endpoint", "hashkv", "--cluster", "--command-timeout", "5m"},
 		}[job]...)...)
+	}
+	c.database = "member/snap/db"
+	c.restore = func() []*exec.Cmd {
+		etcdutl := filepath.Join(filepath.Dir(*etcdctl), "etcdutl")
+		return []*exec.Cmd{exec.Command(etcdutl, "snapshot", "restore", backupFile(), "--data-dir", restoredDir())}
 	}
 	return c
 }

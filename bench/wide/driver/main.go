@@ -103,6 +103,10 @@ func carryOut(c *cluster, o order) (result answer) {
 		result.Figure = processorCost(c, o.InFlight, get())
 	case "later page":
 		result.Figure = laterPage(c)
+	case "verify":
+		result.Figure = compareMembers(c)
+	case "restore":
+		result.Figure = restoreBackup(c)
 	case "delete all":
 		result.Figure = deleteAll(c)
 	default:
