@@ -1,4 +1,5 @@
 import { Args, Flags } from '@oclif/core';
+import { usageError } from '../../src/base/errors.js';
 import { shellWord } from '../../src/base/shell-word.js';
 import { localUser } from '../../src/cli/command/connection.js';
 import { ofFlag } from '../../src/cli/command/errors.js';
@@ -7,27 +8,35 @@ import { eachOnce, resolveNode } from '../../src/cli/command/node-names.js';
 import {
   checkQuorumLost,
   probeAddresses,
-  probeFlags,
   RUNNING_NODE,
   UNIDENTIFIED_NODE,
 } from '../../src/cli/recovery/old-members.js';
-import { PlanCommand, planFileFlags, readSealed } from '../../src/cli/recovery/plan-command.js';
+import {
+  memberDirFlag,
+  PlanCommand,
+  planConnectionFlags,
+  planFileFlags,
+  readSealed,
+} from '../../src/cli/recovery/plan-command.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
 import { planRecovery, sealDocument } from '../../src/planning/recovery/index.js';
 
 export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   static override summary = 'step 2: plan the recovery from a lost quorum';
   static override description =
-    'Reads the files from recover collect of all surviving nodes. Shows which log is kept, which entries become committed, what may be lost, and the new voters. Exits with 9 if a leader or a lost node may be running, or if the survivors can elect a leader. Every node must be collected or in --lost. Make one plan, and apply that same plan everywhere.';
+    'Reads the files from recover collect of all surviving nodes. Shows which log is kept, which entries become committed, what may be lost, and the new voters. Exits with 9 if a leader or a lost node may be running, or if the survivors can elect a leader. Every node must be collected or in --lost. Make one plan, and apply that same plan everywhere. On etcd it changes and writes nothing. It compares the members that answer with the snapshots and copied data directories that you name, and prints the commands for each machine. It exits with 9 if a lost member runs, or if the state of any member is unknown.';
   static override examples = [
     'raftctl recover plan n1.json n2.json --lost 3,4,5 --dry-run',
     'raftctl recover plan n1.json n2.json --lost 3,4,5 --out rec.json',
     'raftctl recover plan n1.json n2.json --lost 3,4,5 --out rec.json --confirm prod --reason "fire in zone b"',
   ];
   static override args = {
-    files: Args.string({ description: 'files from recover collect', required: true, multiple: true }),
+    files: Args.string({
+      description: 'files from recover collect; for etcd, data directories or snapshots',
+      multiple: true,
+    }),
   };
-  static override baseFlags = probeFlags;
+  static override baseFlags = planConnectionFlags;
   static override flags = {
     lost: memberSetFlag({ description: 'permanently lost nodes; they must never start again', required: true }),
     ...planFileFlags,
@@ -36,17 +45,27 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
     'from-joint': Flags.option({ options: ['incoming', 'outgoing', 'survivors'] as const })({
       description: 'which voters of a joint configuration to keep (unsafe)',
     }),
+    'data-dir': memberDirFlag,
     'accept-risk': riskFlag({
-      description: 'accept this risk: not-latest-base, running-node, unidentified-node, wrong-clock',
+      description:
+        'accept this risk: not-latest-base, running-node, unidentified-node, wrong-clock; for etcd, unreachable-node',
     }),
   };
   static override kind = 'RecoveryPlan';
 
   async execute() {
+    const { files = [] } = this.args;
+    const request = { files, lost: this.flags.lost, voters: this.flags.voters, base: this.flags.base };
+    const other = await this.planOtherKind('RECOVERY PLAN', files, (recovery, options) =>
+      recovery.planRecovery(request, options),
+    );
+    if (other !== undefined) return other;
+    if (files.length === 0)
+      throw usageError('no files from recover collect are given', 'raftctl recover --help; for etcd, add --kind etcd');
     const out = this.outFile(this.flags);
     const { reason, 'from-joint': fromJoint, 'accept-risk': risks = [] } = this.flags;
     const acceptedRisks = risks.filter((risk) => risk !== UNIDENTIFIED_NODE && risk !== RUNNING_NODE);
-    const nodes = await Promise.all(this.args.files.map((file) => readSealed('RecoveryFacts', file)));
+    const nodes = await Promise.all(files.map((file) => readSealed('RecoveryFacts', file)));
     const members = nodes.flatMap((node) => node.members);
     const idsOf = (flag: string, words: readonly string[]) =>
       ofFlag(flag, () => eachOnce(words, (word) => resolveNode(word, { members })).sort((a, b) => a - b));

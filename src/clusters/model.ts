@@ -6,6 +6,7 @@ import type { Membership } from './membership.js';
 import type { Advice, MemberId, Observation } from './observation.js';
 import type { RaftctlAdapter } from './raftctl/adapter.js';
 import type { Records } from './records.js';
+import type { Recovery } from './recovery.js';
 import type { Snapshots } from './snapshots.js';
 import type { Space, StateHashes } from './upkeep.js';
 
@@ -46,6 +47,8 @@ export interface Cluster extends Disposable, Partial<Records> {
   readonly leadership?: Leadership;
   readonly keys?: Keys;
   readonly snapshots?: Snapshots;
+  /** raftctl's own nodes lack it, because their plans are files that `recover apply` runs. */
+  readonly recovery?: Recovery;
   readonly membership?: Membership;
   readonly stateHashes?: StateHashes;
   /** `automatic`: the members reclaim space by themselves. */

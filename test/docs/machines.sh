@@ -28,7 +28,6 @@ systemctl() {
       flock --no-fork running etcd $(<etc/etcd.flags) >>node.log 2>&1 &
       echo $! >pid
       ;;
-    'stop etcd') kill -9 "$(<pid)" && flock running true ;;
     'stop raftnode') flock -n running true || { kill "$(<pid)" && flock running true; } ;;
     'restart raftnode') systemctl stop raftnode && systemctl start raftnode ;;
     *) echo "machines.sh does not know: systemctl $*" && return 1 ;;

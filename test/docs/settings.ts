@@ -90,7 +90,7 @@ export const settings: Readonly<Record<string, Setting>> = {
       '--no-compact': 'etcdctl put answer 43',
       '# no quorum': 'crash infra3 infra4',
     },
-    check: "prints 'answer 43' etcdctl get answer",
+    check: "prints 'answer 43' env ETCDCTL_ENDPOINTS=10.0.0.1:2379 etcdctl get answer --consistency s",
   },
   'docs/vault.md': {
     follows: null,

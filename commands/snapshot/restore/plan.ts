@@ -7,11 +7,15 @@ import {
   checkOldMembers,
   newCluster,
   probeAddresses,
-  probeFlags,
   silenceWarning,
   UNIDENTIFIED_NODE,
 } from '../../../src/cli/recovery/old-members.js';
-import { PlanCommand, planFileFlags } from '../../../src/cli/recovery/plan-command.js';
+import {
+  memberDirFlag,
+  PlanCommand,
+  planConnectionFlags,
+  planFileFlags,
+} from '../../../src/cli/recovery/plan-command.js';
 import {
   applySteps,
   certificatesCommand,
@@ -20,18 +24,19 @@ import {
   restorePlanText,
 } from '../../../src/cli/recovery/restore.js';
 import { withProgressBar } from '../../../src/cli/terminal/progress-bar.js';
+import { Risk } from '../../../src/clusters/recovery.js';
 import { OVERSIZED_KEYS, planRestore, sealDocument, WRONG_CLOCK } from '../../../src/planning/recovery/index.js';
 
 export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRestorePlan> {
   static override summary = 'step 1: plan the restore of a cluster from a snapshot file';
   static override description =
-    'By default the result is a new cluster with its own id, and the original may keep running. Use --same-cluster to replace a lost cluster: it keeps the id, so certificates and contexts stay valid. --same-cluster exits with 9 if the nodes at the old addresses have a leader, or do not identify themselves. Versions and indexes continue from the time of the plan, so the clock of this machine must be right. To replace data from a recovery or restore after the snapshot, give --latest-incarnation; raftctl offline info shows it. The members are those of the snapshot, unless you give --peer. A snapshot of etcd, or its member/snap/db, always makes a new cluster, and needs --name and --peer. Its current keys and leases are restored, but not its users. It exits with 9 if a key or a value is too large; --accept-risk oversized-keys leaves those keys out. Make one plan, and apply that same plan everywhere.';
+    'By default the result is a new cluster with its own id, and the original may keep running. Use --same-cluster to replace a lost cluster: it keeps the id, so certificates and contexts stay valid. --same-cluster exits with 9 if the nodes at the old addresses have a leader, or do not identify themselves. Versions and indexes continue from the time of the plan, so the clock of this machine must be right. To replace data from a recovery or restore after the snapshot, give --latest-incarnation; raftctl offline info shows it. The members are those of the snapshot, unless you give --peer. A snapshot of etcd, or its member/snap/db, always makes a new cluster, and needs --name and --peer. Its current keys and leases are restored, but not its users. It exits with 9 if a key or a value is too large; --accept-risk oversized-keys leaves those keys out. Make one plan, and apply that same plan everywhere. With --kind etcd, or with a context or the variables of etcd and no --name, the plan restores etcd itself: it checks that the old members are stopped, and only prints the commands for each machine. There --peer is NAME=PEER-URL.';
   static override examples = [
     'raftctl snapshot restore plan prod.snap --dry-run',
     'raftctl snapshot restore plan prod.snap --name drill --peer 1=10.0.9.1:7400 --peer 2=10.0.9.2:7400 --peer 3=10.0.9.3:7400 --out restore.json --confirm drill',
     'raftctl snapshot restore plan prod.snap --same-cluster --out restore.json --reason "the site burned down"',
   ];
-  static override baseFlags = probeFlags;
+  static override baseFlags = planConnectionFlags;
   static override args = { snapshot: Args.string({ description: 'snapshot file', required: true }) };
   static override flags = {
     peer: zonedAddressFlag({
@@ -47,14 +52,21 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
       min: 1,
       dependsOn: ['same-cluster'],
     }),
+    'data-dir': memberDirFlag,
     'accept-risk': riskFlag({
       description: 'accept this risk',
-      options: [UNIDENTIFIED_NODE, WRONG_CLOCK, OVERSIZED_KEYS],
+      options: [UNIDENTIFIED_NODE, WRONG_CLOCK, OVERSIZED_KEYS, Risk.running, Risk.unreachable],
     }),
   };
   static override kind = 'RestorePlan';
 
   async execute() {
+    // The parsed addresses have lost their schemes.
+    const peers = this.raw.flatMap((token) => (token.type === 'flag' && token.flag === 'peer' ? token.input : []));
+    const other = await this.planOtherKind('RESTORE PLAN', [this.args.snapshot], (recovery, options) =>
+      recovery.planRestore(this.args.snapshot, this.flags.peer && peers, options),
+    );
+    if (other !== undefined) return other;
     const { readRestorable, restoredSha256 } = await import('../../../src/offline/snapshot-files.js');
     const { peer, learner, name, reason, 'same-cluster': isSame } = this.flags;
     const { snapshot } = this.args;

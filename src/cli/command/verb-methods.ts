@@ -94,7 +94,7 @@ export const verbMethods: Readonly<Record<string, string | undefined>> = {
   propose: 'ProposalService/Propose',
   'recover apply': undefined,
   'recover collect': undefined,
-  'recover plan': undefined,
+  'recover plan': 'ClusterService/GetStatus',
   'recover verify': 'ClusterService/GetStatus',
   'register cas': 'RegisterService/CompareAndWrite',
   'register read': 'RegisterService/Read',

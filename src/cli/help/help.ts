@@ -39,7 +39,7 @@ Otherwise start enough of them for a majority. Here nodes 1 and 2 have survived.
 4. Start the survivors as usual, then:
      raftctl recover verify rec.json
 
-No survivor? raftctl snapshot restore -h`,
+No survivor? raftctl snapshot restore -h    On etcd: raftctl recover plan --help`,
   'snapshot:restore': `The result is a new cluster, so the original may keep running. It does not have
 the writes that were made after the snapshot.
 

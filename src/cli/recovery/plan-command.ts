@@ -1,13 +1,33 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Command, Flags, type Interfaces } from '@oclif/core';
 import { usageError } from '../../base/errors.js';
+import type { ConnectionFlags } from '../../clusters/choice.js';
+import { ownKind } from '../../clusters/kinds.js';
+import type { ManualPlan, PlanOptions, Recovery } from '../../clusters/recovery.js';
 import { documents } from '../../input/formats.js';
 import { type Documents, openDocument } from '../../planning/recovery/index.js';
 import { BaseCommand, type Output } from '../command/base-command.js';
-import { confirmFlag, fileFlag, reasonFlag } from '../command/flags.js';
+import { Connector } from '../command/connector.js';
+import { confirmFlag, dirFlag, fileFlag, reasonFlag, wholeClusterFlags } from '../command/flags.js';
 import { readDocument } from '../files/read-file.js';
 import { refuseExisting, writeDocumentFile } from '../files/write-file.js';
 import { canAsk, confirmName } from '../terminal/confirm.js';
+import { withProgressBar } from '../terminal/progress-bar.js';
+import { manualPlanText, recoveryOf } from './manual-plan.js';
+import { probeFlags } from './old-members.js';
+
+/** The base flags of every `PlanCommand`. */
+export const planConnectionFlags = {
+  ...probeFlags,
+  endpoints: wholeClusterFlags.endpoints,
+  'no-discover': wholeClusterFlags['no-discover'],
+};
+
+/** For `planOtherKind`. */
+export const memberDirFlag = dirFlag({ description: 'for etcd: its data directory [default: /var/lib/etcd]' });
+
+/** The flags that only a plan for raftctl's own nodes has. */
+const ownFlags = ['out', 'confirm', 'reason', 'learner', 'name', 'same-cluster', 'latest-incarnation', 'from-joint'];
 
 /** Flags of every `PlanCommand`. */
 export const planFileFlags = {
@@ -26,6 +46,66 @@ type PlanOutput = Output & {
 
 /** Base class of `recover plan` and `snapshot restore plan`. */
 export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<C> {
+  /**
+   * Makes and shows the plan if the cluster is of a kind whose own tools do the work. Returns undefined otherwise.
+   * @param files they help to tell the kind: see `recoveryOf`
+   */
+  protected async planOtherKind(
+    title: string,
+    files: readonly string[],
+    makePlan: (recovery: Recovery, options: PlanOptions) => Promise<ManualPlan>,
+  ): Promise<Output | undefined> {
+    const flags = { ...this.values, timeout: this.values['dial-timeout'] } as ConnectionFlags;
+    const dataDir = this.values['data-dir'] as string | undefined;
+    const isTyped = (flag: string) => this.raw.some((token) => token.type === 'flag' && token.flag === flag);
+    const connector: Connector = new Connector({
+      flags: () => flags,
+      isTyped,
+      nodes: (options) => connector.client(options),
+      warn: (code, message) => this.caution({ code, message }),
+      withhold: (message) => this.caution({ code: 'W_SECRET_WITHHELD', message }),
+    });
+    try {
+      // Only raftctl's own clusters have names. The variables may well be those of the cluster that the data leaves.
+      const kind = flags.kind ?? (isTyped('name') ? ownKind.name : undefined);
+      const recovery = await recoveryOf(connector, kind, files, this.id?.replaceAll(':', ' ') ?? '');
+      if (recovery === undefined && dataDir === undefined) return undefined;
+      if (recovery === undefined) throw usageError('--data-dir is only for etcd', 'leave it out, or add --kind etcd');
+      const refused = ownFlags.find(isTyped);
+      if (refused !== undefined) {
+        const hint = "leave it out; for a cluster of raftctl's nodes, add --kind raftctl";
+        throw usageError(`--${refused} has no meaning for a plan that only prints commands`, hint);
+      }
+      const plan = await withProgressBar('reading', (onProgress) =>
+        makePlan(recovery, {
+          dataDir,
+          acceptedRisks: (this.values['accept-risk'] as string[] | undefined) ?? [],
+          asksEndpoints: !connector.chosen?.isDefault || files.length === 0,
+          now: new Date(),
+          onProgress,
+        }),
+      );
+      return await this.#manualOutput(title, plan);
+    } finally {
+      connector.close();
+    }
+  }
+
+  async #manualOutput(title: string, plan: ManualPlan): Promise<Output> {
+    this.kind = 'ManualPlan';
+    for (const { id, facts } of plan.acceptedRisks) {
+      for (const fact of facts) this.caution({ code: 'W_RISK_ACCEPTED', message: `${id}: ${fact}` });
+    }
+    const connected = (command: string) => (command.startsWith('raftctl ') ? this.suggest(command) : command);
+    const steps = plan.steps.map(({ machines, ...step }) => ({
+      ...step,
+      machines: machines.map(({ member, commands }) => ({ member, commands: commands.map(connected) })),
+    }));
+    const data = { ...plan, steps };
+    const text = await manualPlanText(title, data, this.style, this.tableOptions);
+    return { data, text, names: plan.members.map(({ name }) => `member/${name}`) };
+  }
+
   /** The file to write; null for a dry run. @throws RaftctlError E_USAGE if neither is given */
   protected outFile(flags: Interfaces.InferredFlags<typeof planFileFlags>): string | null {
     if (flags['dry-run']) return null;

@@ -23,11 +23,11 @@ export const advice: Advice = {
     if (running.length === 1 && missing.every(({ state }) => state === 'not started')) {
       return [`or back up the data directory of ${running[0]?.name}, and restart it once with --force-new-cluster`];
     }
-    const save = 'save the data that survives: raftctl snapshot save last.db --stale';
+    const lost = missing.length === 0 ? 'NAMES' : missing.map(({ id }) => memberWord(id, members)).join();
+    const plan = `raftctl recover plan --lost ${lost}`;
     // A restore beside a majority that still runs makes a second cluster.
-    if (missing.some(mayRun))
-      return [cutHint, `only if their machines are destroyed, ${save}`, 'then see docs/etcd.md'];
-    return [`gone for good? ${save}`, 'then restore that file as docs/etcd.md says: etcdutl snapshot restore --help'];
+    if (missing.some(mayRun)) return [cutHint, `only if their machines are destroyed: ${plan}`];
+    return [`gone for good? ${plan}`];
   },
 
   grow: () => ['raftctl member add NAME=PEER-URL --voter'],

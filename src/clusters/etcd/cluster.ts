@@ -25,6 +25,7 @@ export function openCluster(options: EtcdOptions): Cluster {
   const ports = new PeerPorts(options);
   const observe: Cluster['observe'] = async ({ isThorough } = {}) =>
     toObservation(await look(connection, ports, isThorough), options, Date.now());
+  const recovery = async () => (await import('./recovery/recovery.js')).etcdRecovery(connection, ports);
   return {
     observe,
     advice,
@@ -32,6 +33,10 @@ export function openCluster(options: EtcdOptions): Cluster {
     membership: etcdMembership(connection, observe),
     keys: new EtcdKeys(connection),
     snapshots: etcdSnapshots(connection),
+    recovery: {
+      planRestore: async (...request) => (await recovery()).planRestore(...request),
+      planRecovery: async (...request) => (await recovery()).planRecovery(...request),
+    },
     stateHashes: stateHashesOf(connection),
     space: new EtcdSpace(connection),
     [Symbol.dispose]: () => connection.close(),

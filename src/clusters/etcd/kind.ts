@@ -42,7 +42,7 @@ const otherTools: Readonly<Record<string, string>> = {
   'node undrain': 'to give the leadership back: raftctl leader transfer NAME',
   progress: 'raftctl status --watch',
   propose: 'raftctl kv put KEY VALUE',
-  recover: 'etcdutl snapshot restore --help',
+  recover: 'raftctl recover plan --help',
   register: 'etcdctl get, put or txn',
   'snapshot list': 'look in member/snap of the data directory',
   'snapshot trigger': 'etcd --snapshot-count sets how often. For a backup: raftctl snapshot save FILE',

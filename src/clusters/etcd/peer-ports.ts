@@ -10,6 +10,8 @@ export interface PeerPort extends Omit<PortProbe, 'state'> {
   readonly state: PortProbe['state'] | 'skipped';
 }
 
+type Probed = Pick<SurveyedMember, 'peerUrls' | 'status' | 'error'>;
+
 /** Peer ports are often closed to operators, so only a thorough look waits longer for a connection. */
 const quickConnectMs = 300;
 /** etcd logs each probe of a TLS port, so a command that polls keeps the results this long. */
@@ -21,7 +23,7 @@ export class PeerPorts {
 
   constructor(private readonly options: EtcdOptions) {}
 
-  probe(member: SurveyedMember, survey: Survey, isThorough: boolean): Promise<PeerPort[]> {
+  probe(member: Probed, survey: Pick<Survey, 'hasTwin'>, isThorough: boolean): Promise<PeerPort[]> {
     return Promise.all(
       member.peerUrls.map(async (url) => {
         const recent = this.#recent.get(url);
@@ -35,7 +37,12 @@ export class PeerPorts {
     );
   }
 
-  async #probe(url: string, { error }: SurveyedMember, survey: Survey, isThorough: boolean): Promise<PeerPort> {
+  async #probe(
+    url: string,
+    { error }: Probed,
+    survey: Pick<Survey, 'hasTwin'>,
+    isThorough: boolean,
+  ): Promise<PeerPort> {
     const { discover, dialTimeoutMs, endpoints } = this.options;
     const skipped = (problem: string) => ({ url, state: 'skipped', certificates: [], problem }) as const;
     const address = parseAddress(withoutScheme(url));

@@ -81,7 +81,7 @@ const IMPORTED_REVISION_MAX = 2 ** 51;
 function checkImport({ format, revision, oversized }: ImportedKeys, request: RestoreRequest): void {
   const { newCluster, voters, acceptedRisks = [] } = request;
   if (!newCluster?.name || voters === undefined) {
-    const hint = 'give --name NAME, and --peer ID=HOST:PORT for each voter';
+    const hint = `give --name NAME, and --peer ID=HOST:PORT for each voter; to restore ${format} itself: --kind ${format}`;
     throw new RaftctlError('E_USAGE', `a snapshot of ${format} makes a new cluster, which needs a name and members`, {
       hint: newCluster === undefined ? `omit --same-cluster; ${hint}` : hint,
     });

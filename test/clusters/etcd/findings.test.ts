@@ -166,8 +166,8 @@ describe('the quorum of etcd', () => {
   });
 
   test.each([
-    ['10.0.0', /^the network may be cut(?!.*restore)/],
-    ['127.0.0', /snapshot save last.db --stale.*restore/],
+    ['10.0.0', /^the network may be cut.*; only if their machines are destroyed: raftctl recover plan/],
+    ['127.0.0', /^gone for good\? raftctl recover plan --lost \w+2,\w+3$/],
   ])('is lost if a majority refuses connections at %s.N', (subnet, steps) => {
     const refusing = (n: number) => ({ ...silent('E_CONN_REFUSED'), clientUrls: [`http://${subnet}.${n}:2379`] });
     const seen = observe({ 1: alone, 2: refusing(2), 3: refusing(3) }, noLeader);

@@ -118,7 +118,9 @@ describeWithEtcd('the verdict on etcd', () => {
     await etcd.kill(leader);
     await expect.poll(async () => (await doctor(etcd)).ids[0]).toBe('no-quorum');
     expect((await etcd.raftctl(['wait', 'leader', '--timeout', '0'])).exitCode).toBe(8);
-    expect((await doctor(etcd)).findings[0]?.next.join('\n')).toMatch(/^start .*save last.db --stale.*restore/s);
+    expect((await doctor(etcd)).findings[0]?.next.join('\n')).toMatch(
+      /^start .*raftctl recover plan --lost infra[12]$/s,
+    );
   });
 
   test('explains a survivor that was restarted without a quorum', async () => {
