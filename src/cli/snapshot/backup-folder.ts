@@ -68,7 +68,7 @@ export async function listBackups(folder: string): Promise<Map<string, BackupFil
 }
 
 /**
- * The newest backup of each cluster in a folder, and an error if there is none or one is too old. Each series counts,
+ * The newest backup of each cluster in a folder, and an error if one is missing or too old. Each series counts,
  * so that one cluster's backups cannot hide that another's have stopped. A file with a future date proves nothing.
  */
 async function newestBackups(folder: string, ageMsMax = Number.POSITIVE_INFINITY) {

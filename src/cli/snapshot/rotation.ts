@@ -36,7 +36,7 @@ export async function prepareBackupFolder(folder: string): Promise<void> {
     if (parseBackupName(unfinishedName(name) ?? '') === undefined) continue;
     const path = join(folder, name);
     const found = await lstat(path).catch(() => undefined);
-    // It may belong to another user.
+    // A failure is ignored, because the file may belong to another user.
     if (found !== undefined && Date.now() - found.mtimeMs > LEFTOVER_AGE_MS) await rm(path).catch(() => undefined);
   }
 }
@@ -83,7 +83,7 @@ async function seriesOfMembers(folder: string, product: string, snapshot: Verifi
   return own;
 }
 
-/** What `removeExpired` has done. */
+/** The result of `removeExpired`. */
 export interface Rotation {
   readonly removed: readonly string[];
   readonly warning?: Warning | undefined;
