@@ -80,6 +80,8 @@ export interface ReadPermits {
 export interface CallOptions {
   /** Aborted when the caller has gone or its deadline has passed. */
   readonly signal?: AbortSignal;
+  /** Set if `signal` is created on demand, which is costly. */
+  readonly isAborted?: boolean;
   /** Asked just before a query reads the state. */
   readonly permits?: ReadPermits;
 }
@@ -87,7 +89,8 @@ export interface CallOptions {
 /** Waits for a read permit; undefined if there is no need to wait. Rejects if the caller has gone by then. */
 export function turnOf(call: CallOptions, isSmall = false): Promise<void> | undefined {
   return call.permits?.ask(isSmall)?.then(() => {
-    if (call.signal?.aborted === true) call.permits?.found(0);
+    if (!(call.isAborted ?? call.signal?.aborted)) return;
+    call.permits?.found(0);
     call.signal?.throwIfAborted();
   });
 }

@@ -57,7 +57,7 @@ const ZERO = Uint8Array.of(0);
  * @param bytesMax a range in key order ends with the pair that reaches this size, as if that were its limit
  * @throws KvError
  */
-export function answerRange(
+export function* answerRange(
   view: StateView,
   request: RangeRequest,
   pages?: PageCounts,
@@ -65,7 +65,7 @@ export function answerRange(
 ): Sliced<RangeResponse> {
   const revisions = readRevisions(view);
   checkRevision(revisions, Number(request.revision));
-  return new Answer(view, revisions.revision, pages).range(request, bytesMax);
+  return yield* new Answer(view, revisions.revision, pages, revisions).range(request, bytesMax);
 }
 
 /** Runs a transaction without writes that has passed `checkTxn`. @throws KvError */
@@ -154,10 +154,12 @@ class Answer {
   #work = 0;
   #bytes = 0;
 
+  /** @param revisions the store's counters in this slice, if they were read already */
   constructor(
     private readonly view: StateView,
     private readonly before: number,
     private readonly pages?: PageCounts,
+    private revisions?: KvRevisions,
   ) {}
 
   /** Chooses the branches as `TxnPlan` does, but in slices: a reader's comparisons must not block the node. */
@@ -201,6 +203,11 @@ class Answer {
       hash = crc32(encode(KeyValue, keyValueOf(this.#read(at))), hash);
     });
     return hash;
+  }
+
+  get #present(): KvRevisions {
+    this.revisions ??= readRevisions(this.view);
+    return this.revisions;
   }
 
   get #position(): KvPosition {
@@ -303,7 +310,7 @@ class Answer {
     let step = COUNT_STEP_MIN;
     for (let key: Uint8Array | undefined = first; key !== undefined;) {
       if (this.#work >= SLICE_WORK) yield* this.#pause(position);
-      const counted = endOf(readRevisions(this.view).revision);
+      const counted = endOf(this.#present.revision);
       if (parts.at(-1)?.counted.revision !== counted.revision) parts.push({ key, counted });
       const part = countLive(this.view, { key, rangeEnd }, step);
       count += part.count;
@@ -341,7 +348,7 @@ class Answer {
     this.#requireHistory(position);
     for (let from: Uint8Array | undefined = first; from !== undefined;) {
       if (this.#work >= SLICE_WORK) yield* this.#pause(position);
-      const keys = keysBefore(this.view, { key: from, rangeEnd }, position, (at) => this.#read(at));
+      const keys = keysBefore(this.view, { key: from, rangeEnd }, position, (at) => this.#read(at), this.#present);
       from = undefined;
       // Finding the past of one key may take a whole slice. So each slice visits at least one.
       let isSliceOver = false;
@@ -361,12 +368,13 @@ class Answer {
   *#pause(position: KvPosition): Sliced<void> {
     yield this.#bytes;
     this.#work = 0;
+    this.revisions = undefined;
     this.#requireHistory(position);
   }
 
   /** A compaction alone does not end a read that has begun, because the records stay until they are swept. */
   #requireHistory({ revision }: KvPosition): void {
-    if (revision <= readRevisions(this.view).swept) throw new KvError(KvRefusal.COMPACTED);
+    if (revision <= this.#present.swept) throw new KvError(KvRefusal.COMPACTED);
   }
 
   #read(at: KvPosition): Change {

@@ -104,8 +104,14 @@ function recordRange(table: number, { key, rangeEnd }: KeyRange): StateRange | u
  * that the caller can limit its work.
  * @param read gets each change on the way back, with its whole value
  */
-export function* keysBefore(view: StateView, range: KeyRange, position: KvPosition, read: Read): Generator<Visited> {
-  if (position.revision > readRevisions(view).revision) return yield* liveKeys(view, range);
+export function* keysBefore(
+  view: StateView,
+  range: KeyRange,
+  position: KvPosition,
+  read: Read,
+  present = readRevisions(view),
+): Generator<Visited> {
+  if (position.revision > present.revision) return yield* liveKeys(view, range);
   const past = (now: Visited) => ({ key: now.key, at: versionBefore(view, now, position, read) });
   if (range.rangeEnd.length === 0) {
     if (range.key.length <= KV_KEY_BYTES_MAX) yield past({ key: range.key, at: readVersion(view, range.key) });

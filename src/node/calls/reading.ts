@@ -47,6 +47,8 @@ export class Reading {
   private readonly pending = new PendingReads();
   private lease: Lease | undefined;
   private noLeaseInTerm = 0;
+  /** The latest wait of `untilApplied`. The writes that this node has forwarded together share an entry. */
+  private entryWait: { readonly index: number; readonly ended: Promise<unknown> } | undefined;
   /** The core drops the rounds in flight when the leader changes. */
   private mustRestartRounds = false;
 
@@ -100,17 +102,23 @@ export class Reading {
     const isApplied = () => context.applied.index >= index;
     if (isApplied()) return;
     context.requireRunning();
-    let isExpired = context.electionTimer(appliedElections);
-    const isLate = () => {
-      if (context.hasBacklog && !context.stalls.isApplyStalled) isExpired = context.electionTimer(appliedElections);
-      return isExpired();
-    };
     // The entry may be committed already, and wait for a batch.
     context.wake();
     // A node that is only slow may still get the entry.
     const isHopeless = () => {
       const absence = absenceOf(context);
       return absence === 'removed' || (absence === 'stalled' && context.space.isFull);
+    };
+    if (this.entryWait?.index !== index) {
+      this.entryWait = { index, ended: this.sharedWait(() => isApplied() || isHopeless()) };
+    }
+    await this.entryWait.ended;
+    if (isApplied()) return;
+    context.requireRunning();
+    let isExpired = context.electionTimer(appliedElections);
+    const isLate = () => {
+      if (context.hasBacklog && !context.stalls.isApplyStalled) isExpired = context.electionTimer(appliedElections);
+      return isExpired();
     };
     await context.conditions.untilOrAborted(() => isApplied() || isLate() || isHopeless(), call.signal);
     if (!isApplied()) throw new RaftctlError('E_CONN_TIMEOUT', `this node did not get entry ${index} in time`);
@@ -211,15 +219,20 @@ export class Reading {
     if (consistency === Consistency.LEASE) this.askForLease(round);
     context.wake();
     const isFresh = () => round.index !== undefined && isEnough(round.index);
-    // Nearly all rounds complete within two ticks. Until then their reads share one wait.
-    const lastTick = context.ticks + 2;
-    round.sharedWait ??= context.conditions.until(() => isFresh() || context.ticks >= lastTick);
+    round.sharedWait ??= this.sharedWait(isFresh);
     await round.sharedWait;
     await waitUntil(() => {
       if (isFresh()) return true;
       checkRound?.(round);
       return false;
     });
+  }
+
+  /** Nearly all waits end within two ticks. Until then the calls for one round or entry share a wait, without signals. */
+  private sharedWait(isMet: () => boolean): Promise<unknown> {
+    const { context } = this;
+    const lastTick = context.ticks + 2;
+    return context.conditions.until(() => isMet() || context.ticks >= lastTick);
   }
 
   /** A read fails at once without a quorum, and its client repeats it. A backup waits here, in case the cut is short. */

@@ -109,6 +109,10 @@ export class Call<Response = never> {
     return this.#controller.signal;
   }
 
+  get isAborted(): boolean {
+    return this.#controller?.signal.aborted === true;
+  }
+
   enter(phase: Phase): void {
     this.phase = phase;
     this.phaseSinceMs = performance.now();
