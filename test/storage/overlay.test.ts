@@ -2,7 +2,8 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { StateRange, StateRecord } from '../../src/node/ports.js';
 import type { LmdbStore } from '../../src/storage/index.js';
-import { Pieces } from '../../src/wire/index.js';
+import { Overlay } from '../../src/storage/state/overlay.js';
+import { joined, Pieces } from '../../src/wire/index.js';
 import { bootstrappedStore, bytes, mark, record, text } from './store-fixture.js';
 
 /** Few keys, so that they collide often. They differ in length and include the lowest and highest byte. */
@@ -143,4 +144,22 @@ test.each([true, false])('a value in pieces replaces a cached one (read before i
 
   expect(text(txn.get(bytes('k')))).toBe('in pieces');
   expect(read(txn.range({ start: bytes('k'), limit: 1 }))).toEqual([pair(record('k', 'in pieces'))]);
+});
+
+test('the database gets a key as it was at the last mark, and the overlay keeps its later writes', () => {
+  const overlay = new Overlay();
+  const sealed = () => overlay.seal().map(({ text: key, marked }) => [key, marked && text(joined(marked))]);
+  const read = (from: Overlay) => ['a', 'b', 'c'].map((key) => text(from.get(bytes(key))?.value));
+  for (const key of ['a', 'b', 'c', 'a']) overlay.set(bytes(key), bytes('first'));
+  overlay.mark();
+  const copy = overlay.copy();
+  overlay.set(bytes('a'), bytes('second'));
+  expect(sealed()).toEqual(['a', 'b', 'c'].map((key) => [key, 'first']));
+
+  overlay.mark();
+  overlay.set(bytes('b'), bytes('open'));
+  overlay.onSettled();
+  expect(read(overlay)).toEqual(['second', 'open', undefined]);
+  expect(read(copy)).toEqual(['first', 'first', 'first']);
+  expect(sealed()).toEqual([['a', 'second']]);
 });
