@@ -26,9 +26,8 @@ export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
   async execute() {
     requireLines(this.format, 'records');
     using bar = progressBar('decoding', 'bytes');
-    const lines = new LineWriter();
+    const lines = new LineWriter(bar);
     for await (const batch of linesOf(this.args.file, bar.update)) {
-      if (process.stdout.isTTY) bar[Symbol.dispose]();
       await lines.write(batch.map((line) => safeJson(JSON.stringify(line))).join('\n'));
       if (lines.gone.aborted) break;
     }

@@ -37,12 +37,11 @@ export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
 
   async execute() {
     const { before, after } = this.args;
-    const lines = new LineWriter();
     using reading = progressBar('reading', 'bytes');
     using comparing = progressBar('comparing', 'keys');
+    const lines = new LineWriter(reading, comparing);
     const found = differencesOf(before, after, reading.update, comparing.update);
     const data = await collectDifferences({ before, after }, found, async (difference) => {
-      if (process.stdout.isTTY && this.format !== 'json') for (const bar of [reading, comparing]) bar[Symbol.dispose]();
       if (this.format === 'ndjson') await lines.write(safeJson(JSON.stringify(difference)));
       if (this.format === 'table' || this.wide) await lines.write(differenceLine(difference));
       if (this.format === 'name') await lines.write(`${difference.type}/${nameText(difference)}`);

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { fstatSync } from 'node:fs';
 
 /** The exit code that a shell reports after SIGINT. */
 export const INTERRUPTED_EXIT = 130;
@@ -51,7 +52,11 @@ export class LineWriter {
   /** Aborts when stdout is closed, as after `| head`. */
   readonly gone: AbortSignal;
 
-  constructor() {
+  readonly #bars: Disposable[];
+
+  /** @param bars end at the first line, unless it goes to a file: the reader of a pipe may print to the same terminal */
+  constructor(...bars: Disposable[]) {
+    this.#bars = bars.length > 0 && fstatSync(1).isFile() ? [] : bars;
     const closed = new AbortController();
     for (const event of ['error', 'close']) process.stdout.once(event, () => closed.abort());
     this.gone = closed.signal;
@@ -68,6 +73,7 @@ export class LineWriter {
 
   /** Resolves once another line may be written. */
   async write(line: string): Promise<void> {
+    for (const bar of this.#bars) bar[Symbol.dispose]();
     if (this.gone.aborted || process.stdout.write(`${line}\n`)) return;
     await once(process.stdout, 'drain', { signal: this.gone }).catch(() => undefined);
   }
