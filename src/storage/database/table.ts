@@ -40,9 +40,13 @@ const pooled: object = {
   },
 };
 
+/** A loop copies this many bytes sooner than a view of them is made. */
+const LOOP_BYTES_MAX = 64;
+
 function copyToPool(source: Uint8Array, start: number, end: number): Buffer {
   const copy = Buffer.allocUnsafe(end - start);
-  copy.set(source.subarray(start, end));
+  if (copy.length > LOOP_BYTES_MAX) copy.set(source.subarray(start, end));
+  else for (let at = start; at < end; at++) copy[at - start] = source[at] as number;
   return copy;
 }
 
