@@ -29,7 +29,12 @@ export const kvDefinition: KVService = {
   rangeStream: {
     ...KVService.rangeStream,
     ...serverCodecs(RangeRequest, RangeStreamResponse),
-    responseSerialize: encodeRangeChunk,
+    responseSerialize(chunk) {
+      const bytes = encodeRangeChunk(chunk);
+      // The handler keeps its chunk while it waits for the client. Admission counts only buffers, so the pairs must go.
+      chunk.rangeResponse?.kvs.splice(0);
+      return bytes;
+    },
   },
   put: { ...KVService.put, ...serverCodecs(PutRequest, PutResponse) },
   deleteRange: { ...KVService.deleteRange, ...serverCodecs(DeleteRangeRequest, DeleteRangeResponse) },
