@@ -145,6 +145,7 @@ export const playbooks: readonly Playbook[] = [
       ['member plan --demote 3 --out plan.json', 'refuses'],
       ['doctor --out bundle.tar.gz', 'refuses'],
       ['bench run --out bench.json', 'refuses'],
+      ['snapshot export a.snap a.db', 'refuses'],
       ['snapshot restore plan a.snap --out restore.json', 'refuses'],
       ['certs create --dir certs --node 1=localhost', 'refuses'],
       ['auth token ci --role viewer --out ci.token', 'refuses'],

@@ -143,7 +143,10 @@ export const preparations: readonly (readonly [RegExp, string])[] = [
   [/node\.yaml/, 'mkdir -p /etc/raftctl; echo "{id: 1, data-dir: d, listen: 10.0.0.1:7400}" > /etc/raftctl/node.yaml'],
   [/recover plan/, collect],
   [/recover verify/, 'cp data/rec.json .'],
-  [/snapshot (decode|diff|inspect|restore|verify)/, 'tee {prod,prod-1,monday}.snap <data/prod.snap >tuesday.snap'],
+  [
+    /snapshot (decode|diff|export|inspect|restore|verify)/,
+    'tee {prod,prod-1,monday}.snap <data/prod.snap >tuesday.snap',
+  ],
   [/restore apply/, `${restorePlan} --same-cluster`],
   [/context/i, `cat > config.yaml <<END\n${helpTopics['contexts']?.text().split('\n\n')[1]}\nEND`],
   [/on-event\.sh/, 'cp bin/logger on-event.sh'],

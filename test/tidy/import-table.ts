@@ -139,6 +139,7 @@ export const areas: readonly Area[] = [
   },
   { path: 'commands', imports: ofCommands, onDemand: 'offline', packages: '@oclif/core' },
   { path: 'commands/node/start.ts', imports: ofCommands, onDemand: 'daemon', packages: '@oclif/core' },
+  { path: 'commands/snapshot/export.ts', imports: ofCommands, onDemand: 'etcd-file', packages: '@oclif/core' },
   { path: 'bin', imports: 'cli', packages: 'node:*' },
   { path: 'bench', imports: '*', packages: '*' },
   { path: 'test', imports: '*', packages: '*' },

@@ -10,6 +10,7 @@ const inText = new RegExp(`^(?:${products})(?:ctl)?(?:_\\w*)?$|/clusters/(?:${pr
 const exceptions: Readonly<Record<string, string>> = {
   'src/cli/node/start-flags.ts': "raftctl's own nodes serve etcd's API",
   'commands/node/start.ts': "raftctl's own nodes serve etcd's API",
+  'commands/snapshot/export.ts': "it writes etcd's format",
   'src/cli/help/unknown-command.ts': 'help for a command of etcdctl',
   'src/cli/command/errors.ts': 'help for a flag of etcdctl',
 };

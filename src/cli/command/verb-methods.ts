@@ -101,6 +101,7 @@ export const verbMethods: Readonly<Record<string, string | undefined>> = {
   'register write': 'RegisterService/Write',
   'snapshot decode': undefined,
   'snapshot diff': undefined,
+  'snapshot export': undefined,
   'snapshot inspect': undefined,
   'snapshot list': 'SnapshotService/ListSnapshots',
   'snapshot restore apply': undefined,

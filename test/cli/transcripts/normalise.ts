@@ -18,6 +18,7 @@ const patterns: readonly (readonly [RegExp, string])[] = [
   [/\b[\da-f]{32}\b/g, '<id>'],
   [/(?<=certs-|recovery-)[\da-f]{8,12}\b/g, '<id>'],
   [/(?<=incarnation |incarnation 1 -> |nodes have )\d{8,}/g, '<n>'],
+  [/(?<=jumps to )\d+/g, '<n>'],
   [/(?<=^|PLAN +|change |revert )[\dA-HJKMNP-TV-Z]{12}\b/gm, '<change>'],
   [/[^\s(]+@\S+(?= \(not verified\))/g, '<user>'],
   [/127\.0\.0\.1:\d+/g, '127.0.0.1:<port>'],

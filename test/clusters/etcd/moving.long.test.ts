@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { afterThisTest } from '../../clean-up.js';
@@ -54,7 +55,9 @@ describeWithEtcd('data that moves from etcd to our nodes and back', () => {
 
     // Without a write since the restore, no key has the revision of the store.
     await sh(`export ETCDCTL_ENDPOINTS=${node}
-      etcdctl snapshot save back.db`);
+      etcdctl snapshot save back.db; raftctl snapshot save own.snap; raftctl snapshot export own.snap exported.db`);
+    const [streamed, exported] = ['back.db', 'exported.db'].map((name) => readFileSync(join(etcd.home, name)));
+    expect(streamed!.equals(exported!)).toBe(true);
     const { revision } = (await ask(node, 'kv/range', { key: base64('a') })).header;
     const status = await sh('"$(command -v etcdutl || echo etcdctl)" snapshot status back.db -w json');
     expect(JSON.parse(status)).toMatchObject({ revision: Number(revision) });

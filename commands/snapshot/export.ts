@@ -1,0 +1,38 @@
+import { Args } from '@oclif/core';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { overwriteFlag } from '../../src/cli/command/flags.js';
+import { refuseToOverwrite } from '../../src/cli/files/write-file.js';
+import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
+import { saveSnapshotFile } from '../../src/cli/snapshot/save.js';
+import { progressBar } from '../../src/cli/terminal/progress-bar.js';
+import { openKeyFile } from '../../src/clusters/snapshot-formats.js';
+import { openSnapshot } from '../../src/input/snapshot-input.js';
+
+export default class SnapshotExport extends BaseCommand<typeof SnapshotExport> {
+  static override summary = 'write the keys of a snapshot as a snapshot of etcd';
+  static override description =
+    'etcdutl snapshot restore takes the result. It has the current keys with their values, revisions, versions and leases. Their history counts as compacted. Members, client sessions and the audit trail are left out. You get a complete, verified file, or none. Needs no cluster; from running nodes, etcdctl snapshot save gets the same file.';
+  static override examples = [
+    'raftctl snapshot export prod.snap etcd.db',
+    'raftctl snapshot export prod.snap etcd.db --overwrite --json',
+    'raftctl snapshot save - | raftctl snapshot export - etcd.db',
+  ];
+  static override args = {
+    snapshot: Args.string({ description: 'snapshot file, or - for standard input', required: true }),
+    file: Args.string({ description: 'file to write', required: true }),
+  };
+  static override flags = { overwrite: overwriteFlag };
+  static override kind = 'SnapshotFile';
+
+  async execute() {
+    const { snapshot, file } = this.args;
+    await refuseToOverwrite(file, this.flags.overwrite);
+    const { planEtcdSnapshot } = await import('../../src/etcd-file/snapshot-writer.js');
+    using bar = progressBar('exporting', 'bytes');
+    await using keys = await openKeyFile(await openSnapshot(snapshot), bar.update);
+    const chunks = (await planEtcdSnapshot(keys)).chunks();
+    const saved = { path: file, snapshot: await saveSnapshotFile(file, { chunks, cancel() {} }), stale: null };
+    const text = snapshotFileText(saved, 'written and verified', this.tableOptions.width);
+    return { data: snapshotFileData(saved), text, paths: [file] };
+  }
+}
