@@ -61,7 +61,8 @@ export class Database {
 
   /** Checks the whole file. */
   async verify(): Promise<Contents> {
-    const [contents, keys] = [new Contents(), new KeySet()];
+    const contents = new Contents();
+    using keys = new KeySet();
     for await (const versions of this.verifying(contents)) {
       for (const { key, version } of versions) keys.set(key, version > 0);
     }

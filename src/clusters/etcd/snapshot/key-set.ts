@@ -7,7 +7,7 @@ export const COUNTED_KEYS_MAX = 12_000_000;
  * Counts the keys that exist at the end of a history. A `Set` would hold every key, so this table holds only a hash of
  * 62 bits for each. Among a million keys, two share their hash in one run of ten million.
  */
-export class KeySet {
+export class KeySet implements Disposable {
   /** Two words for each slot. The lowest bit of the first marks it as taken, and that of the second as existing. */
   #slots = new Int32Array(2 * 1024);
   #taken = 0;
@@ -38,6 +38,10 @@ export class KeySet {
     if (this.#taken > (this.#slots.length / 2) * 0.75) this.#grow();
   }
 
+  [Symbol.dispose](): void {
+    free(this.#slots);
+  }
+
   /** The slot of a hash, or the free one for it. */
   #find(first: number, second: number): number {
     const slots = this.#slots;
@@ -56,7 +60,13 @@ export class KeySet {
       this.#slots[at] = old[from]!;
       this.#slots[at + 1] = old[from + 1]!;
     }
+    free(old);
   }
+}
+
+/** The garbage collector would free a large table only after the next one has grown beside it. */
+function free(slots: Int32Array<ArrayBuffer>): void {
+  slots.buffer.transfer(0);
 }
 
 function mix(word: number, oddFactor: number): number {
