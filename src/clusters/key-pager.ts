@@ -11,6 +11,8 @@ const growthMax = 8;
 /** A server builds the whole response in memory, and the next values may be far larger than the last ones. */
 const limitMax = 2000;
 const pageBytesWanted = 2 * 1024 * 1024;
+/** A range with more keys is read in parts. */
+const partKeysMax = 4 * limitMax;
 
 /** Reads ranges in pages of about the same size. A request can limit only their keys, so that limit follows the values. */
 export class KeyPager {
@@ -33,16 +35,38 @@ export class KeyPager {
     return page;
   }
 
-  /** All keys of a range. Without a revision in the query, each page shows the keys of its own time. */
+  /**
+   * All keys of a range. Without a revision in the query, each page shows the keys of its own time. A page may be empty,
+   * and only the first one counts the whole range.
+   *
+   * etcd counts all keys up to the end of a request, whatever its limit. So a large range is read in parts that end
+   * with a prefix of the last keys, or its cost would grow with the square of its size.
+   */
   async *pages(query: RangeQuery): AsyncGenerator<RangePage> {
-    for (let { key } = query; ;) {
-      const page = await this.page({ ...query, key });
-      yield page;
-      const last = page.kvs.at(-1);
-      if (!page.more || last === undefined) return;
-      key = keyAfter(last.key);
+    // The nearest end comes last.
+    const ends = [query.rangeEnd];
+    for (let { key } = query; ends.length > 0;) {
+      const page = await this.page({ ...query, key, rangeEnd: ends.at(-1)! });
+      const last = page.more ? page.kvs.at(-1) : undefined;
+      key = last === undefined ? ends.pop()! : keyAfter(last.key);
+      if (last !== undefined && page.count > partKeysMax) {
+        for (const end of endsAround(page.kvs[0]!.key, last.key)) if (isBefore(end, ends.at(-1)!)) ends.push(end);
+      }
+      yield { ...page, more: ends.length > 0 };
     }
   }
+}
+
+/** The ends of the longest prefixes that two keys share, the farthest first. */
+function endsAround(first: Uint8Array, last: Uint8Array): Uint8Array[] {
+  let shared = 0;
+  while (shared < first.length && first[shared] === last[shared]) shared++;
+  return [2, 1, 0].map((less) => toRange({ prefix: last.subarray(0, Math.max(0, shared - less)) }).rangeEnd);
+}
+
+function isBefore(end: Uint8Array, other: Uint8Array): boolean {
+  const isOpen = (bytes: Uint8Array) => bytes.length === 1 && bytes[0] === 0;
+  return !isOpen(end) && (isOpen(other) || Buffer.compare(end, other) < 0);
 }
 
 /** The size of a key and its value. */

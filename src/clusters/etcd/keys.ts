@@ -55,6 +55,12 @@ export class EtcdKeys implements Keys {
     }
   }
 
+  async *listAll(options: client.KvListOptions): AsyncGenerator<client.KvPair[]> {
+    const query = { ...options, ...listedRange(options) };
+    const revision = options.revision ?? (await this.range(query, 1)).header?.revision;
+    for await (const { kvs } of this.#pager.pages({ ...query, revision })) yield kvs.map(toPair);
+  }
+
   async count(keys: client.KvKeys): Promise<number> {
     return (await this.#read(KVService.range, countRequest(keys))).count;
   }

@@ -52,6 +52,7 @@ export async function measureCluster(
   const tally = new Tally({ ...options, isSorted: true });
   const query = { ...toRange({ prefix: options.prefix }), consistency: options.consistency };
   const history = new History(keys, query);
+  let total: number | undefined;
   let [done, revision, startMs] = [0, 0, performance.now()];
   for await (const { kvs, count, more, header } of new KeyPager((...page) => keys.range(...page)).pages(query)) {
     revision = header?.revision ?? 0;
@@ -59,8 +60,9 @@ export async function measureCluster(
     const busyMs = performance.now() - startMs;
     const rest = more && sleep(busyMs);
     for (const pair of kvs) tally.add(pair.key, current(bytesOf(pair), oldRevisionsOf(pair)), pair.lease);
-    onProgress?.(done + kvs.length, done + count);
     done += kvs.length;
+    total ??= count;
+    onProgress?.(done, total);
     await rest;
     startMs = performance.now();
   }

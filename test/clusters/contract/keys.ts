@@ -32,15 +32,17 @@ export function keysContract(subject: () => Subject): void {
   test('keys: a transaction runs one branch, a list continues, and a prefix deletion asks', async () => {
     const text = 'mod("p/1") = "0"\n\nput p/1 x\nput "p/\\xff" "\\xfe"\nput p0 z\n\nget p/1';
     expect(await txn(text)).toMatchObject({ exitCode: 0, stdout: 'SUCCESS\n\nOK\n\nOK\n\nOK\n' });
-    const [failed, first, rest, unconfirmed] = await Promise.all([
+    const [failed, first, rest, names, unconfirmed] = await Promise.all([
       txn(text),
       kv('list', '--prefix', 'p/', '--limit', '1', '--json'),
       kv('list', '--prefix', 'p/', '--after', 'p/1'),
+      kv('list', '--prefix', 'p', '-q'),
       kv('delete', 'p/', '--prefix'),
     ]);
     expect(failed).toMatchObject({ exitCode: 10, stdout: 'FAILURE\n\np/1\nx\n' });
     expect(first.data).toMatchObject({ pairs: [{ key: 'p/1', value: 'x' }], more: true });
     expect(rest.stdout).toMatch(/^KEY +VERSION +VALUE\np\/\\xff +\d+ +\\xfe\n$/);
+    expect(names.stdout).toBe('p/1\np/\\xff\np0\n');
     expect(unconfirmed.exitCode).toBe(11);
     expect((await kv('delete', 'p/', '--prefix', '--yes', '-q')).stdout).toBe('2\n');
   });
