@@ -12,6 +12,8 @@ import { DOWNLOAD_PAUSE_MS } from '../../src/clusters/hashicorp/api.js';
 import { serversMax } from '../../src/clusters/hashicorp/fields.js';
 import { answerBytesMax } from '../../src/clusters/hashicorp/http.js';
 import { CREDENTIAL_BYTES_MAX } from '../../src/input/read-input.js';
+import { USAGE_DEPTH_MAX } from '../../src/clusters/usage/prefix-tree.js';
+import { USAGE_NAME_BYTES_MAX, USAGE_NAMES_MAX } from '../../src/clusters/usage/tally.js';
 import { TOTAL_OPS_MAX } from '../../src/kv/machine/requests.js';
 import { COPIED_BYTES_MAX } from '../../src/kv/store.js';
 import { defaultWatchLimits as watch } from '../../src/kv/watches/watch-hub.js';
@@ -99,6 +101,7 @@ const topics: Record<string, Record<string, string>> = {
     'the text of a transaction': size(txnBytesMax),
     'a value, a line of a batch': `${size(payloadBytesMax)}; the limit of a write applies too`,
     'a file with certificates, a key or tokens': size(CREDENTIAL_BYTES_MAX),
+    '`kv usage`': `${USAGE_DEPTH_MAX} parts and the first ${size(USAGE_NAME_BYTES_MAX)} of a key; it follows about the ${count(USAGE_NAMES_MAX)} heaviest prefixes, keys and leases`,
     'a snapshot of etcd': `records of ${size(RECORD_BYTES_MAX)}; up to ${count(COUNTED_KEYS_MAX)} keys are counted`,
     'an answer of Vault, Nomad or Consul': `${size(answerBytesMax)}, and ${serversMax} servers`,
     'a pause while Vault, Nomad or Consul sends a snapshot': `${time(DOWNLOAD_PAUSE_MS)}, or a longer \`--timeout\``,

@@ -85,7 +85,7 @@ export const settings: Readonly<Record<string, Setting>> = {
       'member add': 'etcd_joins 5 1 3 4',
       '# not started': 'eventually etcdctl member add infra6 --peer-urls http://10.0.0.6:2380; id=$(etcd_id 6)',
       'member list': 'etcdctl member update $(etcd_id 5) --peer-urls http://10.0.0.5:2379',
-      maintain: `etcdctl member list | grep 10.0.0.5:2380; eventually etcdctl member remove $(etcd_id 5)
+      'kv usage': `etcdctl member list | grep 10.0.0.5:2380; eventually etcdctl member remove $(etcd_id 5)
         while printf %1000000s | etcdctl put filler; do :; done`,
       '--no-compact': 'etcdctl put answer 43',
       '# no quorum': 'crash infra3 infra4',
