@@ -53,19 +53,26 @@ export function decodeRevisions(bytes: Uint8Array): KvRevisions {
 
 /** Encodes a `KvChange`, and gives its `KvVersion` as a view of it. A large value is not copied. */
 export function encodeChange({ key, value, at, prev }: Change): { change: Bytes; version: Uint8Array } {
-  // The id of a lease may need all 64 bits, so the generated code encodes it.
-  const lease = at.lease === '0' ? NOTHING : encode(KvVersion, KvVersion.create({ lease: at.lease }));
   const isShared = value.length >= SHARED_BYTES_MIN;
   const start = writer.begin(key.length + (isShared ? 0 : value.length));
   writer.number(1, key.length, LENGTH).raw(key);
   const versionStart = writer.fork(2);
-  writer.position(at).number(3, at.createRevision).number(4, at.version);
-  writer.raw(lease).number(6, at.index).number(7, at.valueBytes).join(versionStart);
+  writer.version(at).join(versionStart);
   const version = writer.since(versionStart);
   if (prev !== undefined) writer.nestedPosition(3, prev);
   writer.number(4, value.length, LENGTH);
   const change = isShared ? new Pieces([writer.since(start), value]) : writer.raw(value).since(start);
   return { change, version };
+}
+
+export function encodeVersion(at: KvVersion): Uint8Array {
+  const start = writer.begin(0);
+  return writer.version(at).since(start);
+}
+
+export function encodePosition(at: KvPosition): Uint8Array {
+  const start = writer.begin(0);
+  return writer.position(at).since(start);
 }
 
 export function encodeRevisions({ revision, compacted, leaseChanges, swept, sweepNext }: KvRevisions): Uint8Array {
@@ -112,6 +119,13 @@ class RecordWriter {
 
   position({ revision, sub }: KvPosition): this {
     return this.number(1, revision).number(2, sub);
+  }
+
+  version(at: KvVersion): this {
+    // The id of a lease may need all 64 bits, so the generated code encodes it.
+    const lease = at.lease === '0' ? NOTHING : encode(KvVersion, KvVersion.create({ lease: at.lease }));
+    this.position(at).number(3, at.createRevision).number(4, at.version);
+    return this.raw(lease).number(6, at.index).number(7, at.valueBytes);
   }
 
   nestedPosition(field: number, position: KvPosition): void {

@@ -41,6 +41,7 @@ export const Table = {
 /** The lease id of a key without a lease. */
 export const NO_LEASE = '0';
 export const NO_BYTES = Buffer.alloc(0);
+const POSITION_BYTES = 12;
 const REVISIONS_KEY = Buffer.of(Table.revisions);
 
 /** The key of a record. */
@@ -57,18 +58,24 @@ export function restOfTable(start: Buffer): StateRange {
   return { start, end: Buffer.of(start.readUInt8() + 1) };
 }
 
-/** Numbers in keys are big-endian doubles: those hold every safe integer, and sort as bytes if not negative. */
-export function changeKey({ revision, sub }: KvPosition): Buffer {
-  const bytes = Buffer.allocUnsafe(13);
+export function changeKey(at: KvPosition): Buffer {
+  const bytes = Buffer.allocUnsafe(1 + POSITION_BYTES);
   bytes[0] = Table.changes;
-  bytes.writeDoubleBE(revision, 1);
-  bytes.writeUInt32BE(sub, 9);
+  return endWith(bytes, at);
+}
+
+/** Numbers in keys are big-endian doubles: those hold every safe integer, and sort as bytes if not negative. */
+function endWith(bytes: Buffer, { revision, sub }: KvPosition): Buffer {
+  bytes.writeUInt32BE(sub, bytes.writeDoubleBE(revision, bytes.length - POSITION_BYTES));
   return bytes;
 }
 
 /** The length comes first, so that the records of a key stay together whatever bytes other keys have. */
 export function endedKey(key: Uint8Array, at: KvPosition): Buffer {
-  return Buffer.concat([Uint8Array.of(Table.ended, key.length >> 8, key.length), key, changeKey(at).subarray(1)]);
+  const bytes = Buffer.allocUnsafe(3 + key.length + POSITION_BYTES);
+  bytes[0] = Table.ended;
+  bytes.set(key, bytes.writeUInt16BE(key.length, 1));
+  return endWith(bytes, at);
 }
 
 export function grantKey(serial: number): Buffer {

@@ -1,9 +1,9 @@
 import { assert } from '../../base/assert.js';
 import { type KvGrant, KvRefusal, type KvRevoke } from '../../gen/raftctl/v1/kv.js';
-import { type KvLease, KvPosition, type KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
+import type { KvLease, KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
 import type { Slice, StateTxn } from '../../node/ports.js';
-import { encode } from '../../wire/index.js';
 import type { Found } from './history.js';
+import { encodePosition, encodeVersion } from './record-codec.js';
 import {
   endedKey,
   grantKey,
@@ -76,7 +76,7 @@ export class Writer {
   delete(key: Uint8Array, prev: KvVersion): void {
     const at = this.#next();
     this.#write(key, NO_BYTES, at, prev);
-    this.txn.put(recordKey(Table.deleted, key), encode(KvPosition, at));
+    this.txn.put(recordKey(Table.deleted, key), encodePosition(at));
   }
 
   /** Deletes keys in slices, and counts them in the last element of `changes`. Other parameters as for `visitKeys`. */
@@ -151,7 +151,7 @@ export class Writer {
 
   #write(key: Uint8Array, value: Uint8Array, at: KvVersion, prev: KvVersion | undefined): void {
     writeVersion(this.txn, key, value, at, prev);
-    if (prev !== undefined && isEntryPoint(at)) this.txn.put(endedKey(key, at), encode(KvVersion, prev));
+    if (prev !== undefined && isEntryPoint(at)) this.txn.put(endedKey(key, at), encodeVersion(prev));
     const oldLease = prev?.lease ?? NO_LEASE;
     if (oldLease === at.lease) return;
     if (oldLease !== NO_LEASE) {

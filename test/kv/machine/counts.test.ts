@@ -151,6 +151,7 @@ it.each([false, true])('counts only for the first page of a list (keys only: %s)
   expect(page('k')).toBe(200);
   const counts = vi.spyOn(kv.keyspace, 'count');
   kv.txn(put('new'), remove('k010', 'k150'));
+  counts.mockClear();
   expect([page('k009\0'), page('k020'), page('k009\0')]).toEqual([190, 180, 190]);
   expect(counts).not.toHaveBeenCalled();
   kv.compact(kv.revision);

@@ -1,13 +1,15 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { KvChange, KvRevisions, KvVersion } from '../../../src/gen/raftctl/v1/store.js';
+import { KvChange, KvPosition, KvRevisions, KvVersion } from '../../../src/gen/raftctl/v1/store.js';
 import {
   type Change,
   decodeChange,
   decodeRevisions,
   decodeVersion,
   encodeChange,
+  encodePosition,
   encodeRevisions,
+  encodeVersion,
 } from '../../../src/kv/machine/record-codec.js';
 import { joined, SHARED_BYTES_MIN } from '../../../src/wire/index.js';
 
@@ -62,6 +64,14 @@ it('encodes changes and versions as the generated code does, and later records l
       expect(Buffer.compare(joined(change), KvChange.encode(stored).finish())).toBe(0);
       expect(version).toEqual(KvVersion.encode(stored.at as KvVersion).finish());
     }
+  });
+  await fc.assert(property);
+});
+
+it('encodes a version and its position as the generated code does', async () => {
+  const property = fc.property(version, (at) => {
+    expect(encodeVersion(at)).toEqual(KvVersion.encode(at).finish());
+    expect(encodePosition(at)).toEqual(KvPosition.encode(at).finish());
   });
   await fc.assert(property);
 });
