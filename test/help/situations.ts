@@ -147,6 +147,7 @@ export const preparations: readonly (readonly [RegExp, string])[] = [
     /snapshot (decode|diff|export|inspect|restore|verify)/,
     'tee {prod,prod-1,monday}.snap <data/prod.snap >tuesday.snap',
   ],
+  [/verify backups/, 'raftctl snapshot save --dir backups'],
   [/restore apply/, `${restorePlan} --same-cluster`],
   [/context/i, `cat > config.yaml <<END\n${helpTopics['contexts']?.text().split('\n\n')[1]}\nEND`],
   [/on-event\.sh/, 'cp bin/logger on-event.sh'],
