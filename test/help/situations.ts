@@ -129,7 +129,7 @@ export const preparations: readonly (readonly [RegExp, string])[] = [
   [/bench compare/, 'raftctl bench run --out before.json; cp before.json after.json'],
   [/\/var\/lib\/raft/, 'mkdir -p /var/lib/raft'],
   [/kv (get|delete|list)/, `raftctl kv put greeting hello; raftctl kv put ships/1 '{"crew":6}'`],
-  [/kv get .*--snapshot/, 'raftctl snapshot save data/prod.snap --overwrite'],
+  [/raftctl kv .*--snapshot/, 'raftctl snapshot save prod.snap --overwrite'],
   [/move\.txt/, String.raw`printf '\ndel a\nput b 1\n' > move.txt`],
   [/kv cas counter/, untilVersion7('kv put counter 7')],
   [/register (cas|read)/, 'raftctl register write old'],
