@@ -162,7 +162,7 @@ export const settings: Readonly<Record<string, Setting>> = {
       'snapshot diff': 'cp prod.snap monday.snap; raftctl kv put answer 43; raftctl snapshot save tuesday.snap',
       'restore plan': 'nodes stop n1 n2 n3',
     },
-    excused: { '# backup.sh': 'recipes.test.ts runs this script from the page' },
+    excused: { 'useradd --system': 'it needs root; recipes.long.test.ts runs the command of the unit' },
     check: `nodes start n1 n2 n3; raftctl wait healthy; ${read}`,
   },
   'docs/recovery.md': {
