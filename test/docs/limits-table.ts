@@ -15,7 +15,7 @@ import { CREDENTIAL_BYTES_MAX } from '../../src/input/read-input.js';
 import { USAGE_DEPTH_MAX } from '../../src/clusters/usage/prefix-tree.js';
 import { USAGE_NAME_BYTES_MAX, USAGE_NAMES_MAX } from '../../src/clusters/usage/tally.js';
 import { TOTAL_OPS_MAX } from '../../src/kv/machine/requests.js';
-import { COPIED_BYTES_MAX } from '../../src/kv/store.js';
+import { COPIED_BYTES_MAX, RANGE_CHUNK_BYTES } from '../../src/kv/store.js';
 import { defaultWatchLimits as watch } from '../../src/kv/watches/watch-hub.js';
 import { defaultNodeConfig as node, PROPOSAL_BYTES_LIMIT } from '../../src/node/options.js';
 import { HISTORY_EVENTS_MAX } from '../../src/node/state/history-records.js';
@@ -55,7 +55,7 @@ const topics: Record<string, Record<string, string>> = {
     'values that the writes in flight on a node copy with `ignore_value`': size(COPIED_BYTES_MAX),
     "a get, in raftctl's own API": `${count(kv.KV_GET_KEYS_MAX)} keys; it answers the first, and further ones up to ${size(kv.KV_GET_BYTES_MAX)}`,
     "a page of a list, in raftctl's own API": `${count(kv.KV_LIST_LIMIT_MAX)} keys, and about ${size(kv.KV_LIST_BYTES_MAX)}`,
-    "a response, in etcd's API": size(kv.KV_ANSWER_BYTES_MAX),
+    "a response, in etcd's API": `${size(kv.KV_ANSWER_BYTES_MAX)}; \`RangeStream\` has no limit, and sends chunks of about ${size(RANGE_CHUNK_BYTES)}`,
   },
   Cluster: {
     members: count(MEMBERS_MAX),
