@@ -61,6 +61,7 @@ test('doctor says what uses a short disk, and names a history that was chosen', 
   expect(stdout).toMatch(/the database takes 100 MiB: state 90 MiB, log .*, free pages 5.0 MiB/);
   expect(stdout).toContain('10 MiB of live keys and 80 MiB of old revisions');
   expect(stdout).toContain('--history keeps old revisions for 2h');
+  expect(stdout).toContain('raftctl kv usage');
 });
 
 test('free pages count for the warning about a disk', async () => {

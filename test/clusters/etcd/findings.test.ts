@@ -193,3 +193,8 @@ describe('a restart of an etcd member', () => {
     expect(members[2]?.restartProblem).toBe('the peer certificate of infra1 has expired');
   });
 });
+
+test('NOSPACE points to the command that shows what fills the database', () => {
+  const { findings } = observe({ 2: { status: { applied: 5001, alarms: [{ type: 'NOSPACE', member: idOf(2) }] } } });
+  expect(findings.find(({ code }) => code === 'W_NO_SPACE')?.next).toContainEqual(expect.stringMatching(/kv usage$/));
+});
