@@ -259,6 +259,7 @@ class Answer {
     const order = orderOf(request);
     // Without an explicit order or a bound, etcd sorts only the first keys of the range.
     const takesFirst = order === undefined || (request.sortOrder === Order.NONE && !hasBounds(request));
+    const isSelective = order !== undefined || hasBounds(request);
     const heldBefore = this.#bytes;
     const pairs: Pair[] = [];
     let count = 0;
@@ -268,9 +269,9 @@ class Answer {
       count++;
       first ??= key;
       if (!passes(request, at)) return;
-      // A copy, because the few values that stay would each keep a whole buffer of the pool alive.
-      const value = request.sortTarget === Target.VALUE ? new Uint8Array(this.#read(at).value) : NO_BYTES;
-      pairs.push(this.#hold({ key, at, value }));
+      const value = request.sortTarget === Target.VALUE ? unpooled(this.#read(at).value) : NO_BYTES;
+      const isSparse = isSelective || position.revision <= this.#present.revision;
+      pairs.push(this.#hold({ key: isSparse ? unpooled(key) : key, at, value }));
       bytesLeft -= PAIR_BYTES + key.length + (request.keysOnly ? 0 : at.valueBytes);
       if (bytesLeft <= 0) limit = Math.min(limit, pairs.length);
       if (pairs.length <= 2 * (limit + 1)) return;
@@ -388,6 +389,13 @@ class Answer {
     if (this.#bytes > KV_ANSWER_BYTES_MAX) throw new KvError(KvRefusal.ANSWER_TOO_LARGE);
     return pair;
   }
+}
+
+/** A copy. Among records that are passed over, the few bytes that stay would keep a whole buffer of the pool alive. */
+function unpooled(bytes: Uint8Array): Buffer {
+  const copy = Buffer.alloc(bytes.length);
+  copy.set(bytes);
+  return copy;
 }
 
 function bytesOf({ key, value }: Pair): number {
