@@ -162,11 +162,13 @@ describe("etcd's log", () => {
   });
 
   test('is read up to any damage', () => {
-    const damage = fc.property(fc.nat(log.length - ids.length), fc.uint8Array({ maxLength: 16 }), (at, bytes) => {
-      const damaged = Buffer.from(log);
-      Buffer.from(bytes).copy(damaged, ids.length + at);
-      expect(logEndOf(damaged, 8)).toBeDefined();
-    });
-    fc.assert(damage, { seed: 1, numRuns: 500 });
+    fc.assert(
+      fc.property(fc.nat(log.length - ids.length), fc.uint8Array({ maxLength: 16 }), (at, bytes) => {
+        const damaged = Buffer.from(log);
+        Buffer.from(bytes).copy(damaged, ids.length + at);
+        expect(logEndOf(damaged, 8)).toBeDefined();
+      }),
+      { seed: 1, numRuns: 500 },
+    );
   });
 });
