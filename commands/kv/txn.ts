@@ -1,8 +1,13 @@
-import { Args } from '@oclif/core';
+import { Args, Flags } from '@oclif/core';
+import { counted } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { proposalIdFlag } from '../../src/cli/command/flags.js';
 import { comparisonFailed, txnOutput } from '../../src/cli/kv/kv.js';
 import { readTxn } from '../../src/cli/kv/txn-input.js';
+import { confirm } from '../../src/cli/terminal/confirm.js';
+import { escapeControl } from '../../src/cli/terminal/style.js';
+import type { KvTxn as Txn } from '../../src/client/index.js';
+import type { Keys } from '../../src/clusters/keys.js';
 
 export default class KvTxn extends ClusterCommand<typeof KvTxn> {
   static override summary = 'compare and change several keys at once';
@@ -16,7 +21,10 @@ export default class KvTxn extends ClusterCommand<typeof KvTxn> {
   static override args = {
     file: Args.string({ description: 'the transaction, or - for standard input', default: '-' }),
   };
-  static override flags = { 'request-id': proposalIdFlag };
+  static override flags = {
+    yes: Flags.boolean({ char: 'y', description: 'on etcd: do not ask before a range of keys is deleted' }),
+    'request-id': proposalIdFlag,
+  };
   static override kind = 'KvTxn';
   static override mutating = true;
 
@@ -25,9 +33,25 @@ export default class KvTxn extends ClusterCommand<typeof KvTxn> {
     if (file === '-' && process.stdin.isTTY) this.progress('type the transaction, and end it with Ctrl-D');
     const txn = await readTxn(file);
     return this.withKeys(async (keys) => {
+      await this.#confirmRanges(keys, txn);
       const result = await keys.txn(txn);
       if (!result.succeeded) this.answer(comparisonFailed(result));
       return txnOutput(result, keys.requestId);
     });
+  }
+
+  /** Only another product's endpoints may have been exported for another tool. Either branch may run, so both count. */
+  async #confirmRanges(keys: Keys, { success = [], failure = [] }: Txn): Promise<void> {
+    const ranges = [...success, ...failure].filter(
+      (step) => step.op === 'delete' && ('prefix' in step || step.end !== undefined),
+    );
+    const id = ranges.length === 0 ? undefined : await keys.clusterId?.();
+    if (id === undefined) return;
+    let count = 0;
+    for (const range of ranges) count += await keys.count(range);
+    const doomed = `up to ${counted(count, 'key')}`;
+    this.progress(`the ranges delete ${doomed} of ${await this.clusterLine(id)}`);
+    if (!this.flags.yes)
+      await confirm(escapeControl(`Delete ${doomed} from ${this.context?.name ?? `cluster ${id}`}?`));
   }
 }

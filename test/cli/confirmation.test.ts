@@ -117,3 +117,9 @@ describe('a membership change with a warning', () => {
     expect((await change()).exitCode).toBe(0);
   });
 });
+
+test('a terminal whose input has ended is not asked', async () => {
+  sitAt(streams, 'a transaction');
+  await process.stdin.toArray();
+  await expect(confirmName('prod', 'restore', undefined)).rejects.toMatchObject({ hint: 'add --confirm prod' });
+});

@@ -26,7 +26,8 @@ export async function confirmName(name: string, action: string, given: string | 
 }
 
 async function prompt(question: string, flag: string): Promise<string> {
-  if (!canAsk()) {
+  // An input that was typed and ended with Ctrl-D gives no answer any more.
+  if (!canAsk() || process.stdin.readableEnded) {
     const message = 'this needs confirmation, and there is no terminal to ask on';
     throw new RaftctlError('E_NOT_CONFIRMED', message, { hint: `add ${flag}` });
   }

@@ -75,6 +75,19 @@ describeWithEtcd('keys on etcd', () => {
     expect(errors).toMatchObject([{ code: 'E_TOO_LARGE', changed: 'unknown' }]);
   });
 
+  test('a transaction that deletes a range names the cluster and the keys, and needs a confirmation', async () => {
+    await openKeys().txn({ success: ['r/1', 'r/2', 's'].map((key) => ({ op: 'put', key, value: '' })) });
+    const run = (text: string, flags = '') => etcd.shell(`printf '${text}' | raftctl kv txn ${flags}`);
+    const unconfirmed = await Promise.all([
+      run(String.raw`\ndel r/ --prefix\n`),
+      run(String.raw`mod("s") = "0"\n\n\ndel r/1 r/3\n`),
+    ]);
+    const stderr = expect.stringMatching(/up to 2 keys of cluster [\da-f]+ \(from ETCDCTL_ENDPOINTS\).*add --yes/s);
+    for (const result of unconfirmed) expect(result).toMatchObject({ exitCode: 11, stderr });
+    const done = await Promise.all([run(String.raw`\ndel r/ --prefix\n`, '--yes'), run(String.raw`\ndel s\n`)]);
+    expect(done.map(({ stdout }) => stdout)).toEqual(['SUCCESS\n\n2\n', 'SUCCESS\n\n1\n']);
+  });
+
   test('usage names the key whose history fills the database, and counts only what a compaction has left', async () => {
     const keys = openKeys();
     const { version } = await keys.put('hot', megabyte);
