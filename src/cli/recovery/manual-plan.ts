@@ -1,6 +1,7 @@
 /** `snapshot restore plan` and `recover plan` for a kind of cluster whose own tools do the work. */
 import { stat } from 'node:fs/promises';
 import { optional, usageError } from '../../base/errors.js';
+import { shellWord } from '../../base/shell-word.js';
 import { ownKind } from '../../clusters/kinds.js';
 import type { ManualPlan, ManualStep, Recovery } from '../../clusters/recovery.js';
 import { ownSnapshot } from '../../input/formats.js';
@@ -78,7 +79,8 @@ export async function manualPlanText(title: string, plan: ManualPlan, style: Sty
 function stepText({ title, machines }: ManualStep, number: number, width: number, style: Style): string {
   const blocks = machines.map(({ member, commands }) => {
     const lines = commands.map((command) => `    ${continued(escapeControl(command), width)}`);
-    return `  # ${member === null ? 'here' : `on ${escapeControl(member)}`}\n${lines.join(' &&\n')}`;
+    // An interactive zsh has no comments, and would expand the name.
+    return `  # ${member === null ? 'here' : `on ${escapeControl(shellWord(member))}`}\n${lines.join(' &&\n')}`;
   });
   return [style.bold(`${number}. ${title}`), ...blocks].join('\n');
 }

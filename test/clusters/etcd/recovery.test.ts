@@ -1,10 +1,16 @@
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import * as fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { manualPlanText } from '../../../src/cli/recovery/manual-plan.js';
+import { plainStyle } from '../../../src/cli/terminal/style.js';
 import { parsePeers, recoveryPlan, restorePlan } from '../../../src/clusters/etcd/recovery/plans.js';
 import { newestFirst, type Source } from '../../../src/clusters/etcd/recovery/sources.js';
 import { logEndOf } from '../../../src/clusters/etcd/recovery/wal.js';
 import type { ManualPlan, OldMember, RecoveryRequest } from '../../../src/clusters/recovery.js';
+import { temporaryFolder } from '../../end-to-end/binary.js';
 
 const member = (n: number, state: OldMember['state']): OldMember => {
   return {
@@ -91,6 +97,10 @@ describe('a recovery of etcd', () => {
     expect(lines.filter((line) => line.startsWith('m2:'))).toEqual(['m2: systemctl stop etcd']);
   });
 
+  test('says that the lost members must stay stopped', () => {
+    expect(recover(both).notes.at(-1)).toMatch(/m3, m4, m5.*second cluster, so keep them stopped/);
+  });
+
   test('counts the entries of a log that the chosen data lacks', () => {
     const log = { memberId: 'a1', clusterId: 'c', commit: 19, lastIndex: 20 };
     const { mayBeLost } = recover([live(2, 7), file('dir', 5, { type: 'directory', memberId: 'a1', log })]);
@@ -123,6 +133,31 @@ describe('a restore of etcd', () => {
     const lines = restore(file('-a:b c', 5), ['$(x) y=https://[::1]:2380']);
     expect(lines).toContain("scp './-a:b c' '[::1]:restore-19700101T000000Z.db'");
     expect(lines).toContain("--name='$(x) y'");
+  });
+
+  test('quotes a name in a comment too', async () => {
+    const base = file('a.db', 5);
+    const plan = restorePlan(
+      { sources: [base], old: [], endpoints: [] },
+      base,
+      parsePeers(['$(x)=http://h:1']),
+      options(),
+    );
+    expect(await manualPlanText('PLAN', plan, plainStyle, { headers: true, width: 80 })).toContain("# on '$(x)'\n");
+  });
+
+  test('stops at a machine whose data is in a subfolder of the data directory', () => {
+    const folder = temporaryFolder();
+    onTestFinished(folder.remove);
+    const dataDir = join(folder.path, "etcd's");
+    const base = file('a.db', 5);
+    const plan = restorePlan({ sources: [base], old: [], endpoints: [] }, base, five(), { ...options(), dataDir });
+    const check = () => spawnSync('sh', ['-c', plan.steps[2]!.machines[0]!.commands[0]!], { encoding: 'utf8' });
+    expect(check()).toMatchObject({ status: 0, stdout: '', stderr: '' });
+    mkdirSync(join(dataDir, 'default', 'member'), { recursive: true });
+    expect(check()).toMatchObject({ status: 1, stdout: expect.stringContaining(`etcd may use ${dataDir}/default:`) });
+    renameSync(join(dataDir, 'default', 'member'), join(dataDir, 'member'));
+    expect(check().status).toBe(0);
   });
 
   test.each([

@@ -116,7 +116,9 @@ function finish(
       ...notes,
       ...(dropped.length === 0
         ? []
-        : [`not in the new cluster: ${dropped.join(', ')}; keep clients away from their old data`]),
+        : [
+            `not in the new cluster: ${dropped.join(', ')}; with their old data they could be a second cluster, so keep them stopped`,
+          ]),
     ],
     acceptedRisks: raised.map(({ id, facts }) => ({ id, facts })),
     steps,

@@ -91,6 +91,7 @@ function restoring(
   const [current, staged] = [folders.dataDir, folders.staging].map((folder) => shellWord(posix.join(folder, 'member')));
   const keep = `mv -T ${current} ${shellWord(folders.kept)}`;
   return [
+    ...(hasOldData ? [] : [`{ [ -e ${current} ] || ${noDataBelow(folders.dataDir)}; }`]),
     // Members that restore different files would diverge.
     ...(base.file ? [`echo '${base.file.sha256}  ${file}' | sha256sum -c`] : []),
     `${isBefore(base.version, '3.5') ? 'etcdctl' : 'etcdutl'} snapshot restore ${file} ${flags.join(' ')}`,
@@ -99,6 +100,15 @@ function restoring(
     `mv -T ${staged} ${current}`,
     `rmdir ${shellWord(folders.staging)}`,
   ];
+}
+
+/**
+ * A command that fails if a subfolder is a data directory, as with the packages of Debian and Red Hat. etcd would start
+ * from there with its old data, and be healthy.
+ */
+function noDataBelow(dataDir: string): string {
+  const advice = String.raw`'etcd may use %h: plan again with --data-dir, or move it away\n'`;
+  return `! find -H ${shellWord(dataDir)} -mindepth 2 -maxdepth 2 -name member -printf ${advice} 2>/dev/null | grep .`;
 }
 
 /** Kubernetes keeps caches by revision. They stay wrong unless the revision rises, and the old ones are compacted. */
