@@ -113,5 +113,8 @@ export async function filesToVerify(path: string, ageMsMax: number | undefined) 
   if (found === 'ENOENT') return { paths: [], error: noBackup(path) };
   // Any other failure of `stat` is reported when the folder is read.
   if (typeof found === 'string') return newestBackups(path, ageMsMax);
-  throw usageError(`${inputName(path)} is not a folder`, '--max-age is for the folder of raftctl snapshot save --dir');
+  throw usageError(
+    `${inputName(path)} is not a folder`,
+    '--max-age is for the folder of raftctl snapshot save --dir DIR',
+  );
 }
