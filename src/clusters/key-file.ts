@@ -81,7 +81,7 @@ export interface KeyFile extends FileFacts, AsyncDisposable {
   pairs(bounds?: KeyBounds, revision?: number): AsyncGenerator<KeyPair[]>;
 }
 
-/** What the reader of a format provides. */
+/** The part that the reader of each format provides. */
 export interface KeySource extends FileFacts, AsyncDisposable {
   /** Every stored version, in the order of the revisions. */
   versions(): AsyncGenerator<StoredVersion[]>;

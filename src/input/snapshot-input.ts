@@ -32,7 +32,7 @@ export interface SnapshotInput extends NamedChunks {
   readonly format: Format;
   /** Set if a regular file has exactly these bytes. */
   readonly file?: string | undefined;
-  /** Where it is stored, as the user has named it. */
+  /** The path, as the user has typed it. */
   readonly path?: string | undefined;
   /** For a reader that reads by position. The chunks report themselves. */
   readonly onProgress?: OnProgress | undefined;

@@ -108,7 +108,7 @@ export interface KeyDifference {
   /** Size of key and value. Null on the side that lacks the key. */
   readonly bytesBefore: number | null;
   readonly bytesAfter: number | null;
-  /** What has changed. Only a comparison of the keys alone says that. */
+  /** The fields that differ. Present only if the comparison covers just the keys. */
   readonly fields?: readonly string[];
 }
 

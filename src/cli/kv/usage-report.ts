@@ -39,7 +39,7 @@ const causeShare = 0.25;
 const causeBytesMin = 1024 * 1024;
 const nameColumnsMin = 20;
 
-/** What is stored. */
+/** The report on the stored keys. */
 export function storedOutput(usage: StoredUsage, origin: Origin, layout: Layout): Output {
   const { total, revision, oldestRevision, isPartial } = usage;
   const { source, prefix, database } = origin;
@@ -61,7 +61,7 @@ export function storedOutput(usage: StoredUsage, origin: Origin, layout: Layout)
   return { data, text: () => storedReport(usage, origin, layout), names: prefixNames(usage) };
 }
 
-/** What was written in a period. The tally has each write as an old revision. */
+/** The report on the writes of a period. The tally has each write as an old revision. */
 export function writesOutput(usage: Usage, prefix: string, periodMs: number, layout: Layout): Output {
   const written = ({ oldRevisions, historyBytes }: Figures) => ({ writes: oldRevisions, bytes: historyBytes });
   const data = {

@@ -131,7 +131,7 @@ function importText({ format, revision, keys, leases }: ImportedKeys): string {
   return `of ${format}, revision ${revision}: ${counted(keys, 'key')} and ${counted(leases, 'lease')} are restored`;
 }
 
-/** What happens to the content of another product's snapshot. */
+/** Tells which content of another product's snapshot is restored. */
 function importFacts({ revision, oversized, detached }: ImportedKeys, plan: RestorePlan): [string, string][] {
   const listed = (name: string, sample: KeySample, fate: string): [string, string][] =>
     sample.count === 0

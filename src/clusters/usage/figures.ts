@@ -1,4 +1,4 @@
-/** What some keys take. Each size is that of keys and values, without the overhead of a database. */
+/** The space that some keys take. Each size is that of keys and values, without the overhead of a database. */
 export interface Figures {
   /** The keys that exist. */
   keys: number;

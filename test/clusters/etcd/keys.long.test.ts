@@ -1,4 +1,4 @@
-/** What only etcd needs for the `kv` commands. `test/clusters/contract/keys.ts` has what all kinds share. */
+/** The cases of the `kv` commands that only etcd has. `test/clusters/contract/keys.ts` has the shared ones. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { createInterface } from 'node:readline';

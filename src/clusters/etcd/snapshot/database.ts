@@ -18,7 +18,7 @@ const MEMBERS_MAX = 1000;
 const BATCH_RECORDS = 500;
 const BATCH_BYTES = 1024 * 1024;
 
-/** What a verified file holds. */
+/** The contents of a verified file. */
 export class Contents {
   sha256 = '';
   pages = 0;
