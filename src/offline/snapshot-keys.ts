@@ -2,7 +2,14 @@
 import { usageError } from '../base/errors.js';
 import { DATA_FORMAT } from '../base/peer-facts.js';
 import { KvLease } from '../gen/raftctl/v1/store.js';
-import { asFile, inspectHint, passOver, type SnapshotInput, withSha256 } from '../input/snapshot-input.js';
+import {
+  asFile,
+  damagedInput,
+  inspectHint,
+  passOver,
+  type SnapshotInput,
+  withSha256,
+} from '../input/snapshot-input.js';
 import { keyValueOf } from '../kv/machine/history.js';
 import { decodeChange, Table } from '../kv/machine/records.js';
 import type { StateRecord } from '../node/ports.js';
@@ -31,6 +38,8 @@ export async function openOwnKeys(input: SnapshotInput) {
     const message = `${input.name} is a snapshot of the state machine ${stateMachine}, which has no keys and values`;
     throw usageError(message, inspectHint(input));
   }
+  const { revision, compacted } = tally.revisions;
+  if (compacted > revision) throw damagedInput(input, 'it is compacted beyond its last revision');
 
   async function* read<Item>(table: number, decode: (value: Uint8Array) => Item): AsyncGenerator<Item[]> {
     for await (const records of readUpgraded(passOver(file, input))) {
@@ -45,8 +54,8 @@ export async function openOwnKeys(input: SnapshotInput) {
   return {
     ...{ name: input.name, bytes: hashed.bytes(), sha256: hashed.sha256(), keys: tally.keys },
     members: tally.members(decoder.header),
-    revision: tally.revisions.revision,
-    compactedRevision: tally.revisions.compacted,
+    revision,
+    compactedRevision: compacted,
     leases: () => read(Table.leases, decodeLease),
     versions: () => read(Table.changes, (value) => keyValueOf(decodeChange(value))),
     [Symbol.asyncDispose]: () => file.close(),

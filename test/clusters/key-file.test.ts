@@ -7,6 +7,7 @@ import { unpackTar } from 'modern-tar/fs';
 import { describe, expect, test } from 'vitest';
 import type { KeyPair } from '../../src/clusters/key-file.js';
 import { openKeyFile, verifySnapshot } from '../../src/clusters/snapshot-formats.js';
+import { KvRevisions } from '../../src/gen/raftctl/v1/store.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 import { compact, sweep } from '../../src/kv/machine/compaction.js';
 import { Table } from '../../src/kv/machine/records.js';
@@ -107,6 +108,14 @@ describe("a snapshot of raftctl's nodes", () => {
     );
     await using file = await open(fileWith(snapshotFile({}, [records])));
     await expect(all(file.pairs())).rejects.toMatchObject({ code: 'E_CORRUPT' });
+  });
+
+  test('is damaged if it is compacted beyond its last revision', async () => {
+    const value = KvRevisions.encode(KvRevisions.create({ revision: 2, compacted: 3 })).finish();
+    const records = kvRecords([['a', '1']]).map((record) =>
+      record.key[1] === Table.revisions ? { ...record, value } : record,
+    );
+    await expect(open(fileWith(snapshotFile({}, [records])))).rejects.toMatchObject({ code: 'E_CORRUPT' });
   });
 });
 

@@ -35,24 +35,28 @@ export function classify(path: string, end: WireEnd): string {
     return `HTTP ${end.httpStatus}`;
   }
   if (end.grpcStatus === status.OK) return 'taken';
-  if (end.detail !== undefined) return classifyDetail(end.detail.code, end);
+  if (end.detail !== undefined) return classifyDetail(path, end.detail.code, end);
   const isPeers = path.startsWith('/raftctl.v1.TransportService/') && peerRefusals.has(end.grpcStatus);
   return isPeers ? `${status[end.grpcStatus]} to a peer` : classifyBare(end);
 }
 
-function classifyDetail(code: string, end: WireEnd): string {
+function classifyDetail(path: string, code: string, end: WireEnd): string {
   if (code === 'E_INTERNAL') return `BAD a defect: ${end.grpcMessage}`;
   if (!isErrorCode(code)) return `BAD there is no code ${code}`;
   // A caller without credentials gets a different gRPC status for the same code.
   if (code === 'E_PERMISSION' && end.grpcStatus === status.UNAUTHENTICATED) return code;
   // etcd's errors have etcd's statuses.
   if (end.grpcMessage.startsWith('etcdserver')) return code;
+  // etcd's Lock and Election services send their own texts as UNKNOWN.
+  if (/^\/v3(lock|election)pb\./.test(path) && end.grpcStatus === status.UNKNOWN) return code;
   const wanted = toStatus(new RaftctlError(code, '')).code;
   return wanted === end.grpcStatus ? code : `BAD ${code} as ${status[end.grpcStatus ?? 0]}, not ${status[wanted ?? 0]}`;
 }
 
 function classifyBare({ grpcStatus = -1, grpcMessage }: WireEnd): string {
   const name = status[grpcStatus] ?? String(grpcStatus);
+  // etcd's own refusal, whose text its clients know.
+  if (grpcStatus === status.UNIMPLEMENTED && grpcMessage.startsWith('RangeStream does not support')) return name;
   const isLibrary = libraryRefusals.get(grpcStatus)?.test(grpcMessage) === true;
   return isLibrary ? name : `BAD ${name} without a code of ours: ${grpcMessage}`;
 }
