@@ -3,6 +3,7 @@
 // Each command is an entry in dist/bundle. The library in dist/src is not bundled.
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename } from 'node:path';
 import { build } from 'rolldown';
 
 process.chdir(`${import.meta.dirname}/..`);
@@ -12,6 +13,14 @@ const commands = readdirSync('commands', { recursive: true })
   .map((file) => `commands/${file}`);
 const loadedByName = ['program', 'help/help'].map((name) => `src/cli/${name}.ts`);
 
+// Each file costs time to find and to load. So each of these becomes one file, with the imports that no earlier one has.
+const layers = [
+  'src/cli/program.ts',
+  'src/cli/command/base-command.ts',
+  'src/cli/command/cluster-command.ts',
+  'src/clusters/raftctl/adapter.ts',
+];
+
 // A node gets its own copy of the code that it uses. Calls into a shared file go through a getter, which is slow.
 const nodeStart = 'commands/node/start.ts';
 
@@ -19,6 +28,7 @@ rmSync('dist/bundle', { recursive: true, force: true });
 // Minified commands start a tenth faster. A node is not minified, so that its stack traces and profiles are readable.
 const program = await bundle([...commands.filter((file) => file !== nodeStart), ...loadedByName], {
   chunkFileNames: 'shared/[name].cjs',
+  codeSplitting: { groups: layers.map((file) => ({ name: basename(file, '.ts'), test: (id) => id.endsWith(file) })) },
   minify: { compress: true, mangle: { keepNames: true }, codegen: { removeWhitespace: true, asciiOnly: true } },
 });
 const node = await bundle([nodeStart], { chunkFileNames: 'node/[name].cjs' });
