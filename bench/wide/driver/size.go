@@ -1,10 +1,12 @@
 package main
 
 import (
+	"errors"
 	"slices"
 	"sync/atomic"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -53,10 +55,20 @@ func deleteAll(c *cluster) (peak float64) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		deleted := must(c.clients[c.leader()].Delete(background, "data/", clientv3.WithPrefix())).Deleted
-		expect(int(deleted) == *keyCount, "%d keys were deleted", deleted)
+		// A long deletion outlasts the server's timeout, and goes on. So the counts tell its result.
+		_, err := c.clients[c.leader()].Delete(background, "data/", clientv3.WithPrefix())
+		if !errors.Is(err, rpctypes.ErrTimeout) {
+			check(err)
+		}
 		for _, client := range c.clients[:voters] {
-			expect(countKeys(client, "data/") == 0, "deleted keys remain")
+			until(func() error {
+				left, err := client.Get(background, "data/", clientv3.WithPrefix(), clientv3.WithLimit(1), clientv3.WithKeysOnly())
+				if err == nil && left.Count > 0 {
+					time.Sleep(time.Second)
+					return errors.New("deleted keys remain")
+				}
+				return err
+			})
 		}
 		time.Sleep(time.Second)
 	}()
