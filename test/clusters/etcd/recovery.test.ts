@@ -196,8 +196,8 @@ describe("etcd's log", () => {
     expect(logEndOf(ids, 8)).toMatchObject({ lastIndex: 7 });
   });
 
-  test('is read up to any damage', () => {
-    fc.assert(
+  test('is read up to any damage', async () => {
+    await fc.assert(
       fc.property(fc.nat(log.length - ids.length), fc.uint8Array({ maxLength: 16 }), (at, bytes) => {
         const damaged = Buffer.from(log);
         Buffer.from(bytes).copy(damaged, ids.length + at);
