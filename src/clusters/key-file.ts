@@ -66,7 +66,7 @@ interface FileFacts {
 
 /**
  * A verified file. Its methods yield batches that are never empty, in bounded memory, and may be called repeatedly.
- * They sort many keys in a temporary file, and throw RaftctlError E_DISK if that fails.
+ * Many keys are sorted in a temporary file. If that fails, the method throws RaftctlError E_DISK.
  */
 export interface KeyFile extends FileFacts, AsyncDisposable {
   /** `format` in JSON output. */

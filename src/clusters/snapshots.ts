@@ -17,7 +17,7 @@ export interface Snapshots {
 export interface SnapshotOrigin {
   /** In lower-case letters, such as `etcd`. */
   readonly product: string;
-  /** The id of the cluster. Undefined if the product has none; the ids of its members are then random. */
+  /** The id of the cluster. Undefined for a product without cluster ids, whose member ids are random. */
   readonly id: string | undefined;
 }
 

@@ -51,7 +51,7 @@ function count<Name>(groups: Map<Name, Totals>, name: Name, keys: number, bytes:
 }
 
 /**
- * The prefix of `a/b/c` is `a/` at depth 1, and `a/b/` at any greater depth. A key that is not UTF-8 has none.
+ * The prefix of `a/b/c` is `a/` at depth 1, and `a/b/` at any greater depth. A key that is not UTF-8 has no prefix.
  */
 function prefixOf(key: Uint8Array, depth: number): string {
   let end = 0;

@@ -27,7 +27,7 @@ export async function openImport(input: SnapshotInput): Promise<KeyFile> {
   return keyFileOf(etcdFormat.name, await openEtcdKeys(input));
 }
 
-/** The facts for a restore plan. The file has none about a cluster of raftctl's nodes. */
+/** The facts for a restore plan. The file does not describe a cluster of raftctl's nodes. */
 export async function importFacts(file: KeyFile): Promise<SnapshotFacts> {
   const leases = await readLeases(file);
   const [oversized, detached] = [new Sample(), new Sample()];

@@ -55,7 +55,7 @@ export class KeyTable<Item extends Keyed<Item>> {
   }
 }
 
-/** It differs between processes, so nothing that is stored or sent may depend on it. */
+/** The hash differs between processes, so nothing that is stored or sent may depend on it. */
 export function hashOf(key: Uint8Array): number {
   let hash = seed;
   for (let at = 0; at < key.length; at++) {
