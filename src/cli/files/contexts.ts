@@ -25,6 +25,25 @@ export function configFiles(env: NodeJS.ProcessEnv, cwd: string | undefined): Co
   return cwd === undefined ? { own } : { own, folder: join(cwd, '.raftctl.yaml') };
 }
 
+/** All that the configuration files say. */
+export interface KnownContexts {
+  /** In the order of the files. A context hides one of the same name in a later file. */
+  readonly contexts: readonly Context[];
+  /** The name in the first `currentContext`. No context need have it, and variables and flags override it. */
+  readonly current: string | undefined;
+}
+
+/** Reads all configuration files. @throws RaftctlError E_USAGE for an invalid or untrusted file */
+export async function listContexts({ own, folder }: ConfigFiles): Promise<KnownContexts> {
+  const chosenByFolder = folder && existsSync(folder) ? await readChoice(folder) : undefined;
+  const configs = await Promise.all(own.filter((file) => existsSync(file)).map(readConfig));
+  const all = configs.flatMap(({ contexts }) => contexts);
+  return {
+    contexts: all.filter((context) => all.find(({ name }) => name === context.name) === context),
+    current: chosenByFolder ?? configs.find(({ currentContext }) => currentContext)?.currentContext,
+  };
+}
+
 /**
  * Finds a context by name. The default name is the first `currentContext` in the files, if there is one.
  * @param source the variable that gave the name, for the error
