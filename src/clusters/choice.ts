@@ -21,6 +21,8 @@ export interface OtherKind extends Kind {
   recognises(access: Access): Promise<boolean>;
   /** Reads the credentials that may go to these endpoints. */
   targetOf(access: Access): Promise<Target>;
+  /** Like `targetOf`, without a token or a password. */
+  withoutSecrets(access: Access): Promise<Target>;
 }
 
 /** The variables of a product's own tool. Each call throws E_USAGE with the name of a faulty one. */
@@ -75,6 +77,8 @@ export interface ConnectionFlags extends ClusterName, Credentials {
   readonly 'dial-timeout': number;
   readonly 'no-discover': boolean;
   readonly insecure: boolean;
+  /** Use a client certificate whatever its dates, for a command that reports them. */
+  readonly ignoresDates?: boolean;
 }
 
 /** The cluster of a command. Endpoints and credentials are chosen together, so no token reaches another cluster. */

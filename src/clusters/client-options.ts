@@ -27,7 +27,7 @@ export async function toClientOptions(
   const isTlsRequired = context?.tls.mode === 'required' || secureUrl !== undefined || asShared?.isPlain === false;
   const isPlainExported = asShared?.isPlain === true && tokenFile === undefined;
   const insecure = flags.insecure || isPlainExported || (context?.tls.mode === 'off' && !asksForTls);
-  const tls = insecure ? undefined : await readTls(credentials, isTlsRequired, readKey);
+  const tls = insecure ? undefined : await readTls(credentials, isTlsRequired, readKey, flags.ignoresDates);
   if (tokenFile !== undefined && insecure && !flags.insecure) {
     const message = `context ${context?.name} says tls: off, and no token is sent in plain text`;
     throw new RaftctlError('E_TLS_REQUIRED', message, { hint: 'for a node on this machine: --insecure' });

@@ -64,6 +64,7 @@ export async function readTls(
   credentials: Credentials,
   isRequired: boolean,
   readKey: typeof readSecret,
+  ignoresDates = false,
 ): Promise<TlsOptions | undefined> {
   const { cacert: ca, cert, key, 'tls-server-name': serverName } = credentials;
   if (!isRequired && tlsFlags.every((name) => credentials[name] === undefined)) return undefined;
@@ -72,7 +73,7 @@ export async function readTls(
   }
   return {
     ...(ca === undefined ? {} : { ca: await readAuthorities(ca) }),
-    ...(cert === undefined || key === undefined ? {} : await readCertifiedKey(cert, key, readKey)),
+    ...(cert === undefined || key === undefined ? {} : await readCertifiedKey(cert, key, readKey, ignoresDates)),
     ...(serverName === undefined ? {} : { serverName }),
   };
 }
@@ -87,10 +88,15 @@ async function readCertifiedKey(
   certFile: string,
   keyFile: string,
   readKey: typeof readSecret,
+  ignoresDates: boolean,
 ): Promise<Pick<TlsOptions, 'cert' | 'key'>> {
   const cert = await readCredential(certFile);
   const key = await readKey(keyFile);
-  checkCertifiedKey({ name: certFile, bytes: cert }, { name: keyFile, bytes: key }, Date.now());
+  checkCertifiedKey(
+    { name: certFile, bytes: cert },
+    { name: keyFile, bytes: key },
+    ignoresDates ? undefined : Date.now(),
+  );
   return { cert, key };
 }
 

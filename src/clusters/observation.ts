@@ -134,6 +134,8 @@ export interface Member<Id extends MemberId = MemberId> {
   readonly dataProblem?: string | undefined;
   /** The chains that it has presented. */
   readonly certificates: readonly Certificate[];
+  /** Its separate ports for peers that use TLS, or may, with a certificate that the operator must renew. */
+  readonly securePeerPorts?: readonly SecurePort[] | undefined;
   /** The URLs that it advertises, if the product lists them. `member list` and `member show` print them. */
   readonly clientUrls?: readonly string[] | undefined;
   readonly figures?: Partial<MemberFigures> | undefined;
@@ -157,6 +159,17 @@ export interface Certificate {
   readonly subject?: string | undefined;
   readonly startsMs?: number | undefined;
   readonly endsMs: number;
+}
+
+/** The certificates that a port has presented. */
+export interface SecurePort {
+  readonly address: string;
+  /** Its own first, then its issuers. Empty if they could not be read. */
+  readonly certificates: readonly Certificate[];
+  /** Set if the chain ends before a root. */
+  readonly lacksRoot?: true | undefined;
+  /** Why there are none. It follows the address: `refused the connection`. */
+  readonly problem?: string | undefined;
 }
 
 /** A check that could not run: `{ check: 'peer certificates of m2', reason: '10.0.0.2:2380 did not answer' }`. */

@@ -14,10 +14,10 @@ const rsaBitsMin = 2048;
 
 /**
  * Validates a certificate and its key. TLS would also fail, but its errors do not name the file.
- * @param nowMs Unix time
+ * @param nowMs Unix time; undefined to accept any dates
  * @throws RaftctlError E_TLS
  */
-export function checkCertifiedKey(cert: PemFile, key: PemFile, nowMs: number): X509Certificate {
+export function checkCertifiedKey(cert: PemFile, key: PemFile, nowMs: number | undefined): X509Certificate {
   const certificate = certificateIn(cert);
   const privateKey = keyIn(key);
   checkStrength(
@@ -29,7 +29,7 @@ export function checkCertifiedKey(cert: PemFile, key: PemFile, nowMs: number): X
       hint: 'if the file holds a chain, the leaf certificate must come first',
     });
   }
-  checkTimes(cert.name, certificate, nowMs);
+  if (nowMs !== undefined) checkTimes(cert.name, certificate, nowMs);
   return certificate;
 }
 

@@ -6,7 +6,7 @@ import type { Client, ClientOptions, ClusterView, NodeStatus } from '../../clien
 import type { ChosenCluster, ConnectionFlags, Context, Kind } from '../../clusters/choice.js';
 import type { Keys } from '../../clusters/keys.js';
 import { ownKind } from '../../clusters/kinds.js';
-import type { Ability, Cluster, LookOptions } from '../../clusters/model.js';
+import type { Ability, Cluster, LookOptions, Target } from '../../clusters/model.js';
 import type { Observation } from '../../clusters/observation.js';
 import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { type Follow, following, followingOnceUp } from '../status/observations.js';
@@ -35,8 +35,13 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   /** Whether node names must be resolved by the leader. */
   protected readonly needsLeaderForNames: boolean = false;
+  /** Whether the command goes on with a client certificate that has expired. */
+  protected readonly ignoresDates: boolean = false;
   readonly #connector = new Connector({
-    flags: () => this.values as Readonly<Record<string, unknown>> & ConnectionFlags,
+    flags: () => ({
+      ...(this.values as Readonly<Record<string, unknown>> & ConnectionFlags),
+      ignoresDates: this.ignoresDates,
+    }),
     isTyped: (flag) => this.raw.some((token) => token.type === 'flag' && token.flag === flag),
     nodes: (options) => this.ownCluster(options),
     warn: (code, message) => this.caution({ code, message }),
@@ -77,6 +82,11 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   protected open(options: Partial<ClientOptions> = {}): Promise<Cluster> {
     this.#cluster ??= this.#open(options);
     return this.#cluster;
+  }
+
+  /** The endpoints and the TLS files of this run, of any kind of cluster. */
+  protected targetWithoutSecrets(): Promise<Target> {
+    return this.#connector.withoutSecrets();
   }
 
   /** Like `open`, for a command that follows a cluster which may not run yet. */

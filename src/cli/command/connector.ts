@@ -1,9 +1,9 @@
-import { normalizeAddress } from '../../base/address.js';
+import { isLocalAddress, normalizeAddress, toSecureUrl } from '../../base/address.js';
 import { optional, orError, RaftctlError } from '../../base/errors.js';
 import type { ClientOptions } from '../../client/index.js';
 import type { Access, ChosenCluster, ConnectionFlags, Kind, OtherKind } from '../../clusters/choice.js';
-import { toClientOptions } from '../../clusters/client-options.js';
-import { watchTlsFiles } from '../../clusters/credential-files.js';
+import { commonOptions, toClientOptions } from '../../clusters/client-options.js';
+import { readOpenSecret, watchTlsFiles } from '../../clusters/credential-files.js';
 import { kinds, otherKinds, ownKind } from '../../clusters/kinds.js';
 import type { Cluster, Target } from '../../clusters/model.js';
 import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
@@ -98,6 +98,17 @@ export class Connector {
     this.#useTimeouts(other);
     const target = await other.targetOf(this.#access(await this.choose()));
     return { ...target, timeoutMs: options.timeoutMs ?? target.timeoutMs };
+  }
+
+  /** The endpoints with their schemes, and the TLS files. This works even if no handshake does. */
+  async withoutSecrets(): Promise<Target> {
+    const chosen = await this.choose();
+    const detected = await optional(this.detect());
+    const other = otherKinds.find((one) => one === detected?.kind);
+    if (other !== undefined) return other.withoutSecrets({ ...this.#access(chosen), warn: () => {} });
+    const { insecure, ...options } = await commonOptions(this.#flags, chosen, (file) => readOpenSecret(file, () => {}));
+    const isSecure = (address: string) => !insecure && (options.tls !== undefined || !isLocalAddress(address));
+    return { ...options, endpoints: chosen.endpoints.map((one) => (isSecure(one) ? toSecureUrl(one) : one)) };
   }
 
   /** A new client of raftctl's own nodes, which follows the renewal of its TLS files. */

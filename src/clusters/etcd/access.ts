@@ -20,7 +20,7 @@ export async function recognises(access: Access): Promise<boolean> {
 }
 
 /** An endpoint without a scheme uses TLS if any TLS setting is given, as in etcdctl. */
-async function withoutSecrets({ flags, chosen }: Access, warn = (_message: string) => {}): Promise<EtcdOptions> {
+export async function withoutSecrets({ flags, chosen }: Access, warn = (_message: string) => {}): Promise<EtcdOptions> {
   const { urls, context, credentials, asksForTls, secrets } = chosen;
   const { insecure, ...options } = await commonOptions(flags, chosen, (file) => readOpenSecret(file, warn));
   const isSecure = !insecure && (asksForTls || context?.tls.mode === 'required' || hasTlsSettings(credentials));

@@ -7,6 +7,7 @@ export const etcd: OtherKind = {
   fromEnvironment: (env) => etcdctlVariables(env, async (access) => (await import('./access.js')).settle(access)),
   recognises: async (access) => (await import('./access.js')).recognises(access),
   targetOf: async (access) => (await import('./access.js')).targetOf(access),
+  withoutSecrets: async (access) => (await import('./access.js')).withoutSecrets(access),
   open: async (target) => (await import('./cluster.js')).openCluster(target),
   otherTool: (command) => hintFor(command, otherTools) ?? 'etcdctl --help',
 };

@@ -73,6 +73,7 @@ function toMember(seen: SeenMember, look: Look, { leader, presence }: Judgement,
     unreached: unreached.map((peer) => peer.id),
     restartProblem: own.liveness === 'down' ? undefined : restartProblem(seen, look, nowMs),
     certificates: [...seen.chain, ...peerChainOf(seen)],
+    securePeerPorts: seen.peerPorts.flatMap((port) => (isSecureUrl(port.url) ? { ...port, address: port.url } : [])),
     figures: {
       dbBytes: status?.dbBytes ?? null,
       dbInUseBytes: status?.dbInUseBytes ?? null,

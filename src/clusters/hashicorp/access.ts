@@ -49,13 +49,19 @@ export async function targetOf(request: Request): Promise<Target> {
     if (env[name]) request.warn('W_IGNORED', `${name} is not supported, and has no effect`);
   if (names.namespace && env[names.namespace])
     request.warn('W_NAMESPACE', `${names.namespace} does not apply: Raft belongs to the root namespace`);
-  const base = await withoutSecrets(request);
-  const endpoints = await withSchemes(request, base);
-  refusePlainText(endpoints, chosen);
-  const target = { ...base, endpoints, settings: { region: readVariable(names.region, env, String) } };
+  const target = await bareTarget(request);
   const file = chosen.given['token-file'];
   const secrets = file === undefined ? await exportedToken(request, target) : await givenToken(request, target, file);
   return { ...target, ...secrets, login: exportedLogin(request, target) };
+}
+
+/** The target without a token or a login. */
+export async function bareTarget(request: Request): Promise<Target> {
+  const { env, names, chosen } = request;
+  const base = await withoutSecrets(request);
+  const endpoints = await withSchemes(request, base);
+  refusePlainText(endpoints, chosen);
+  return { ...base, endpoints, settings: { region: readVariable(names.region, env, String) } };
 }
 
 /** Flags and the context override the variables. A certificate gives no secret away, so it applies to any endpoint. */

@@ -112,6 +112,7 @@ export async function surveyAgents(api: Api, dialect: Dialect, { signal, isThoro
     leader: leading && !isLeader(leading) ? undefined : claimed?.id,
     isLeaderHeard: isLeaderHeard || isVerified,
     isVerified: dialect.verifiedRead === undefined ? undefined : isVerified,
+    peerTls: witnesses.length === 0 ? 'unknown' : tlsByte === undefined ? undefined : 'yes',
     automation: { ...automationOf(settings), votersExpected },
     strays: failures.filter((failure) => !servers.some(({ silence }) => silence === failure)),
     findings: [...outsiders(servers, gossip), ...unjoined.map(({ url }) => notJoined(url, peerAt(url, peers)))],

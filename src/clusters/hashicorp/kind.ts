@@ -21,6 +21,7 @@ export function hashicorpKind({ name, title, open, tool, variables, product, oth
     fromEnvironment: (env) => variablesOf(name, tool, variables(env), env),
     recognises: async (access) => (await import('./access.js')).recognises(await request(access)),
     targetOf: async (access) => (await import('./access.js')).targetOf(await request(access)),
+    withoutSecrets: async (access) => (await import('./access.js')).bareTarget(await request(access)),
     otherTool: (command) => hintFor(command, { ...sharedTools, ...otherTools }) ?? `${tool} operator raft -help`,
   };
 }

@@ -2,7 +2,7 @@
 import { majority } from '../../base/majority.js';
 import { compareIds } from '../../base/member-id.js';
 import type { Target } from '../model.js';
-import type { Finding, Member, NotChecked, Observation, Outage } from '../observation.js';
+import type { Finding, Member, NotChecked, Observation, Outage, SecurePort } from '../observation.js';
 import { certificatesIn } from '../port-probe.js';
 import { type Server, type Survey, uninitialized } from './survey.js';
 
@@ -139,8 +139,15 @@ function memberOf(server: Server, leader: Server | undefined, survey: Survey): M
     certificates: own?.certificates.length
       ? [...own.certificates, ...(port?.certificates ?? []).filter((one) => !own.certificates.some(isSame(one)))]
       : (port?.certificates ?? []),
+    securePeerPorts: securePeerPortsOf(server, survey),
     details: own?.dataDir === undefined ? {} : { dataDir: own.dataDir },
   };
+}
+
+function securePeerPortsOf({ address, port }: Server, { peerTls }: Survey): SecurePort[] {
+  if (peerTls === undefined || address === undefined) return [];
+  const unasked = peerTls === 'yes' ? 'was not asked' : 'may use TLS, but no server has told this client';
+  return [{ certificates: [], ...port, address, problem: port?.problem ?? unasked }];
 }
 
 type Dates = Member['certificates'][number];

@@ -20,6 +20,8 @@ export interface Survey {
   readonly commits?: boolean | undefined;
   /** Other voters may exist, so their absence proves nothing. */
   readonly isPartial?: boolean | undefined;
+  /** Set if the Raft ports have certificates of the operator. Vault makes and renews its own. */
+  readonly peerTls?: 'yes' | 'unknown' | undefined;
   readonly outage?: Outage | undefined;
   readonly automation?: Automation | undefined;
   /** Endpoints that do not answer, and that belong to no server that is known. */

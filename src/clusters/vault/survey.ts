@@ -4,6 +4,7 @@
  */
 import { withoutScheme } from '../../base/address.js';
 import { orError, RaftctlError } from '../../base/errors.js';
+import { isCertificateExpired } from '../../client/routing/status-error.js';
 import { type Api, type Contact, originOf } from '../hashicorp/api.js';
 import { countAt, durationMsAt, fieldAt, flagAt, listAt, serversMax, textAt } from '../hashicorp/fields.js';
 import { testProgress } from '../hashicorp/progress.js';
@@ -78,7 +79,10 @@ export async function surveyVault(api: Api, memory: Memory, { signal }: LookOpti
     const isMissed = flagAt(judged, 'healthy') === false;
     const isHeard = heard.has(peer.id) && !isMissed;
     // An advertised address need not be meant for this client.
-    const isExcused = (isHeard || peer === leader) && !api.endpoints.includes(contact?.url ?? '');
+    const isExcused =
+      (isHeard || peer === leader) &&
+      !api.endpoints.includes(contact?.url ?? '') &&
+      !isCertificateExpired(contact?.error);
     return {
       ...peer,
       own: contact?.identity && ownWordOf(contact, leader, isMissed),
