@@ -3,7 +3,7 @@ import type { RaftctlError } from '../base/errors.js';
 import type { TlsOptions } from '../client/index.js';
 import type { Keys } from './keys.js';
 import type { Membership } from './membership.js';
-import type { Advice, MemberId, Observation } from './observation.js';
+import type { Advice, Member, MemberId, Observation } from './observation.js';
 import type { RaftctlAdapter } from './raftctl/adapter.js';
 import type { Records } from './records.js';
 import type { Recovery } from './recovery.js';
@@ -64,6 +64,8 @@ export interface LookOptions {
   readonly isThorough?: boolean | undefined;
   /** Count on no sign of life from before this call. A kind that always asks anew ignores it. */
   readonly isFresh?: boolean | undefined;
+  /** Also ask each member for its start, if that costs a request. */
+  readonly asksStart?: boolean | undefined;
 }
 
 /** Moves the leadership, as far as the product can. Both calls wait for the result. */
@@ -72,6 +74,8 @@ export interface Leadership {
   transfer?(to?: MemberId, maxLag?: number): Promise<Transfer>;
   /** Lets the cluster choose the successor. */
   stepDown?(): Promise<Transfer>;
+  /** Whether this leader's version has neither call. */
+  isFixed?(leader: Member): boolean;
 }
 
 export interface Transfer {

@@ -123,7 +123,10 @@ export interface Member<Id extends MemberId = MemberId> {
   readonly lag?: number | undefined;
   readonly version?: string | undefined;
   readonly zone?: string | undefined;
+  /** As the member has measured it, unless it tells `startedMs`. */
   readonly uptimeMs?: number | undefined;
+  /** The start of its process in Unix milliseconds, by the clock of its machine. */
+  readonly startedMs?: number | undefined;
   /** The members that it is known not to reach. */
   readonly unreached?: readonly Id[] | undefined;
   /** The members to which its link keeps breaking. */

@@ -201,7 +201,7 @@ function isReady({ id, notReady, replicates, isStalled, state, figures }: Member
  * would be too low just after an election. The next leader may drop entries, so it sets a new target.
  * A node that trails steady writes by seconds passes every target, but has not caught up.
  */
-function caughtUp(word: string): Check {
+export function caughtUp(word: string): Check {
   let target: { readonly index: number; readonly reign: string } | undefined;
   const check = onMember(word, (member, { seen }) => {
     if (target === undefined) return seen.leader ? { met: false, detail: 'no index is known' } : noLeader;

@@ -6,5 +6,6 @@ export const consul: Product = {
   name: 'Consul',
   tokenHeader: 'X-Consul-Token',
   tokenVariable: 'CONSUL_HTTP_TOKEN',
+  metricsPath: '/v1/agent/metrics',
   identify: (get) => identifyByPeers('/v1/catalog/datacenters', get),
 };

@@ -6,6 +6,7 @@ import type { Api } from './api.js';
 import { countAt, durationMsAt, flagAt, listAt, textAt } from './fields.js';
 import { entriesOf, gossipOf, outsiders } from './gossip.js';
 import { testProgress } from './progress.js';
+import { withStartTimes } from './start-times.js';
 import {
   heardAgain,
   type Peer,
@@ -29,7 +30,8 @@ import {
 /** Autopilot asks each server every 2 s, and waits up to 1 s for those that are silent. */
 const autopilotRoundMs = 3200;
 
-export async function surveyAgents(api: Api, dialect: Dialect, { signal, isThorough }: LookOptions): Promise<Survey> {
+export async function surveyAgents(api: Api, dialect: Dialect, options: LookOptions): Promise<Survey> {
+  const { signal, isThorough } = options;
   const { needs } = dialect;
   const get: Get = async (url, path, needs, accepts = []) =>
     (await api.ask(url, { path: `/v1/${path}`, needs, accepts, signal })).json;
@@ -118,7 +120,7 @@ export async function surveyAgents(api: Api, dialect: Dialect, { signal, isThoro
     findings: [...outsiders(servers, gossip), ...unjoined.map(({ url }) => notJoined(url, peerAt(url, peers)))],
     notChecked,
   };
-  return testProgress(survey, {
+  return testProgress(await withStartTimes(survey, api, options), {
     async indexes({ id }, url) {
       const witness = witnessOf(id);
       const self = dialect.self(await get(url, 'agent/self', needs.self));

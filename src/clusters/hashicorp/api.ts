@@ -14,6 +14,8 @@ export interface Product {
   readonly name: string;
   readonly tokenHeader: string;
   readonly tokenVariable: string;
+  /** The page at which a server tells its own metrics. */
+  readonly metricsPath: string;
   /** Asks a server which cluster it belongs to. `get` sends no token. @returns undefined for another program */
   identify(get: (path: string) => Promise<Answer>, target: Target): Promise<Identity | undefined>;
 }

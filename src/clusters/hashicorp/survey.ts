@@ -54,6 +54,7 @@ export interface Server extends Peer {
   /** Set if it follows the leader, but has not stored its entries in time. */
   readonly isStalled?: boolean | undefined;
   readonly version?: string | undefined;
+  readonly startedMs?: number | undefined;
 }
 
 /** A server's own report. */

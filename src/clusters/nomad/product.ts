@@ -8,6 +8,7 @@ export const nomad: Product = {
   name: 'Nomad',
   tokenHeader: 'X-Nomad-Token',
   tokenVariable: 'NOMAD_TOKEN',
+  metricsPath: '/v1/metrics',
   async identify(get, { settings }) {
     const identity = await identifyByPeers('/v1/regions', get);
     const region = settings?.['region'];

@@ -6,6 +6,7 @@ export const vault: Product = {
   name: 'Vault',
   tokenHeader: 'X-Vault-Token',
   tokenVariable: 'VAULT_TOKEN',
+  metricsPath: '/v1/sys/metrics',
   async identify(get) {
     const answers = await Promise.all(['seal-status', 'leader', 'health'].map((name) => get(`/v1/sys/${name}`)));
     const [seal, leader] = answers.map(({ json }) => json);

@@ -8,6 +8,7 @@ import { isCertificateExpired } from '../../client/routing/status-error.js';
 import { type Api, type Contact, originOf } from '../hashicorp/api.js';
 import { countAt, durationMsAt, fieldAt, flagAt, listAt, serversMax, textAt } from '../hashicorp/fields.js';
 import { testProgress } from '../hashicorp/progress.js';
+import { withStartTimes } from '../hashicorp/start-times.js';
 import {
   heardAgain,
   type Peer,
@@ -32,7 +33,8 @@ export interface Memory {
   readonly idsByUrl: Map<string, string>;
 }
 
-export async function surveyVault(api: Api, memory: Memory, { signal }: LookOptions): Promise<Survey> {
+export async function surveyVault(api: Api, memory: Memory, options: LookOptions): Promise<Survey> {
+  const { signal } = options;
   const first = await api.contacts(signal);
   const named = first.flatMap(({ isOwn, identity }) => (isOwn && identity?.urls) || []);
   const known = [...first, ...(await api.meet(named, first, signal))];
@@ -131,7 +133,7 @@ export async function surveyVault(api: Api, memory: Memory, { signal }: LookOpti
         .map((error) => prevented('autopilot', error)),
     ],
   };
-  return testProgress(survey, {
+  return testProgress(await withStartTimes(survey, api, options), {
     indexes: async (_, url) =>
       indexesOf((await api.ask(url, { path: '/v1/sys/leader', needs: 'no right', signal })).json),
     reportedIndex: async (id) => countAt(await fromLeader('storage/raft/autopilot/state'), 'servers', id, 'last_index'),
