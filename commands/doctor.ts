@@ -1,6 +1,7 @@
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { fileFlag, overwriteFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
 import { withCredentials } from '../src/cli/command/hints.js';
+import { allContextsFlag } from '../src/cli/context/fleet-flag.js';
 import { refuseToOverwrite } from '../src/cli/files/write-file.js';
 import { clocksText, doctorText } from '../src/cli/health/doctor.js';
 import { bundleText, writeBundle } from '../src/cli/health/support-bundle.js';
@@ -13,6 +14,7 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
     'Checks leader, quorum, membership changes, node identities, links, replication, disks, certificates and clocks. Needs no leader, and changes nothing. Exits with 5 if a finding is critical ("acts-now" in JSON), and with 0 if there are only warnings. Checks that could not run are listed, and do not change the exit code. -o wide also lists all clocks. A support bundle has the findings, status, history, audit trail, and the settings and last log lines of each node. It has no secrets and no values. Settings and logs need the role operator. For other products it has only findings and status.';
   static override examples = [
     'raftctl doctor',
+    'raftctl doctor --all-contexts',
     'raftctl doctor --out case.tar.gz',
     'raftctl doctor --json | jq .data.findings',
   ];
@@ -20,10 +22,12 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
   static override flags = {
     out: fileFlag({ description: 'also write a support bundle, as a .tar.gz file' }),
     overwrite: overwriteFlag,
+    'all-contexts': allContextsFlag('out', 'overwrite'),
   };
   static override kind = 'Doctor';
 
   async execute() {
+    if (this.flags['all-contexts']) return this.#fleet();
     const { out, overwrite } = this.flags;
     if (out !== undefined) await refuseToOverwrite(out, overwrite);
     const client = await this.open();
@@ -46,5 +50,13 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
       text: blocks.join('\n\n'),
       paths: bundle ? [bundle.file] : [],
     };
+  }
+
+  async #fleet() {
+    const { askFleet } = await import('../src/cli/context/fleet.js');
+    this.kind = 'FleetDoctor';
+    const { error, ...output } = await askFleet('doctor', this.flags, { ...this.tableOptions, wide: this.wide });
+    this.fail(error);
+    return output;
   }
 }

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../src/base/errors.js';
+import { allContextsFlag } from '../src/cli/context/fleet-flag.js';
 import { nodeOutput } from '../src/cli/status/nodes.js';
 import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
 import { cannotTellText, isUncertain } from '../src/diagnosis/cluster-rules.js';
@@ -9,13 +10,15 @@ export default class Status extends WatchCommand<typeof Status> {
     'Asks every member, and lists warnings and alarms such as a full disk. Works without a leader or a majority too, and then exits with 6. Less important columns are dropped to fit the terminal, or 80 characters in a pipe. -o wide shows all of them, and adds state machine, incarnation and timeouts. --node is the same as raftctl node show. For a verdict as exit code: raftctl cluster health. For causes and advice: raftctl doctor.';
   static override examples = [
     'raftctl status',
+    'raftctl status --all-contexts',
     'raftctl status -o wide --watch=5s',
     "raftctl status --json | jq '.data.leader.id'",
   ];
-  static override flags = watchFlags;
+  static override flags = { ...watchFlags, 'all-contexts': allContextsFlag('node', 'watch', 'interval') };
   static override kind = 'ClusterStatus';
 
   async execute() {
+    if (this.flags['all-contexts']) return this.#fleet();
     if (this.flags.watch) return this.watchStatus();
     // Other products have a status too, so they must refuse only the flag.
     await this.open();
@@ -33,5 +36,13 @@ export default class Status extends WatchCommand<typeof Status> {
     const outage = isUncertain(seen) ? cannotTellText : 'the cluster is unavailable';
     this.fail(isShown ? new RaftctlError(error.code, outage, { hint: error.hint }) : error);
     return screen;
+  }
+
+  async #fleet() {
+    const { askFleet } = await import('../src/cli/context/fleet.js');
+    this.kind = 'FleetStatus';
+    const { error, ...output } = await askFleet('status', this.flags, { ...this.tableOptions, wide: this.wide });
+    this.fail(error);
+    return output;
   }
 }

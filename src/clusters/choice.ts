@@ -17,6 +17,9 @@ export interface Kind {
 /** Another product than raftctl. It has a tool with variables of its own. */
 export interface OtherKind extends Kind {
   fromEnvironment(env: NodeJS.ProcessEnv): Variables;
+  /** Its variables as the settings of a context. @throws RaftctlError E_USAGE naming a faulty one */
+  exportedSettings(env: NodeJS.ProcessEnv): Promise<ExportedSettings>;
+  readonly contextFields: readonly ProductField[];
   /** Whether the endpoints are servers of this product. It only reads, and sends no secret. */
   recognises(access: Access): Promise<boolean>;
   /** Reads the credentials that may go to these endpoints. */
@@ -38,10 +41,38 @@ export interface Variables {
 }
 
 export interface SharedVariables {
+  /** The variable that names their cluster, if one is set. */
+  readonly namedBy: string | undefined;
   /** Their cluster, if they name one and no endpoints are typed, or if the typed ones are among theirs. */
   claim(typed: Credentials, endpoints: readonly string[] | undefined): Promise<ChosenCluster | undefined>;
   /** If any of them applies to the chosen endpoints, asks whether those are raftctl's own nodes. */
   settle(access: Access): Promise<ChosenCluster>;
+}
+
+/** A field of a context that only some products can follow. */
+export type ProductField = 'user' | 'region' | 'caFolder' | 'skipVerify';
+
+/** The settings of a context beside its endpoints. Those with a flag have its name. */
+export interface ContextSettings extends Credentials {
+  readonly user?: string | undefined;
+  readonly 'password-file'?: string | undefined;
+  readonly region?: string | undefined;
+  readonly caFolder?: string | undefined;
+  readonly skipVerify?: boolean | undefined;
+}
+
+/** The variables of a product, as far as a context can store them. It has no secret. */
+export interface ExportedSettings extends Pick<ChosenCluster, 'urls' | 'source'> {
+  readonly settings: ContextSettings;
+  /** The variables that hold the content of a file, each with the flag that takes such a file. */
+  readonly contents: readonly {
+    readonly variable: string;
+    readonly flag: 'token-file' | 'password-file' | 'cacert';
+    /** The variable is `NAME:PASSWORD`. */
+    readonly isAfterColon?: boolean;
+  }[];
+  /** The settings that a context cannot store. */
+  readonly leftOut: readonly string[];
 }
 
 /** All that a kind needs to reach the chosen cluster. */
@@ -99,7 +130,7 @@ export interface ChosenCluster {
   readonly credentials: Credentials;
   /** Only those of the flags and the context. */
   readonly given: Credentials;
-  /** Set if shared variables have named the endpoints. Without a password, the user is asked. */
+  /** Set if shared variables, or a context of their product, have named the endpoints. Without a password, the user is asked. */
   readonly secrets?: Pick<Target, 'token' | 'skipVerify'> & {
     readonly login: { readonly name: string; readonly password: string | undefined } | undefined;
   };
@@ -109,6 +140,8 @@ export interface ChosenCluster {
   readonly asksForTls: boolean;
   /** Credential variables that are ignored because they may belong to another cluster. */
   readonly unused: readonly string[];
+  /** Only the credentials of the context count, and not even a token that a product's tool has saved. */
+  readonly isIsolated?: true;
 }
 
 /** A named cluster in the configuration file. */
@@ -121,6 +154,10 @@ export interface Context {
   readonly clusterId: string | undefined;
   readonly tls: ContextTls;
   readonly tokenFile: string | undefined;
+  /** For the login of etcd, or HTTP basic authentication. */
+  readonly user?: string | undefined;
+  readonly passwordFile?: string | undefined;
+  readonly region?: string | undefined;
   /** Membership changes need a reason. */
   readonly protected: boolean;
   /** The file in the working directory chose this context, possibly without the user's knowledge. */
@@ -130,9 +167,12 @@ export interface Context {
 interface ContextTls {
   readonly mode: 'auto' | 'required' | 'off';
   readonly ca?: string;
+  /** Counts only without `ca`. */
+  readonly caFolder?: string;
   readonly cert?: string;
   readonly key?: string;
   readonly serverName?: string;
+  readonly skipVerify?: boolean;
 }
 
 export function addressesOf(urls: readonly string[]): string[] {

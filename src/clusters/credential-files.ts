@@ -44,6 +44,11 @@ export async function readToken(file: string): Promise<string> {
   throw new RaftctlError('E_USAGE', `${inputName(file)} holds no token`, { facts: strayFacts(token), hint });
 }
 
+/** A password may have spaces at its ends, so only the line end is dropped. */
+export async function readPassword(file: string): Promise<string> {
+  return decodeText(await readSecret(file), inputName(file)).replace(/\r?\n$/, '');
+}
+
 /** @throws RaftctlError E_USAGE if other users can read the file */
 export function readSecret(file: string): Promise<Buffer> {
   const check = (stats: Stats) => refuseOpenFile(file, stats, process, { code: 'E_USAGE', isSecret: true });

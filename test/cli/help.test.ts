@@ -63,7 +63,7 @@ describe('raftctl help', () => {
 
   test('shows a configuration file that can be read', async () => {
     const file = join(mkdtempSync(join(tmpdir(), 'raftctl-help-')), 'config.yaml');
-    const { stdout } = await runCommand(Help, 'help', ['contexts']);
+    const { stdout } = await runCommand(Help, 'help', ['config-file']);
     writeFileSync(file, stdout.split('\n\n')[1]!.replace(/^ {2}/gm, ''));
     expect(await findContext(undefined, { own: [file] })).toMatchObject({ name: 'prod', protected: true });
     rmSync(dirname(file), { recursive: true });

@@ -25,12 +25,6 @@ const read = 'prints 42 raftctl kv get answer';
 const members = (ids: string) => `prints '${ids}' raftctl member list -q`;
 const sparesJoined = 'eventually raftctl member change --learners 4,5 --dry-run';
 
-/** Shell code that saves the context that a page shows. */
-function contextOf(page: string): string {
-  const [, yaml] = /```yaml\n(.*?)```/s.exec(readFileSync(join(binary, '../..', page), 'utf8')) ?? [];
-  return `mkdir -p ~/.config/raftctl; cat >~/.config/raftctl/config.yaml <<'EOF'\n${yaml}EOF\n`;
-}
-
 /** The pages of Nomad and Consul tell the same story. */
 function agentsSetting(program: 'nomad' | 'consul'): Setting {
   const server = (id: number) => `${program[0]}${id}`;
@@ -40,7 +34,7 @@ function agentsSetting(program: 'nomad' | 'consul'): Setting {
     given: `for id in 1 2 3; do ${program}_server $id; done`,
     before: {
       'raftctl status': 'eventually has_voters 3',
-      'raftctl doctor': `${contextOf(`docs/${program}.md`)}crash ${server(3)}; eventually has_quorum yes`,
+      'raftctl doctor': `crash ${server(3)}; eventually has_quorum yes`,
       'member replace': `${program}_server 4`,
       '# no quorum': `crash ${server(2)} ${server(4)}; eventually has_quorum no`,
     },
@@ -97,7 +91,7 @@ export const settings: Readonly<Record<string, Setting>> = {
     needs: 'vault',
     given: 'vault_cluster',
     before: {
-      'raftctl doctor': `${contextOf('docs/vault.md')}crash v3; vault_server 3`,
+      'raftctl doctor': 'crash v3; vault_server 3',
       'member remove': 'crash v3',
       'member replace': 'vault_server 4; unseal 4',
       '# no quorum': 'crash v2 v4; eventually has_quorum no',

@@ -16,7 +16,13 @@ const hint = (line: string) => unknownCommand(line.split(' '), config.commands).
 const run = (...args: string[]) => spawnSync(process.execPath, args, { encoding: 'utf8' });
 
 describe('help', () => {
-  const subjects = [...config.commandIDs, ...config.topics.map(({ name }) => name), 'options', 'contexts'];
+  const subjects = [
+    ...config.commandIDs,
+    ...config.topics.map(({ name }) => name),
+    'options',
+    'contexts',
+    'config-file',
+  ];
 
   test('of every command and group fits 80 by 24, with the prompt', () => {
     expect(subjects.filter((subject) => help(subject).split('\n').length > 23)).toEqual([]);
@@ -67,7 +73,7 @@ describe('a suggestion', () => {
     ['endpoint status -w table', 'status --help'],
     ['operator raft list-peers', 'member list'],
     ['operator raft snapshot save a.snap', 'snapshot save --help'],
-    ['config use-context prod', 'help contexts'],
+    ['config use-context prod', 'context use --help'],
     ['kv rm colour', 'kv delete --help'],
     ['drain 2', 'node drain --help'],
     ['init', 'cluster bootstrap --help'],

@@ -24,7 +24,7 @@ export interface Playbook {
 
 /** Commands that change no cluster and write no file. */
 export const readOnly = `audit list, audit tail, auth can-i, auth whoami, bench compare, check net, cluster health,
-  cluster verify, help, history, kv get, kv list, kv usage, kv watch, leader show, log list, member change list,
+  cluster verify, context list, help, history, kv get, kv list, kv usage, kv watch, leader show, log list, member change list,
   member change status, member change watch, member diff, member list, member show, node list, node ok-to-stop,
   node ready, node show, offline entries, offline fsck, offline hash, offline info, progress, recover verify,
   register read, snapshot decode, snapshot diff, snapshot inspect, snapshot list, snapshot verify, status, top, version,
@@ -150,6 +150,9 @@ export const playbooks: readonly Playbook[] = [
       ['certs create --dir certs --node 1=localhost', 'refuses'],
       ['auth token ci --role viewer --out ci.token', 'refuses'],
       ['completion bash', 'same'],
+      ['context add lab -e 10.0.0.1:7400', 'same'],
+      ['context use lab', 'same'],
+      ['context remove lab', 'refuses'],
       ['check disk --dir . || [ $? = 5 ]', 'no-trace'],
     ],
   },

@@ -16,8 +16,8 @@ const commands = [...(await allCommands())].sort(([a], [b]) => b.length - a.leng
 /** Matches commands that run until Ctrl-C. */
 export const endless = /raftctl (watch|kv watch|top|audit tail|node start|(status|progress) .*--watch)/;
 
-/** Matches commands that need the built package, or their own stdin and stdout. */
-const needsProcess = /^raftctl (help|completion|playground|kv txn)| -( |$)/;
+/** Matches commands that need the built package, or their own variables, stdin and stdout. */
+const needsProcess = /^raftctl (help|completion|playground|kv txn|context add)| -( |$)/;
 
 /** Programs on the PATH of the examples. `raftctl` sends its arguments to the test, which saves a process start. */
 const programs = {

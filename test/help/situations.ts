@@ -1,4 +1,3 @@
-import { helpTopics } from '../../src/cli/help/topics.js';
 import type { ExampleShell } from './example-shell.js';
 
 /** Brings nodes into the state that an example assumes. */
@@ -97,7 +96,7 @@ const situations: readonly (readonly [RegExp, Situation])[] = [
   [/raftctl cluster bootstrap/, (shell) => shell.startNodes([1, 2, 3])],
   [/node start .*--join|kv cas|check perf/, three],
   [/raftctl (node start|playground)/, noEndpoints],
-  [/context/i, steps(three, noEndpoints)],
+  [/context/, steps(three)],
   [/register cas/, cluster([1], 'register')],
   [/raftctl register/, cluster([1, 2, 3], 'register')],
   [/recover verify/, recovered],
@@ -149,6 +148,7 @@ export const preparations: readonly (readonly [RegExp, string])[] = [
   ],
   [/verify backups/, 'raftctl snapshot save --dir backups'],
   [/restore apply/, `${restorePlan} --same-cluster`],
-  [/context/i, `cat > config.yaml <<END\n${helpTopics['contexts']?.text().split('\n\n')[1]}\nEND`],
+  [/context (list|use|remove|add lab)|--all-contexts/, 'raftctl context add lab -e 10.0.0.1:7400'],
+  [/context add prod/, 'rm config.yaml'],
   [/on-event\.sh/, 'cp bin/logger on-event.sh'],
 ];

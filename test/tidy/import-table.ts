@@ -132,7 +132,7 @@ export const areas: readonly Area[] = [
   {
     path: 'src/cli',
     imports:
-      'base client clusters clusters/kinds.ts clusters/raftctl/diagnosis clusters/snapshot-formats.ts credentials diagnosis input planning/members planning/recovery',
+      'base base/poll.ts client clusters clusters/kinds.ts clusters/raftctl/diagnosis clusters/snapshot-formats.ts credentials diagnosis input planning/members planning/recovery',
     types: 'clusters/raftctl daemon offline',
     onDemand: 'clusters/raftctl',
     packages: '@oclif/core chalk cli-table3 modern-tar yaml node:*',

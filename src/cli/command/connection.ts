@@ -92,6 +92,23 @@ async function namedCluster(
   };
 }
 
+/** The cluster of a context, with no credentials but its own. @throws RaftctlError E_USAGE without endpoints */
+export function isolatedCluster(context: Context): ChosenCluster {
+  const { name, kind, endpoints: urls } = context;
+  if (urls.length === 0) throw usageError(`context ${name} has no endpoints`);
+  const given = credentialsOf(context);
+  const place = { endpoints: addressesOf(urls), urls, source: `context ${name}`, kind, context };
+  return { ...place, credentials: given, given, asksForTls: false, unused: [], isIsolated: true };
+}
+
+/** The variable that would choose the cluster, even if this context were the current one. */
+export function overridingVariable(name: string, env: NodeJS.ProcessEnv): string | undefined {
+  const { context, endpoints } = clusterVariables;
+  if (env[context]) return env[context] === name ? undefined : context;
+  if (env[endpoints]) return endpoints;
+  return otherKinds.map((kind) => kind.fromEnvironment(env).shared?.namedBy).find(Boolean);
+}
+
 /** Whether the cluster is known, or assumed, to be another product's. */
 export function isOtherKind({ kind }: ChosenCluster): boolean {
   return kind !== undefined && kind !== ownKind.name;
@@ -187,7 +204,7 @@ function refuseOtherEndpoints({ name, endpoints }: Context, asked: readonly stri
 }
 
 /** Undefined if the working directory has been deleted. */
-function currentFolder(): string | undefined {
+export function currentFolder(): string | undefined {
   try {
     return process.cwd();
   } catch {

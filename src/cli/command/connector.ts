@@ -1,16 +1,18 @@
 import { isLocalAddress, normalizeAddress, toSecureUrl } from '../../base/address.js';
 import { optional, orError, RaftctlError } from '../../base/errors.js';
 import type { ClientOptions } from '../../client/index.js';
-import type { Access, ChosenCluster, ConnectionFlags, Kind, OtherKind } from '../../clusters/choice.js';
+import type { Access, ChosenCluster, ConnectionFlags, Context, Kind, OtherKind } from '../../clusters/choice.js';
 import { commonOptions, toClientOptions } from '../../clusters/client-options.js';
 import { readOpenSecret, watchTlsFiles } from '../../clusters/credential-files.js';
 import { kinds, otherKinds, ownKind } from '../../clusters/kinds.js';
 import type { Cluster, Target } from '../../clusters/model.js';
 import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
-import { chooseCluster } from './connection.js';
+import { chooseCluster, isolatedCluster } from './connection.js';
 
 /** The parts of a command that its connector uses. */
 interface Host extends Pick<Access, 'warn' | 'withhold'> {
+  /** If set, this is the cluster. No variable counts, and the user is never asked. */
+  readonly only?: Context;
   flags(): ConnectionFlags;
   isTyped(flag: string): boolean;
   /** The client that the command uses if the endpoints are raftctl's own nodes. */
@@ -132,11 +134,12 @@ export class Connector {
   }
 
   async #choose(): Promise<ChosenCluster> {
-    let chosen = await chooseCluster(this.host.flags());
+    const { only } = this.host;
+    let chosen = only ? isolatedCluster(only) : await chooseCluster(this.host.flags());
     for (const kind of otherKinds) {
       if (chosen.kind === kind.name) this.#useTimeouts(kind);
       const mayApply = (chosen.kind ?? kind.name) === kind.name;
-      const shared = mayApply ? kind.fromEnvironment(process.env).shared : undefined;
+      const shared = mayApply ? kind.fromEnvironment(this.#env).shared : undefined;
       chosen = (await shared?.settle(this.#access(chosen))) ?? chosen;
     }
     this.chosen = chosen;
@@ -180,7 +183,7 @@ export class Connector {
 
   /** Only typed flags override them. */
   #useTimeouts(kind: OtherKind): void {
-    const timeouts = Object.entries(kind.fromEnvironment(process.env).timeouts());
+    const timeouts = Object.entries(kind.fromEnvironment(this.#env).timeouts());
     this.#timeouts = Object.fromEntries(timeouts.filter(([flag, ms]) => ms !== undefined && !this.host.isTyped(flag)));
   }
 
@@ -188,10 +191,15 @@ export class Connector {
     return { ...this.host.flags(), ...this.#timeouts };
   }
 
+  get #env(): NodeJS.ProcessEnv {
+    return this.host.only ? {} : process.env;
+  }
+
   #access(chosen: ChosenCluster): Access {
-    const { warn, withhold } = this.host;
-    const askSecret = async (question: string) => (await import('../terminal/confirm.js')).promptSecret(question);
-    return { flags: this.#flags, chosen, env: process.env, warn, withhold, askSecret };
+    const { warn, withhold, only } = this.host;
+    const askSecret = async (question: string) =>
+      only ? '' : (await import('../terminal/confirm.js')).promptSecret(question);
+    return { flags: this.#flags, chosen, env: this.#env, warn, withhold, askSecret };
   }
 }
 

@@ -2,8 +2,8 @@ import { constants, existsSync, type Stats } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { RaftctlError, usageError } from '../../base/errors.js';
-import type { Context } from '../../clusters/choice.js';
-import { kinds } from '../../clusters/kinds.js';
+import type { Context, ProductField } from '../../clusters/choice.js';
+import { kinds, otherKinds } from '../../clusters/kinds.js';
 import { booleanOf, endpointAt, fieldsOf, isMapping, type Place, type Refuse, readYaml, textOf } from './yaml-file.js';
 
 /** The files that are searched for contexts. */
@@ -25,10 +25,13 @@ export function configFiles(env: NodeJS.ProcessEnv, cwd: string | undefined): Co
   return cwd === undefined ? { own } : { own, folder: join(cwd, '.raftctl.yaml') };
 }
 
+/** A context, and the file that defines it. */
+export type FiledContext = Context & { readonly file: string };
+
 /** All that the configuration files say. */
 export interface KnownContexts {
   /** In the order of the files. A context hides one of the same name in a later file. */
-  readonly contexts: readonly Context[];
+  readonly contexts: readonly FiledContext[];
   /** The name in the first `currentContext`. No context need have it, and variables and flags override it. */
   readonly current: string | undefined;
 }
@@ -66,8 +69,13 @@ export async function findContext(
     if (context !== undefined) return chosenByFolder === undefined ? context : { ...context, isChosenByFolder: true };
   }
   if (wanted === undefined) return undefined;
+  throw unknownContext(wanted, known, { own }, namedBy);
+}
+
+/** @param source the variable or the file that gave the name */
+export function unknownContext(name: string, known: readonly Context[], { own }: ConfigFiles, source?: string) {
   const names = known.map((context) => context.name).join(', ');
-  throw new RaftctlError('E_USAGE', `${namedBy === undefined ? '' : `${namedBy}: `}there is no context "${wanted}"`, {
+  return new RaftctlError('E_USAGE', `${source === undefined ? '' : `${source}: `}there is no context "${name}"`, {
     facts: known.length === 0 ? own.map((file) => `looked in ${file}`) : [`known: ${names}`],
     hint: 'raftctl help contexts',
   });
@@ -121,25 +129,68 @@ async function readConfig(path: string) {
   return { currentContext: textOf(top['currentContext'], ['currentContext'], refuse), contexts };
 }
 
-function toContext(name: string, value: unknown, file: string, refuse: Refuse): Context {
+/** The names of the kinds whose contexts may have this field. */
+export function kindsWith(field: ProductField): string[] {
+  return otherKinds.filter(({ contextFields }) => contextFields.includes(field)).map(({ name }) => name);
+}
+
+/** Checks the fields of one context in a file. */
+export function toContext(name: string, value: unknown, file: string, refuse: Refuse): FiledContext {
   const place = ['contexts', name];
-  const context = fieldsOf(value, ['endpoints', 'kind', 'clusterId', 'tls', 'auth', 'protected'], place, refuse);
-  const auth = fieldsOf(context['auth'] ?? {}, ['tokenFile'], [...place, 'auth'], refuse);
-  const tokenFile = textOf(auth['tokenFile'], [...place, 'auth', 'tokenFile'], refuse);
-  const isProtected = booleanOf(context['protected'] ?? 'false');
-  if (isProtected === undefined) return refuse([...place, 'protected'], 'protected must be true or false');
-  const kind = textOf(context['kind'], [...place, 'kind'], refuse);
+  const known = ['endpoints', 'kind', 'region', 'clusterId', 'tls', 'auth', 'protected'];
+  const fields = fieldsOf(value, known, place, refuse);
+  const kind = textOf(fields['kind'], [...place, 'kind'], refuse)?.toLowerCase();
   if (kind !== undefined && !kinds.some(({ name }) => name === kind))
     return refuse([...place, 'kind'], `kind must be one of ${kinds.map(({ name }) => name).join(', ')}`);
-  return {
+  const context = {
     name,
+    file,
     kind,
-    endpoints: endpointsOf(context['endpoints'] ?? [], [...place, 'endpoints'], refuse),
-    clusterId: textOf(context['clusterId'], [...place, 'clusterId'], refuse),
-    tls: toTls(context['tls'] ?? {}, file, [...place, 'tls'], refuse),
-    tokenFile: tokenFile === undefined ? undefined : expandHome(tokenFile, file),
-    protected: isProtected,
+    endpoints: endpointsOf(fields['endpoints'] ?? [], [...place, 'endpoints'], refuse),
+    region: textOf(fields['region'], [...place, 'region'], refuse),
+    // Every product writes its hexadecimal ids in lower case.
+    clusterId: textOf(fields['clusterId'], [...place, 'clusterId'], refuse)?.replace(/^[\dA-F-]+$/i, (id) =>
+      id.toLowerCase(),
+    ),
+    tls: toTls(fields['tls'] ?? {}, file, [...place, 'tls'], refuse),
+    ...toAuth(fields['auth'] ?? {}, file, [...place, 'auth'], refuse),
+    protected: isTrue(fields['protected'], [...place, 'protected'], refuse),
   };
+  refuseForeignFields(context, place, refuse);
+  return context;
+}
+
+/** Another kind would ignore these fields. */
+function refuseForeignFields({ kind = '', region, user, tls }: Context, place: Place, refuse: Refuse): void {
+  const uses = [
+    [region, 'region'],
+    [user, 'user', 'auth'],
+    [tls.caFolder, 'caFolder', 'tls'],
+    [tls.skipVerify, 'skipVerify', 'tls'],
+  ] as const;
+  for (const [value, field, ...parent] of uses) {
+    if (value && !kindsWith(field).includes(kind))
+      refuse(
+        [...place, ...parent, field],
+        `${field} needs the field kind, with one of: ${kindsWith(field).join(', ')}`,
+      );
+  }
+}
+
+function isTrue(value: unknown, place: Place, refuse: Refuse): boolean {
+  return booleanOf(value ?? 'false') ?? refuse(place, `${place.at(-1)} must be true or false`);
+}
+
+function toAuth(value: unknown, file: string, place: Place, refuse: Refuse) {
+  const auth = fieldsOf(value, ['tokenFile', 'user', 'passwordFile'], place, refuse);
+  const text = (key: string) => textOf(auth[key], [...place, key], refuse);
+  const [tokenFile, passwordFile] = [text('tokenFile'), text('passwordFile')].map((path) =>
+    path === undefined ? undefined : expandHome(path, file),
+  );
+  const user = text('user');
+  if (user?.includes(':')) refuse([...place, 'user'], 'user must be only a name; its password goes in a passwordFile');
+  if (passwordFile !== undefined && user === undefined) refuse([...place, 'passwordFile'], 'passwordFile needs a user');
+  return { tokenFile, user, passwordFile };
 }
 
 function endpointsOf(value: unknown, place: Place, refuse: Refuse): readonly string[] {
@@ -151,8 +202,8 @@ function endpointsOf(value: unknown, place: Place, refuse: Refuse): readonly str
 }
 
 function toTls(value: unknown, file: string, place: Place, refuse: Refuse): Context['tls'] {
-  const tls = fieldsOf(value, ['mode', 'ca', 'cert', 'key', 'serverName'], place, refuse);
-  const mode = textOf(tls['mode'], [...place, 'mode'], refuse) ?? 'auto';
+  const tls = fieldsOf(value, ['mode', 'ca', 'caFolder', 'cert', 'key', 'serverName', 'skipVerify'], place, refuse);
+  const mode = textOf(tls['mode'], [...place, 'mode'], refuse)?.toLowerCase() ?? 'auto';
   if (mode !== 'auto' && mode !== 'required' && mode !== 'off') {
     return refuse([...place, 'mode'], 'mode must be auto, required or off');
   }
@@ -161,7 +212,15 @@ function toTls(value: unknown, file: string, place: Place, refuse: Refuse): Cont
     return text === undefined ? {} : { [key]: expandHome(text, file) };
   };
   const serverName = textOf(tls['serverName'], [...place, 'serverName'], refuse);
-  return { mode, ...path('ca'), ...path('cert'), ...path('key'), ...(serverName === undefined ? {} : { serverName }) };
+  return {
+    mode,
+    ...path('ca'),
+    ...path('caFolder'),
+    ...path('cert'),
+    ...path('key'),
+    ...(serverName !== undefined && { serverName }),
+    ...(isTrue(tls['skipVerify'], [...place, 'skipVerify'], refuse) && { skipVerify: true }),
+  };
 }
 
 /** Expands `~/`. Other relative paths start at the folder of the configuration file. */

@@ -6,7 +6,8 @@ import { aligned, flagName, type Row } from './layout.js';
 export const helpTopics: Readonly<Record<string, { readonly summary: string; text(): string }>> = {
   'exit-codes': { summary: 'what each exit code means', text: exitCodesText },
   options: { summary: 'options of every command', text: optionsText },
-  contexts: { summary: 'named clusters in the configuration file', text: () => contexts },
+  contexts: { summary: 'save clusters by name, and see all of them at once', text: () => contexts },
+  'config-file': { summary: 'the file of contexts, and its fields', text: () => configFile },
   environment: { summary: 'environment variables, and which setting wins', text: environmentText },
   products: { summary: 'the variables of etcd, Vault, Nomad and Consul', text: () => products },
   output: { summary: 'output formats, and which of them are stable', text: () => output },
@@ -110,10 +111,11 @@ that .raftctl.yaml chose. A warning tells you if it is withheld.
 
 With -v, a command prints the endpoints it uses and the variables it ignores.
 The variables of other products: raftctl help products
-The configuration file: raftctl help contexts`;
+Saved clusters: raftctl help contexts`;
 
 const products = `Commands read the variables of each product's own tool. Which cluster is
 chosen, and which one gets a token: raftctl help environment
+To save the variables under a name: raftctl context add NAME
 
 etcd: the connection settings in ETCDCTL_* work as in etcdctl, and only flags
 override them. The password applies only to the endpoints that they name
@@ -143,8 +145,31 @@ An endpoint without a scheme uses the one that answers. Beyond this machine, a
 token goes in plain text only if you write http://. That of --token-file needs
 --insecure, unless --kind, the context or a variable names the product.`;
 
-const contexts = `A context is a name for a cluster and your credentials. Define contexts in
-~/.config/raftctl/config.yaml, or for all users in /etc/raftctl/config.yaml:
+const contexts = `A context is a name for a cluster and the paths of your credentials.
+
+  raftctl context add prod -e 10.0.0.1:7400
+  raftctl context add lab        # takes over RAFTCTL_*, ETCDCTL_*, VAULT_*, …
+  raftctl context use prod       # the default of all commands
+  raftctl status --context lab   # for one command; for a shell: RAFTCTL_CONTEXT
+  raftctl context list
+  raftctl context remove lab
+
+To see all your clusters at once, one line for each:
+
+  raftctl status --all-contexts
+  raftctl doctor --all-contexts
+
+Each cluster then gets only the credentials of its own context, and none from
+variables. The exit code is the first of these that any cluster has: 6 (no
+quorum), 5 (critical finding), 3 (unreachable), 4 (not allowed), 2 (a file of
+its context cannot be used), any other failure, 0.
+
+The file and its fields: raftctl help config-file
+Which setting wins: raftctl help environment`;
+
+const configFile = `Contexts are in ~/.config/raftctl/config.yaml, which the context commands edit,
+and for all users in /etc/raftctl/config.yaml. Yours hide those of the same name
+there. RAFTCTL_CONFIG names one file instead of both, also for edits.
 
   currentContext: prod
   contexts:
@@ -160,12 +185,11 @@ const contexts = `A context is a name for a cluster and your credentials. Define
 Only endpoints is required. Paths are relative to the file. tls.mode is auto,
 required or off; tls.serverName sets the name to expect in node certificates.
 kind is raftctl, etcd, vault, openbao, nomad or consul. Without it, commands
-detect the kind. They use currentContext, unless you choose another context:
+detect the kind. These fields need it: auth.user and auth.passwordFile (etcd,
+Nomad, Consul), region (Nomad), tls.caFolder (Vault, OpenBao, Nomad, Consul),
+and tls.skipVerify (those four, and etcd). With kind: etcd, the token is a JWT.
 
-  raftctl status --context lab    # or: RAFTCTL_CONTEXT=lab raftctl status
-
-A .raftctl.yaml in the working directory may set currentContext, and no more.
-Which setting wins: raftctl help environment`;
+A .raftctl.yaml in the working directory may set currentContext, and no more.`;
 
 const output = `The result goes to stdout. Progress, prompts, warnings and errors go to stderr.
 

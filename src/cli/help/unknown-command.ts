@@ -14,8 +14,12 @@ const otherNames: Readonly<Record<string, readonly string[]>> = {
   'cluster bootstrap': ['init', 'cluster init', 'cluster create'],
   'cluster health': ['endpoint health', 'autopilot state'],
   'cluster verify': ['endpoint hashkv'],
+  'context add': ['context create', 'context set', 'set-context', 'config set-context'],
+  'context list': ['contexts', 'context ls', 'get-contexts', 'config get-contexts', 'config current-context'],
+  'context remove': ['context rm', 'context delete', 'config delete-context'],
+  'context use': ['use-context', 'config use-context'],
   doctor: ['debug', 'diagnose'],
-  'help contexts': ['config', 'context', 'use-context'],
+  'help contexts': ['config'],
   'kv delete': ['del', 'rm', 'kv del', 'kv rm', 'kv remove'],
   'kv get': ['read', 'kv read'],
   'kv list': ['ls', 'keys', 'kv ls', 'kv export'],
@@ -44,7 +48,7 @@ const maintenanceWords = ['defrag', 'compaction'];
 
 /** These commands are not `mutating`, but they write files, start nodes or put load on something. */
 const sideEffects =
-  /^(auth:token|bench:run|certs|check:(disk|perf)|node:start|playground|snapshot:save)|:(export|copy)$/;
+  /^(auth:token|bench:run|certs|check:(disk|perf)|context:(add|remove|use)|node:start|playground|snapshot:save)|:(export|copy)$/;
 
 /** A command or group that the first `length` words may stand for. */
 interface Guess {

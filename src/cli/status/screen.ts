@@ -27,8 +27,7 @@ const nextCommandsMax = 3;
 export function statusScreen(cluster: Assessment, options: ScreenOptions) {
   const { seen, data, causes } = cluster;
   return {
-    data: { health: cluster.health, ...withDetails(data, seen) },
-    warnings: cluster.findings.map(({ code, what, nodes = [] }) => ({ code, message: `${what}.`, nodes })),
+    ...statusData(cluster),
     names: data.nodes.map(({ id }) => `node/${id}`),
     text: async () => {
       const hasTrackers = seen.members.some(({ figures }) => figures?.progress !== undefined);
@@ -36,6 +35,14 @@ export function statusScreen(cluster: Assessment, options: ScreenOptions) {
       const below = [warningsText(causes, options), notCheckedLine(seen.notChecked, options.width)];
       return [header(cluster, options), table, ...below].filter(Boolean).join('\n\n');
     },
+  };
+}
+
+/** `data` and `warnings` of the document. */
+export function statusData({ seen, data, health, findings }: Assessment) {
+  return {
+    data: { health, ...withDetails(data, seen) },
+    warnings: findings.map(({ code, what, nodes = [] }) => ({ code, message: `${what}.`, nodes })),
   };
 }
 

@@ -110,9 +110,12 @@ export const commandPattern = new RegExp(
   'gm',
 );
 
+/** A subshell that writes a secret to a private file. With a line break in it, it would print the secret. */
+const privateWrite = /\(umask [^)]*\) &&/;
+
 /** A word, a command, or a flag with its value. The first one includes the indentation and a label such as `hint:`. */
 const unbreakable = new RegExp(
-  `(?:^ *(?:\\w+: )?|(?<= ))(?:${commandPattern.source}|--[a-z-]+ (?=[A-Z0-9]))?[^ ]*`,
+  `(?:^ *(?:\\w+: )?|(?<= ))(?:${commandPattern.source}|${privateWrite.source}|--[a-z-]+ (?=[A-Z0-9]))?[^ ]*`,
   'g',
 );
 

@@ -1,9 +1,11 @@
 /** How a command reaches etcd, or raftctl's own nodes through the variables of etcdctl. */
 import { isSecureUrl, socketPathOf, toSecureUrl } from '../../base/address.js';
 import { usageError } from '../../base/errors.js';
-import { type Access, type ChosenCluster, firstOf, hasTlsSettings } from '../choice.js';
+import { decodeText } from '../../input/read-input.js';
+import { type Access, type ChosenCluster, type Context, firstOf, hasTlsSettings } from '../choice.js';
 import { commonOptions, refusePlainText } from '../client-options.js';
-import { readOpenSecret, tokenPattern } from '../credential-files.js';
+import { readOpenSecret, readPassword, readSecret, tokenPattern } from '../credential-files.js';
+import { parseToken } from '../variables.js';
 import { type EtcdOptions, isEtcd, isRaftctl } from './channel.js';
 import { etcdctlFiles, etcdOnlyLimits, readEtcdctlLimits, refuseSkippedCheck } from './variables.js';
 
@@ -32,17 +34,34 @@ export async function withoutSecrets({ flags, chosen }: Access, warn = (_message
   return { ...options, endpoints, skipVerify: secrets?.skipVerify };
 }
 
-/** If the variables name raftctl's own nodes, their URLs decide on TLS, and the password is a token. */
+/** If the variables or a context of etcd name raftctl's own nodes, their URLs decide on TLS, and the password is a token. */
 export async function settle(access: Access): Promise<ChosenCluster> {
   const { chosen, env } = access;
+  if (chosen.secrets === undefined && chosen.context !== undefined)
+    return settle({ ...access, chosen: await withSecretsOf(chosen.context, access) });
   if (chosen.secrets === undefined) return withEtcdctlFiles(access);
   const target = await withoutSecrets(access);
   if (!(await isRaftctl(target))) return chosen;
   for (const name of etcdOnlyLimits(env)) access.warn('W_IGNORED', `${name} does not apply to raftctl's own nodes`);
   refuseSkippedCheck(env, chosen.credentials.cacert !== undefined);
   const { login, token = login && (await passwordOf(login, access)) } = chosen.secrets;
-  if (token !== undefined && !tokenPattern.test(token)) throw usageError('the password of ETCDCTL_USER is not a token');
+  if (token !== undefined && !tokenPattern.test(token))
+    throw usageError(`the password of ${chosen.context ? chosen.source : 'ETCDCTL_USER'} is not a token`);
   return { ...chosen, kind: 'raftctl', asShared: { token, isPlain: !target.endpoints.some(isSecureUrl) } };
+}
+
+/** The context says that its cluster is etcd, so its token is a JWT. As in etcdctl, that replaces the login. */
+async function withSecretsOf(context: Context, { chosen, flags }: Access): Promise<ChosenCluster> {
+  const { tokenFile, user: name, passwordFile, tls } = context;
+  const token = tokenFile && parseToken(decodeText(await readSecret(tokenFile), tokenFile));
+  const login = name && !token ? { name, password: passwordFile && (await readPassword(passwordFile)) } : undefined;
+  const skipVerify = tls.skipVerify === true && flags.cacert === undefined;
+  return {
+    ...chosen,
+    credentials: token ? { ...chosen.credentials, 'token-file': flags['token-file'] } : chosen.credentials,
+    asksForTls: chosen.asksForTls || skipVerify,
+    secrets: { token, login, skipVerify },
+  };
 }
 
 /**
@@ -64,5 +83,7 @@ async function passwordOf(login: { readonly password: string | undefined }, acce
   if (login.password !== undefined) return login.password;
   const password = await access.askSecret('Password: ');
   if (password !== '') return password;
+  if (access.chosen.context !== undefined)
+    throw usageError(`${access.chosen.source} has a user, and no passwordFile`, 'raftctl help config-file');
   throw usageError('ETCDCTL_USER has no password', 'set ETCDCTL_PASSWORD, or ETCDCTL_USER=NAME:PASSWORD');
 }

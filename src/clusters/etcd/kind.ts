@@ -1,10 +1,12 @@
 import { hintFor, type OtherKind } from '../choice.js';
-import { etcdctlVariables } from './variables.js';
+import { etcdctlSettings, etcdctlVariables } from './variables.js';
 
 export const etcd: OtherKind = {
   name: 'etcd',
   title: 'an etcd cluster',
   fromEnvironment: (env) => etcdctlVariables(env, async (access) => (await import('./access.js')).settle(access)),
+  exportedSettings: etcdctlSettings,
+  contextFields: ['user', 'skipVerify'],
   recognises: async (access) => (await import('./access.js')).recognises(access),
   targetOf: async (access) => (await import('./access.js')).targetOf(access),
   withoutSecrets: async (access) => (await import('./access.js')).withoutSecrets(access),

@@ -1,5 +1,5 @@
 /** The variables of etcdctl. Each of its global flags has one. Those for its output have no meaning here. */
-import { isSecureUrl, normalizeAddress, normalizeEndpoint, splitAddresses } from '../../base/address.js';
+import { isSecureUrl, normalizeAddress, normalizeEndpoint, splitAddresses, toSecureUrl } from '../../base/address.js';
 import { parseDuration, parseWholeNumber } from '../../base/amounts.js';
 import { usageError } from '../../base/errors.js';
 import {
@@ -7,7 +7,9 @@ import {
   addressesOf,
   type ChosenCluster,
   type Credentials,
+  type ExportedSettings,
   firstOf,
+  hasTlsSettings,
   type SharedVariables,
   type Variables,
 } from '../choice.js';
@@ -30,14 +32,16 @@ export function etcdctlVariables(env: Env, settle: SharedVariables['settle']): V
       'dial-timeout': read('DIAL_TIMEOUT', env, parseTimeout),
     }),
     shared: {
+      namedBy: endpointVariable(env),
       claim: (typed, endpoints) => claim(typed, endpoints, env),
       settle: async (access) => (applies(access) ? settle(access) : access.chosen),
     },
   };
 }
 
-/** Whether they have named the endpoints, or have certificates for typed ones with TLS. */
+/** Whether they or a context of etcd have named the endpoints, or they have certificates for typed ones with TLS. */
 function applies({ flags, chosen, env }: Access): boolean {
+  if (chosen.context?.kind === 'etcd') return true;
   const isTypedTls = chosen.context === undefined && flags.endpoints?.every(isSecureUrl) === true;
   return chosen.secrets !== undefined || (isTypedTls && Object.values(etcdctlFiles(env)).some(Boolean));
 }
@@ -73,6 +77,26 @@ function etcdctlCluster(typed: Credentials, urls: string[], env: Env): ChosenClu
     secrets,
     asksForTls,
     unused: [],
+  };
+}
+
+/** The variables as the settings of a context. SRV records are looked up now. */
+export async function etcdctlSettings(env: Env): Promise<ExportedSettings> {
+  const { urls, source, credentials, asksForTls, secrets } = etcdctlCluster({}, await etcdctlEndpoints(env), env);
+  const { login, token, skipVerify } = secrets ?? {};
+  const isSecure = asksForTls || hasTlsSettings(credentials);
+  const password = env['ETCDCTL_PASSWORD']
+    ? { variable: 'ETCDCTL_PASSWORD' }
+    : { variable: 'ETCDCTL_USER', isAfterColon: true };
+  return {
+    urls: urls.map((url) => (isSecure && url === normalizeAddress(url) ? toSecureUrl(url) : url)),
+    source,
+    settings: { ...credentials, user: login?.name, skipVerify },
+    contents: [
+      ...(token === undefined ? [] : [{ variable: 'ETCDCTL_AUTH_JWT_TOKEN', flag: 'token-file' } as const]),
+      ...(login?.password === undefined ? [] : [{ ...password, flag: 'password-file' } as const]),
+    ],
+    leftOut: [...exportedOf(['COMMAND_TIMEOUT', 'DIAL_TIMEOUT'], env), ...etcdOnlyLimits(env)],
   };
 }
 

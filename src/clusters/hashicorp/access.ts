@@ -13,7 +13,7 @@ import { certificatesIn } from '../../credentials/index.js';
 import { decodeText, inputName, readInputFile } from '../../input/read-input.js';
 import { type Access, type Credentials, hasTlsSettings } from '../choice.js';
 import { commonOptions, refusePlainText } from '../client-options.js';
-import { readAuthorities, readOpenSecret, readSecret } from '../credential-files.js';
+import { readAuthorities, readOpenSecret, readPassword, readSecret } from '../credential-files.js';
 import type { Target } from '../model.js';
 import { parseBoolean, parseLogin, parseToken, readVariable } from '../variables.js';
 import { type Identity, marksAgree, type Product } from './api.js';
@@ -52,7 +52,7 @@ export async function targetOf(request: Request): Promise<Target> {
   const target = await bareTarget(request);
   const file = chosen.given['token-file'];
   const secrets = file === undefined ? await exportedToken(request, target) : await givenToken(request, target, file);
-  return { ...target, ...secrets, login: exportedLogin(request, target) };
+  return { ...target, ...secrets, login: (await loginOfContext(request, target)) ?? exportedLogin(request, target) };
 }
 
 /** The target without a token or a login. */
@@ -61,18 +61,23 @@ export async function bareTarget(request: Request): Promise<Target> {
   const base = await withoutSecrets(request);
   const endpoints = await withSchemes(request, base);
   refusePlainText(endpoints, chosen);
-  return { ...base, endpoints, settings: { region: readVariable(names.region, env, String) } };
+  return {
+    ...base,
+    endpoints,
+    settings: { region: chosen.context?.region ?? readVariable(names.region, env, String) },
+  };
 }
 
 /** Flags and the context override the variables. A certificate gives no secret away, so it applies to any endpoint. */
 async function withoutSecrets({ flags, chosen, env, names, warn }: Request): Promise<Target> {
   const { given } = chosen;
+  const { caFolder, skipVerify } = chosen.context?.tls ?? {};
   const named = (name: string) => env[name] || undefined;
   const own = (given.cert ?? given.key) ? given : { cert: named(names.cert), key: named(names.key) };
   if (own !== given && (own.cert === undefined) !== (own.key === undefined))
     throw usageError(`a client certificate needs both ${names.cert} and ${names.key}`);
   const credentials: Credentials = {
-    cacert: given.cacert ?? named(names.caFile),
+    cacert: given.cacert ?? (caFolder === undefined ? named(names.caFile) : undefined),
     cert: own.cert,
     key: own.key,
     'tls-server-name': given['tls-server-name'] ?? named(names.serverName),
@@ -80,14 +85,20 @@ async function withoutSecrets({ flags, chosen, env, names, warn }: Request): Pro
   const readKey = (file: string) => readOpenSecret(file, (message) => warn('W_OPEN_KEY', message));
   const { insecure: _, ...options } = await commonOptions(flags, { ...chosen, credentials }, readKey);
   const tls: TlsOptions = {
-    ...(credentials.cacert === undefined && (await otherAuthorities(names, env))),
+    ...(credentials.cacert === undefined &&
+      (await (caFolder === undefined ? otherAuthorities(names, env) : authoritiesIn(caFolder, 'tls.caFolder')))),
     ...options.tls,
   };
-  const skips =
-    readVariable(names.skipsVerify, env, parseBoolean) || readVariable(names.verifies, env, parseBoolean) === false;
   // The variable may be meant for another cluster, so it must not expose a token from elsewhere.
-  const isTrusted = given['token-file'] === undefined || chosen.source === names.address;
-  return { ...options, endpoints: chosen.urls, tls, skipVerify: skips && isTrusted && given.cacert === undefined };
+  const isTrusted = (given['token-file'] ?? chosen.context?.user) === undefined || chosen.source === names.address;
+  const skips = skipsVerify(names, env) && isTrusted && (given.cacert ?? caFolder) === undefined;
+  return { ...options, endpoints: chosen.urls, tls, skipVerify: skips || (skipVerify && flags.cacert === undefined) };
+}
+
+export function skipsVerify(names: VariableNames, env: NodeJS.ProcessEnv): boolean {
+  return (
+    readVariable(names.skipsVerify, env, parseBoolean) || readVariable(names.verifies, env, parseBoolean) === false
+  );
 }
 
 async function otherAuthorities({ caText, caFolder }: VariableNames, env: NodeJS.ProcessEnv) {
@@ -96,13 +107,17 @@ async function otherAuthorities({ caText, caFolder }: VariableNames, env: NodeJS
     certificatesIn({ name: caText, bytes: Buffer.from(text) });
     return { ca: text };
   }
-  if (!folder) return {};
-  const files = await naming(caFolder, async () => {
+  return folder ? authoritiesIn(folder, caFolder) : {};
+}
+
+/** @param source the variable or the field that names the folder */
+async function authoritiesIn(folder: string, source: string) {
+  const files = await naming(source, async () => {
     const paths = (await readdir(folder, { recursive: true })).map((name) => join(folder, name));
     const read = async (path: string) => ((await stat(path)).isFile() ? [await readAuthorities(path)] : []);
     return (await Promise.all(paths.map(read))).flat();
   });
-  if (files.length === 0) throw usageError(`${caFolder}: ${folder} has no certificate`);
+  if (files.length === 0) throw usageError(`${source}: ${folder} has no certificate`);
   return { ca: files.join('\n') };
 }
 
@@ -117,7 +132,7 @@ async function naming<Value>(variable: string, read: () => Promise<Value>): Prom
 /** Whether an endpoint without a scheme may use TLS (true) or plain text (false). The first is preferred. */
 function schemesOf({ flags, chosen: { context, given }, names, env }: Request): boolean[] {
   if (flags.insecure) return [false];
-  if (hasTlsSettings(given) || context?.tls.mode === 'required') return [true];
+  if (hasTlsSettings(given) || context?.tls.mode === 'required' || context?.tls.caFolder) return [true];
   if (context?.tls.mode === 'off') return [false];
   return /^[1t]/i.test((names.usesTls && env[names.usesTls]) ?? '') ? [true] : [true, false];
 }
@@ -156,16 +171,27 @@ async function firstServer({ product }: Request, target: Target, schemes: readon
 }
 
 /** A token of `--token-file` may be meant for raftctl's own nodes. A server must not get it by posing as a product. */
-async function givenToken(request: Request, { endpoints }: Target, file: string) {
+async function givenToken(request: Request, target: Target, file: string) {
+  refuseUnmeantPlainText(request, target, 'a token');
+  const text = decodeText(await readSecret(file), inputName(file));
+  return { token: await naming(inputName(file), async () => parseToken(text)) };
+}
+
+async function loginOfContext(request: Request, target: Target): Promise<Target['login']> {
+  const { user: name, passwordFile } = request.chosen.context ?? {};
+  if (name === undefined) return undefined;
+  refuseUnmeantPlainText(request, target, 'a password');
+  return { name, password: passwordFile === undefined ? '' : await readPassword(passwordFile) };
+}
+
+function refuseUnmeantPlainText(request: Request, { endpoints }: Target, secret: string): void {
   const { flags, chosen } = request;
   const isMeant = (url: string) => flags.insecure || (chosen.kind !== undefined && allowsPlainText(request, url));
   const plain = endpoints.find((url) => !isSecureUrl(url) && !isMeant(url));
   if (plain !== undefined) {
     const hint = 'to send it anyway, add --insecure';
-    throw new RaftctlError('E_TLS_REQUIRED', `a token is not sent to ${plain} in plain text`, { hint });
+    throw new RaftctlError('E_TLS_REQUIRED', `${secret} is not sent to ${plain} in plain text`, { hint });
   }
-  const text = decodeText(await readSecret(file), inputName(file));
-  return { token: await naming(inputName(file), async () => parseToken(text)) };
 }
 
 /** An attacker can make TLS fail. So beyond this machine, only the user can choose plain text for a secret. */
@@ -250,26 +276,33 @@ async function machinesOf(addresses: readonly string[]): Promise<string> {
   return (await Promise.all(addresses.map(resolve))).sort().join();
 }
 
-async function readExportedToken({ names, env, warn, withhold }: Request): Promise<Exported | undefined> {
+async function readExportedToken({ names, env, chosen, warn, withhold }: Request): Promise<Exported | undefined> {
   const fromFile = async (source: string, file: string) => {
     const text = decodeText(await readOpenSecret(file, (message) => warn('W_OPEN_KEY', message)), file);
     return text.trim() === '' ? undefined : { source, token: parseToken(text) };
   };
-  const { tokenFile = '', savedToken } = names;
+  const { tokenFile = '' } = names;
   const file = env[tokenFile];
   const filed = file ? await naming(tokenFile, () => fromFile(tokenFile, file)) : undefined;
   if (filed !== undefined) return filed;
   const token = readVariable(names.token, env, parseToken);
   if (token !== undefined) return { source: names.token, token };
-  if (savedToken === undefined) return undefined;
-  const [saved, config] = [savedToken.file, savedToken.config].map((path) =>
-    path.replace(/^~(?=\/)/, () => env['HOME'] || homedir()),
-  ) as [string, string];
-  if (existsSync(config) && /^\s*"?token_helper\b/m.test(String(await readInputFile(config, { bytesMax: 65_536 })))) {
-    withhold(`the token_helper of ${config} is not run, so no token is sent`, `set ${names.token}`);
+  const saved = chosen.isIsolated ? undefined : await savedTokenOf(names, env);
+  if (saved?.hasHelper) {
+    withhold(`the token_helper of ${saved.config} is not run, so no token is sent`, `set ${names.token}`);
     return undefined;
   }
-  return existsSync(saved) ? naming(savedToken.file, () => fromFile(savedToken.file, saved)) : undefined;
+  return saved && existsSync(saved.file) ? naming(saved.name, () => fromFile(saved.name, saved.file)) : undefined;
+}
+
+/** The file in which the tool's login saves its token, unless its configuration names a helper. */
+export async function savedTokenOf({ savedToken }: VariableNames, env: NodeJS.ProcessEnv) {
+  if (savedToken === undefined) return undefined;
+  const [file, config] = [savedToken.file, savedToken.config].map((path) =>
+    path.replace(/^~(?=\/)/, () => env['HOME'] || homedir()),
+  ) as [string, string];
+  const settings = existsSync(config) ? String(await readInputFile(config, { bytesMax: 65_536 })) : '';
+  return { name: savedToken.file, file, config, hasHelper: /^\s*"?token_helper\b/m.test(settings) };
 }
 
 /** A proxy wants the login before it shows which cluster it leads to. So only the exported address gets it. */

@@ -1,4 +1,4 @@
-import { type Access, hintFor, type OtherKind } from '../choice.js';
+import { type Access, hintFor, type OtherKind, type ProductField } from '../choice.js';
 import type { Product } from './api.js';
 import { type VariableNames, variablesOf } from './variables.js';
 
@@ -19,11 +19,19 @@ export function hashicorpKind({ name, title, open, tool, variables, product, oth
     title,
     open,
     fromEnvironment: (env) => variablesOf(name, tool, variables(env), env),
+    exportedSettings: async (env) =>
+      (await import('./exported-settings.js')).exportedSettings(name, tool, variables(env), env),
+    contextFields: contextFieldsOf(variables({})),
     recognises: async (access) => (await import('./access.js')).recognises(await request(access)),
     targetOf: async (access) => (await import('./access.js')).targetOf(await request(access)),
     withoutSecrets: async (access) => (await import('./access.js')).bareTarget(await request(access)),
     otherTool: (command) => hintFor(command, { ...sharedTools, ...otherTools }) ?? `${tool} operator raft -help`,
   };
+}
+
+/** A context can say what the variables can. */
+function contextFieldsOf({ login, region }: VariableNames): ProductField[] {
+  return ['caFolder', 'skipVerify', ...(login ? (['user'] as const) : []), ...(region ? (['region'] as const) : [])];
 }
 
 const noRecord =

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { basename } from 'node:path';
+import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { afterThisTest } from '../../clean-up.js';
 import { InProcessCluster } from '../../end-to-end/in-process-cluster.js';
@@ -19,7 +19,7 @@ async function ownNodes(): Promise<Stage> {
     Promise.all(words.map((id) => cluster.startNode(Number(id), { config, ...options })));
   return {
     folder: cluster.folder,
-    env: { RAFTCTL_ENDPOINTS: cluster.address(1) },
+    env: { RAFTCTL_ENDPOINTS: cluster.address(1), RAFTCTL_CONFIG: join(cluster.folder, 'config.yaml') },
     placeholders: new Map([...ids.map((id) => [`<n${id}>`, cluster.address(id)] as const), ['<dir>', cluster.folder]]),
     actions: {
       start: start({}),

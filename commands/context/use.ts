@@ -1,0 +1,30 @@
+import { Args } from '@oclif/core';
+import { ContextCommand } from '../../src/cli/context/context-command.js';
+import { editConfig, setCurrent } from '../../src/cli/context/edit.js';
+import { findContext } from '../../src/cli/files/contexts.js';
+import { escapeControl } from '../../src/cli/terminal/style.js';
+
+export default class ContextUse extends ContextCommand<typeof ContextUse> {
+  static override summary = 'choose the cluster that commands use by default';
+  static override description =
+    'Sets currentContext in your configuration file, for all your shells. Warns if a variable or a .raftctl.yaml still overrides it. For one shell, set RAFTCTL_CONTEXT instead. For one command, give --context.';
+  static override examples = ['raftctl context use lab'];
+  static override args = { name: Args.string({ description: 'name of the context', required: true }) };
+  static override kind = 'CurrentContext';
+
+  async execute() {
+    const { name } = this.args;
+    const previous = await editConfig(this.file, async (config) => {
+      const { current } = await this.known();
+      await findContext(name, this.files);
+      await this.warnOfOverride(name);
+      setCurrent(config, name);
+      return current ?? null;
+    });
+    return {
+      data: { name, previous, file: this.file },
+      text: escapeControl(`the current context is ${name}`),
+      names: [`context/${name}`],
+    };
+  }
+}

@@ -1,0 +1,53 @@
+import type { Command } from '@oclif/core';
+import type { Context } from '../../clusters/choice.js';
+import { BaseCommand } from '../command/base-command.js';
+import { currentFolder, exportedNames, overridingVariable } from '../command/connection.js';
+import { clusterVariables } from '../command/flags.js';
+import { configFiles, type KnownContexts, listContexts } from '../files/contexts.js';
+
+/** Base class of the commands that show and change the configuration file. They ask no cluster. */
+export abstract class ContextCommand<C extends typeof Command> extends BaseCommand<C> {
+  protected get files() {
+    return configFiles(process.env, currentFolder());
+  }
+
+  /** The file that is changed: the user's, or that of RAFTCTL_CONFIG. */
+  protected get file(): string {
+    return this.files.own[0]!;
+  }
+
+  /** The contexts, whatever the working directory chooses. */
+  protected known(): Promise<KnownContexts> {
+    return listContexts({ own: this.files.own });
+  }
+
+  /** Warns if commands in this shell and folder would not use this context, or not its credentials. */
+  protected async warnOfOverride(name: string): Promise<void> {
+    const { env } = process;
+    const warn = (message: string) => this.caution({ code: 'W_OVERRIDDEN', message });
+    const variable = overridingVariable(name, env);
+    const { current } = await listContexts({ ...this.files, own: [] });
+    const credentials = exportedNames(env);
+    if (variable !== undefined) warn(`${variable} overrides context ${name}; to use the context: unset ${variable}`);
+    if (current !== undefined && current !== name && env[clusterVariables.context] !== name)
+      warn(`${this.files.folder} overrides context ${name} in this folder: it chooses ${current}`);
+    if (variable === undefined && current === undefined && credentials.length > 0)
+      warn(`variables override the credentials of context ${name}; to use its own: unset ${credentials.join(' ')}`);
+  }
+}
+
+/** A context in a document. */
+export function contextData(context: Context & { readonly file: string }) {
+  const { name, kind, endpoints, region, clusterId, tls, tokenFile, user, passwordFile, file } = context;
+  const { mode, ca, caFolder, cert, key, serverName, skipVerify = false } = tls;
+  const orNull = <Fields extends object>(fields: Fields) =>
+    Object.fromEntries(Object.entries(fields).map(([field, value]) => [field, value ?? null]));
+  return {
+    name,
+    ...orNull({ kind, endpoints, region, clusterId }),
+    tls: orNull({ mode, ca, caFolder, cert, key, serverName, skipVerify }),
+    auth: orNull({ tokenFile, user, passwordFile }),
+    protected: context.protected,
+    file,
+  };
+}
