@@ -6,6 +6,7 @@ import type { StoredUsage } from '../../clusters/usage/measure.js';
 import type { PrefixRow } from '../../clusters/usage/prefix-tree.js';
 import type { Usage } from '../../clusters/usage/tally.js';
 import type { Output } from '../command/base-command.js';
+import { barMarks, stackedBar } from '../terminal/bars.js';
 import { factsText } from '../terminal/style.js';
 import { fitSentence, type TableOptions, usualWidth } from '../terminal/table.js';
 import { encodeBytes } from './payload.js';
@@ -79,7 +80,7 @@ function storedReport(usage: StoredUsage, origin: Origin, layout: Layout): strin
     historyBytes === 0 ? '-' : `${isLive ? '~' : ''}${formatBytes(historyBytes)}`;
   const live = ({ keys, liveBytes }: Figures) => (keys === 0 ? '-' : formatBytes(liveBytes));
   const keys = (figures: Figures) => digits(figures.keys);
-  const [full, shaded] = barMarks(layout);
+  const { full, shaded } = barMarks(layout.isUtf8);
   const bar = ({ liveBytes, historyBytes }: Figures) => barOf([liveBytes, historyBytes], totalBytes(total), layout);
   const legend = `${full} live ${shaded} history`;
   return paragraphs([
@@ -207,18 +208,9 @@ function treeTable(columns: Columns<Figures>, rows: readonly PrefixRow[], layout
   return table(columns, ['PREFIX', label], rows, layout);
 }
 
-function barMarks({ isUtf8 }: Layout): string {
-  return isUtf8 ? '█░' : '#+';
-}
-
-/** Draws amounts one after the other, as shares of the whole. */
-function barOf(amounts: readonly number[], whole: number, layout: Layout): string {
-  let [bar, sum] = ['', 0];
-  for (const [at, part] of amounts.entries()) {
-    sum += part;
-    bar = bar.padEnd(Math.round((barColumns * sum) / whole), barMarks(layout)[at]);
-  }
-  return bar.padEnd(barColumns);
+/** Draws two amounts one after the other, as shares of the whole. */
+function barOf([first, second = 0]: readonly [number, number?], whole: number, { isUtf8 }: Layout): string {
+  return stackedBar(first / whole, second / whole, barColumns, isUtf8);
 }
 
 const paragraphs = (parts: readonly string[]) => parts.filter((part) => part !== '').join('\n\n');

@@ -1,4 +1,5 @@
 import { formatBytes } from '../../base/words.js';
+import { shareBar } from './bars.js';
 import { escapeControl, isUtf8 } from './style.js';
 
 /** Work that ends sooner shows no bar. */
@@ -39,7 +40,7 @@ export function progressBar(
       const figures =
         share === undefined
           ? amount(done)
-          : `${bar(share, BAR_COLUMNS, env)} ${Math.floor(share * 100)}%  ${amount(done)} of ${amount(total ?? 0)}`;
+          : `${shareBar(share, BAR_COLUMNS, isUtf8(env))} ${Math.floor(share * 100)}%  ${amount(done)} of ${amount(total ?? 0)}`;
       const line = `${escapeControl(label)}  ${figures}${unit === 'keys' ? ' keys' : ''}`;
       // A line that wraps could not be erased.
       screen.write(ERASE_LINE + line.slice(0, (screen.columns || 80) - 1));
@@ -59,9 +60,4 @@ export async function withProgressBar<Result>(
 ): Promise<Result> {
   using shown = progressBar(label, 'bytes');
   return await work(shown.update);
-}
-
-function bar(share: number, columns: number, env: NodeJS.ProcessEnv): string {
-  const [full, empty] = isUtf8(env) ? ['█', '░'] : ['#', '.'];
-  return full.repeat(Math.floor(share * columns)).padEnd(columns, empty);
 }

@@ -3,6 +3,7 @@ import { formatBytes, formatDuration, nameIn } from '../../../base/words.js';
 import type { CatchUp, ChangeMembersResponse, QuorumAcks } from '../../../client/index.js';
 import { checkNames, phaseNames } from '../../../client/wire-names.js';
 import type { TargetSets } from '../../../planning/members/index.js';
+import { shareBar } from '../../terminal/bars.js';
 import { escapeControl } from '../../terminal/style.js';
 import { fitMessage, fitSentence } from '../../terminal/table.js';
 import { type ChangeStatusData, hasEnded, outlineOf } from './change-data.js';
@@ -83,8 +84,8 @@ const textIndent = ' '.repeat(labelWidth + 5);
 const barWidth = 16;
 
 const signs = {
-  unicode: { past: '✔', now: '▸', ahead: '·', waits: '!', full: '█', empty: '░' },
-  ascii: { past: '+', now: '>', ahead: '.', waits: '!', full: '#', empty: '-' },
+  unicode: { past: '✔', now: '▸', ahead: '·', waits: '!' },
+  ascii: { past: '+', now: '>', ahead: '.', waits: '!' },
 } as const;
 
 /** Labels of phases. The default is the name of the phase, with spaces. */
@@ -176,10 +177,8 @@ function alignRight(left: string, right: string, width: number): string {
 }
 
 function catchUpText(node: CatchUpView, progress: ChangeProgress, unicode: boolean): string {
-  const { full, empty } = unicode ? signs.unicode : signs.ascii;
   const share = shareOf(node);
-  const filled = Math.floor(share * barWidth);
-  const bar = `${full.repeat(filled)}${empty.repeat(barWidth - filled)}`;
+  const bar = shareBar(share, barWidth, unicode);
   const percent = `${Math.floor(share * 100)}%`.padStart(4);
   const later = node.required === false ? '  not required' : '';
   return `${nameOf(node.id, progress).padEnd(3)} ${bar} ${percent}  ${catchUpNumbers(node)}${later}`;
