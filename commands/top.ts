@@ -1,19 +1,71 @@
+import { RaftctlError } from '../src/base/errors.js';
 import { wholeClusterFlags } from '../src/cli/command/flags.js';
+import { pause } from '../src/cli/load/index.js';
+import type { Follow } from '../src/cli/status/observations.js';
 import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
+import { emptyTimeline, record, sampleMs, toWatchedData } from '../src/cli/top/timeline.js';
 import { runTop } from '../src/cli/top/top.js';
+import type { Advice, Observation } from '../src/clusters/observation.js';
+import { type Assessment, assess } from '../src/diagnosis/assess.js';
 
 export default class Top extends WatchCommand<typeof Top> {
   static override summary = 'watch the cluster live, full screen';
   static override description =
-    'Read-only. Keys: up and down (or k and j) select a node, enter shows its details, w simulates its failure; s sort, f filter, p or space pause, c configuration, e events, q quit. FSYNC and APPLY are 99th percentile latencies. Falls back to raftctl status --watch without a terminal, below 80 columns, or with TERM=dumb. Only that uses --interval.';
-  static override examples = ['raftctl top', 'raftctl top -e 10.0.0.1:7400', 'TERM=dumb raftctl top --interval 5s'];
+    'Shows the nodes, charts of write rate, latency and lag, and the elections and outages since it started. ? shows the keys, and q quits. Read-only. FSYNC and APPLY are 99th percentile latencies. Falls back to raftctl status --watch without a terminal, below 80 columns, or with TERM=dumb. --json watches for one --interval, and prints the status with these figures in "watched". -o ndjson keeps printing them.';
+  static override examples = [
+    'raftctl top',
+    'raftctl top -e 10.0.0.1:7400',
+    'raftctl top -o ndjson',
+    'TERM=dumb raftctl top --interval 5s',
+  ];
   static override baseFlags = wholeClusterFlags;
   static override flags = { interval: watchFlags.interval };
   static override kind = 'ClusterStatus';
 
   async execute() {
+    if (this.format === 'json' || this.format === 'yaml') return this.#once();
+    if (this.format === 'ndjson') return this.#stream();
     const { stdout, stdin, env } = process;
     const fits = stdout.isTTY && stdin.isTTY && stdout.columns >= 80 && env['TERM'] !== 'dumb';
     return fits && this.format === 'table' ? runTop(await this.follow(), this.style) : this.watchStatus();
+  }
+
+  #timeline = emptyTimeline;
+
+  /** A rate needs two looks. */
+  async #once() {
+    const { advice } = await this.open();
+    this.#record(assess(await this.observe(), advice));
+    await pause(Math.max(sampleMs, this.flags.interval));
+    const seen = await (await this.open()).observe();
+    this.#record(assess(seen, advice));
+    const { error, warnings, ...output } = this.#render(seen, advice);
+    for (const warning of warnings) if (warning.code !== 'W_WRONG_CLUSTER') this.note(warning);
+    this.fail(error);
+    return output;
+  }
+
+  async #stream() {
+    const follow = await this.follow();
+    return this.watch(
+      (signal) => this.#recording(follow(signal)),
+      ({ seen, cluster }) => this.#render(seen, cluster.advice),
+    );
+  }
+
+  async *#recording(sights: ReturnType<Follow>) {
+    for await (const sight of sights) {
+      this.#record(sight instanceof RaftctlError ? sight : assess(sight.seen, sight.cluster.advice));
+      yield sight;
+    }
+  }
+
+  #record(sight: Assessment | RaftctlError): void {
+    this.#timeline = record(this.#timeline, sight, Date.now());
+  }
+
+  #render(seen: Observation, advice: Advice) {
+    const status = this.renderStatus(seen, advice);
+    return { ...status, data: { ...status.data, watched: toWatchedData(this.#timeline) } };
   }
 }

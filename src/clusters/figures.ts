@@ -107,3 +107,22 @@ export interface ClockData {
   /** The possible error from reading it over the network. Null if the member does not answer this client. */
   readonly uncertainMs: number | null;
 }
+
+/** The latency that best shows how a kind is doing now. `ms` is absent if it was not measured in this look. */
+export interface Latency {
+  /**
+   * `fsync-p99`: the 99th percentile of recent log flushes, on the slowest voter.
+   * `quorum-read`: a read that a majority confirms. `leader-read`: a read that the leader answers alone.
+   * This client times the reads, so they include its network.
+   */
+  readonly of: 'fsync-p99' | 'quorum-read' | 'leader-read';
+  readonly ms?: number | undefined;
+}
+
+/** Makes a rate from two commit indexes of one member, however long the rest of each look took. */
+export interface CommitMark {
+  /** When the member told the index, on a monotonic clock. Only differences have a meaning. */
+  readonly atMs: number;
+  /** Changes if the index may have jumped within a term, as in a restore. */
+  readonly epoch?: string | number | undefined;
+}

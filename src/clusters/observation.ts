@@ -4,7 +4,7 @@
  */
 import type { RaftctlError } from '../base/errors.js';
 import type { MemberId } from '../base/member-id.js';
-import type { ClockData, ClusterFigures, MemberFigures } from './figures.js';
+import type { ClockData, ClusterFigures, CommitMark, Latency, MemberFigures } from './figures.js';
 
 export type { MemberId };
 
@@ -48,6 +48,7 @@ export interface Observation {
   /** How far the time of the cluster is ahead of this machine's, if that is more than an error of reading. */
   readonly clockAheadMs?: number | undefined;
   readonly clocks?: { readonly reference: MemberId | null; readonly clocks: readonly ClockData[] } | undefined;
+  readonly latency?: Latency | undefined;
   readonly figures?: Partial<ClusterFigures> | undefined;
   /** Further fields of `status --json`. They replace general fields of the same name, and no table shows them. */
   readonly details: Details;
@@ -118,6 +119,7 @@ export interface Member<Id extends MemberId = MemberId> {
   readonly state?: string | undefined;
   readonly term?: number | undefined;
   readonly commit?: number | undefined;
+  readonly commitMark?: CommitMark | undefined;
   readonly applied?: number | undefined;
   /** The number of the leader's entries that it lacks. */
   readonly lag?: number | undefined;

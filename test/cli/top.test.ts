@@ -5,7 +5,7 @@ import { toEventData } from '../../src/cli/status/events.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import { FullScreen } from '../../src/cli/top/full-screen.js';
 import { topScreen } from '../../src/cli/top/screen.js';
-import { commitRate, emptyState, press, sample, seeCluster, seeEvent, type TopState } from '../../src/cli/top/state.js';
+import { emptyState, press, seeCluster, seeEvent, type TopState } from '../../src/cli/top/state.js';
 import { toEvent } from '../../src/client/library/records.js';
 import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import { EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
@@ -15,7 +15,7 @@ const now = new Date(2026, 8, 15, 10, 22, 31);
 const size = { width: 100, height: 14, unicode: true, style: plainStyle };
 
 function pressed(state: TopState, keys: string): TopState {
-  return [...keys].reduce((before, key) => press(before, key) ?? before, state);
+  return [...keys].reduce((before, key) => press(before, key, now) ?? before, state);
 }
 
 function event(seq: number, text: string, fields: Partial<HistoryEvent> = {}) {
@@ -26,15 +26,14 @@ function event(seq: number, text: string, fields: Partial<HistoryEvent> = {}) {
 describe('a frame of top', () => {
   const state = seeEvent(
     seeEvent(
-      seeCluster(emptyState, assessNodes(oneDown(), { now })),
+      seeCluster(emptyState, assessNodes(oneDown(), { now }), now),
       event(1, 'node 1 was elected', { type: EventType.LEADER }),
     ),
     event(2, 'node 3 is out of reach'),
   );
 
   test('fills the screen with header, nodes, events and keys', () => {
-    const sampled = sample(sample(state, 1000), 2000);
-    expect(topScreen(sampled, now, size)).toMatchSnapshot();
+    expect(topScreen(state, now, size)).toMatchSnapshot();
   });
 
   test('names the member that an update has changed', () => {
@@ -59,6 +58,8 @@ describe('a frame of top', () => {
       [40, 6],
       [20, 3],
       [200, 60],
+      [10, 50],
+      [1, 1],
     ] as const) {
       const lines = topScreen(state, now, { ...size, width, height });
       expect(lines).toHaveLength(height);
@@ -67,9 +68,9 @@ describe('a frame of top', () => {
   });
 
   test('uses only ASCII on a terminal without Unicode', () => {
-    const text = topScreen(sample(state, 1000), now, { ...size, unicode: false }).join('\n');
+    const text = topScreen(state, now, { ...size, height: 40, unicode: false }).join('\n');
     expect(text).toMatch(/^[\n\x20-\x7e]*$/);
-    expect(text).toContain(' 0  _ ');
+    expect(text).toContain(' 0      _ ');
   });
 
   test('reports a cluster that is not found yet, or was lost', () => {
@@ -89,7 +90,7 @@ describe('a frame of top', () => {
 });
 
 describe('keys', () => {
-  const state = seeCluster(emptyState, assessNodes(oneDown(), { now }));
+  const state = seeCluster(emptyState, assessNodes(oneDown(), { now }), now);
   const shown = (keys: string) =>
     topScreen(pressed(state, keys), now, size).flatMap((line) => /^[ >] *(\d+) {2}n\d/.exec(line)?.[1] ?? []);
 
@@ -101,10 +102,27 @@ describe('keys', () => {
     expect(shown('ff')).toEqual(['3']);
   });
 
-  test('p freezes the screen until it is pressed again', () => {
+  test('p freezes the screen until it is pressed again, and loses nothing', () => {
     const paused = pressed(state, 'p');
-    expect(seeCluster(paused, assessNodes(steady(), { now }))).toBe(paused);
-    expect(seeCluster(pressed(paused, 'p'), assessNodes(steady(), { now })).cluster?.health).toBe('healthy');
+    const later = new Date(now.getTime() + 4000);
+    const movedOn = seeEvent(seeCluster(paused, assessNodes(steady(), { now }), later), event(1, 'node 3 is back'));
+    expect(topScreen(movedOn, later, size)).toEqual(topScreen(paused, now, size));
+    expect(topScreen(movedOn, later, size)[0]).toMatch(/degraded.*PAUSED 10:22:31$/);
+    const resumed = topScreen(pressed(movedOn, 'p'), later, size).join('\n');
+    expect(resumed).toMatch(/healthy[\s\S]*n3 down for at least 4.0s[\s\S]*node 3 is back/);
+  });
+
+  test('? shows all keys on the smallest terminal, and the footer names it', () => {
+    const small = { ...size, width: 80, height: 24 };
+    expect(topScreen(state, now, small).at(-1)).toMatch(/^\? keys {2}q quit/);
+    expect(topScreen(pressed(state, '?'), now, small)).toMatchSnapshot();
+    expect(topScreen(pressed(state, '??'), now, small)).toEqual(topScreen(state, now, small));
+  });
+
+  test('a table that does not fit follows the selection', () => {
+    const rows = (keys: string) => topScreen(pressed(state, keys), now, { ...size, height: 11 }).slice(3, 5);
+    expect(rows('')).toEqual([expect.stringMatching(/^> 1 /), ' nodes 1 to 1 of 4; up and down scroll']);
+    expect(rows('jjj')).toEqual([expect.stringMatching(/^> 4 /), ' nodes 4 to 4 of 4; up and down scroll']);
   });
 
   test('e shows only events, c the configuration', () => {
@@ -162,17 +180,6 @@ describe('keys', () => {
     expect(press(state, '\u0003')).toBeUndefined();
     expect(press(state, 'x')).toBe(state);
   });
-});
-
-test('the commit rate covers the last seconds', () => {
-  const at = (commit: number, ms: number, before: TopState) => {
-    const view = steady();
-    if (view.leader?.log !== undefined) view.leader.log = { ...view.leader.log, commit };
-    return sample(seeCluster(before, assessNodes(view, { now })), ms);
-  };
-  const first = at(1000, 0, emptyState);
-  expect(commitRate(first)).toBeUndefined();
-  expect(commitRate(at(1800, 2000, first))).toBe(400);
 });
 
 describe('the terminal', () => {

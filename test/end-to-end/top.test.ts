@@ -24,6 +24,26 @@ describe('top on a real terminal', () => {
     expect(shown.trimEnd().endsWith('\u001b[?25h\u001b[?1049l')).toBe(true);
   });
 
+  test('draws charts, and explains them', async () => {
+    const shown = await onTerminal(['top', '-e', cluster.address(1)], cluster.folder, [
+      { once: /writes +[\d.]+\/s[\s\S]*fsync p99 +\d/, keys: '?' },
+      { once: /the cluster had no quorum/, keys: 'q' },
+    ]);
+    expect(shown).toContain('no election or outage since');
+  });
+
+  test('--json prints the status once, with the figures of the charts', async () => {
+    expect(await cluster.succeed(['top', '--interval', '1s'], [1])).toMatchObject({
+      health: 'healthy',
+      watched: {
+        entriesPerSecond: expect.any(Number),
+        latency: { of: 'fsync-p99', ms: expect.any(Number) },
+        lag: expect.any(Number),
+        incidents: [],
+      },
+    });
+  });
+
   test('node show and node list also report disk latency', async () => {
     const show = await cluster.runText(['node', 'show', '2'], [1]);
     expect(show.stdout).toMatch(/^LOAD +fsync p99 \S+ +apply p99 \S+ +cpu \S+ +memory \d+ MiB$/m);

@@ -95,6 +95,7 @@ export function privateInterfaces(tree: SourceTree, allowed = privateInterfaceFi
 /** Files that may call `Date.now()`, each with its reason. Others use `performance.now()`, which is monotonic. */
 export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/cli/status/period.ts': 'events since a time of day',
+  'commands/top.ts': 'incidents have a time of day',
   'commands/history.ts': 'how long the current leader has led',
   'src/cli/member/joint/change-status.ts': 'age of a recorded change',
   'commands/snapshot/save.ts': 'the name of a backup has its date',

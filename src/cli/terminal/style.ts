@@ -1,5 +1,5 @@
-/** Colours. Red marks a critical problem, yellow a lost margin. Colour is never the only marker. */
-export type Style = Readonly<Record<'bold' | 'dim' | 'red' | 'yellow', (text: string) => string>>;
+/** Colours. Red marks a critical problem, yellow a lost margin, and cyan a chart. Colour is never the only marker. */
+export type Style = Readonly<Record<'bold' | 'cyan' | 'dim' | 'red' | 'yellow', (text: string) => string>>;
 
 export const colorChoices = ['auto', 'always', 'never'] as const;
 /** A value of `--color`. */
@@ -8,7 +8,7 @@ export type ColorChoice = (typeof colorChoices)[number];
 const same = (text: string) => text;
 
 /** No colour at all. */
-export const plainStyle: Style = { bold: same, dim: same, red: same, yellow: same };
+export const plainStyle: Style = { bold: same, cyan: same, dim: same, red: same, yellow: same };
 
 /** Whether a stream gets colour. Precedence: flags, `NO_COLOR` and `RAFTCTL_NO_COLOR`, `FORCE_COLOR`, the terminal. */
 export function wantsColor(choice: ColorChoice, isTTY: boolean, env: NodeJS.ProcessEnv): boolean {

@@ -1,6 +1,7 @@
 import { type MemberId, memberName, memberWord } from '../../base/member-id.js';
 import { formatShare, orUnknown } from '../../base/units.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
+import { seemsDown } from '../../client/routing/status-error.js';
 import { serviceText } from '../../clusters/raftctl/diagnosis/cluster-data.js';
 import type { Assessment } from '../../diagnosis/assess.js';
 import { isUncertain } from '../../diagnosis/cluster-rules.js';
@@ -8,25 +9,24 @@ import { termText } from '../../diagnosis/members.js';
 import { configText, type MemberRow, phaseText } from '../../diagnosis/status-data.js';
 import { toWhatIfData, verdictText } from '../../diagnosis/what-if.js';
 import { describeCuts } from '../../planning/members/words.js';
-import { eventLine } from '../status/events.js';
 import { identityColumns } from '../status/member-columns.js';
 import { loadText, logText } from '../status/nodes.js';
-import { escapeControl, type Style } from '../terminal/style.js';
+import { escapeControl } from '../terminal/style.js';
 import { type Columns, fitParts, fitSentence } from '../terminal/table.js';
-import { commitRate, flagsOf, selectedNode, shownNodes, type TopState } from './state.js';
-
-interface Terminal {
-  readonly width: number;
-  readonly height: number;
-  readonly unicode: boolean;
-  readonly style: Style;
-}
-
-type Line = readonly [text: string, color?: keyof Style | undefined];
+import { chartLines, countText, lagSparkline } from './charts.js';
+import { eventLists } from './event-lists.js';
+import { footerLine, keysPage } from './keys.js';
+import { clockText, type Line, line, paint, type Terminal } from './line.js';
+import { flagsOf, selectedNode, shownNodes, shownState, type TopState } from './state.js';
+import { gapMs, presentSample } from './timeline.js';
 
 const dayMs = 24 * 3_600_000;
-const eventLinesMax = 6;
+/** The lists of events get this share of the height. */
+const eventsShare = 0.17;
+const eventLinesMin = 2;
 const panelLinesMax = 8;
+/** These rows stay free, so that the charts keep their size when a member fails. */
+const warningLinesMin = 3;
 const leftAligned = ['NAME', 'ROLE', 'STATE', '', 'FLAGS'];
 /** Columns are dropped in this order until the table fits. */
 const dropOrder = ['DB', 'INFL', 'CPU', 'APPLY', 'RTT', 'MATCH', 'FSYNC'];
@@ -41,34 +41,54 @@ const figureOfColumn = {
   CPU: 'cpuShare',
 } as const;
 
-/** Renders a frame that fills the terminal: header, nodes, events or a panel, and the keys. */
-export function topScreen(state: TopState, now: Date, terminal: Terminal): string[] {
-  const { width, height, style } = terminal;
-  const { cluster, panel } = state;
-  const header = [...headerLines(state, now, width)];
-  const footer = footerText(state, width);
-  const bodyHeight = height - header.length - 1;
-  const spare = Math.max(1, bodyHeight - (cluster?.data.nodes.length ?? 0) - 3);
-  const lowerHeight = panel === 'events' ? bodyHeight : Math.min(spare, panel ? panelLinesMax : eventLinesMax);
-  const table = cluster ? tableLines(state, terminal).slice(0, Math.max(0, bodyHeight - lowerHeight)) : [];
-  const lower = panelLines(state, width).slice(0, lowerHeight);
-  const warnings = warningLines(state, width);
-  const gap = Array.from(
-    { length: bodyHeight - table.length - lower.length },
-    (_, at): Line => warnings[at - 1] ?? [''],
-  );
-  const lines: Line[] = [...header, ...table, ...gap, ...lower, [footer, 'dim']];
-  return lines.slice(0, height).map(([text, color]) => {
-    const visible = escapeControl(text).slice(0, width);
-    return color ? style[color](visible) : visible;
-  });
+/** Renders a frame that fills the terminal: header, nodes, warnings, charts, events or a panel, and the keys. */
+export function topScreen(live: TopState, now: Date, terminal: Terminal): string[] {
+  const { width, height } = terminal;
+  const [state, nowMs] = [shownState(live), live.paused?.atMs ?? now.getTime()];
+  const header = [...headerLines(state, nowMs, width)];
+  const rows = Math.max(0, height - header.length - 1);
+  const lines = [...header, ...filled(bodyLines(state, nowMs, rows, terminal), rows), footerLine(state, width)];
+  return lines.slice(0, height).map((spans) => paint(spans, terminal));
 }
 
-function* headerLines(state: TopState, now: Date, width: number): Iterable<Line> {
-  const { cluster, problem, events } = state;
-  const clock = state.paused ? 'PAUSED' : now.toTimeString().slice(0, 8);
-  if (problem !== undefined) return yield [`! ${problem.message}   ${clock}`, 'red'];
-  if (cluster === undefined) return yield [`looking for the cluster   ${clock}`, 'bold'];
+/** Shares out the rows. The nodes come first, then the warnings. The charts get what is left. */
+function bodyLines(state: TopState, nowMs: number, rows: number, terminal: Terminal): Line[] {
+  const { width, height, unicode } = terminal;
+  if (state.panel === 'keys') return [line(), ...keysPage(state, unicode)];
+  if (state.panel === 'events') return [line(), ...eventLists(state, nowMs, rows - 1, width)];
+  const panel = panelLines(state)?.slice(0, panelLinesMax);
+  const warnings = warningLines(state, width);
+  const lowerMin = panel?.length ?? eventLinesMin;
+  const tableRows = Math.max(2, rows - lowerMin - Math.min(warnings.length, warningLinesMin) - 1);
+  const table = state.cluster ? tableLines(state, nowMs, tableRows, terminal) : [];
+  const upper = [...table, line(), ...shortened(warnings, rows - table.length - lowerMin - 1)];
+  const upperRows = Math.max(upper.length, table.length + 1 + warningLinesMin);
+  const lowerWanted = Math.max(lowerMin, Math.round(height * eventsShare));
+  const charts = chartLines(state, nowMs, rows - upperRows - lowerWanted - 1, terminal);
+  const above = charts.length > 0 ? [...filled(upper, upperRows), ...charts, line()] : upper;
+  const room = rows - above.length;
+  const gap = charts.length === 0 && warnings.length > 0 && room > lowerMin ? [line()] : [];
+  return [...above, ...gap, ...(panel ?? eventLists(state, nowMs, room - gap.length, width))];
+}
+
+function filled(lines: readonly Line[], rows: number): Line[] {
+  return Array.from({ length: rows }, (_, at) => lines[at] ?? line());
+}
+
+function shortened(warnings: readonly Line[], rows: number): readonly Line[] {
+  if (warnings.length <= rows) return warnings;
+  return rows < 1 ? [] : [...warnings.slice(0, rows - 1), line('! for all warnings: raftctl doctor', 'yellow')];
+}
+
+function* headerLines(state: TopState, nowMs: number, width: number): Iterable<Line> {
+  const { cluster, problem, events, timeline } = state;
+  const clock = state.paused ? `PAUSED ${clockText(nowMs)}` : clockText(nowMs);
+  if (problem !== undefined)
+    return yield* [
+      line(`this client cannot ${seemsDown(problem) ? 'reach' : 'read'} the cluster  ${clock}`, 'red'),
+      line(),
+    ];
+  if (cluster === undefined) return yield* [line(`looking for the cluster  ${clock}`, 'bold'), line()];
   const { seen, health, causes } = cluster;
   const { leader, config, quorum, nodes, change, changeState } = cluster.data;
   const name = `${seen.cluster.name} ${seen.cluster.id.slice(0, 8)}`.trim();
@@ -76,36 +96,30 @@ function* headerLines(state: TopState, now: Date, width: number): Iterable<Line>
     leader &&
     `${termText(leader.term, '')}  leader ${memberName(leader.id, seen.members)} ${leader.forMs === null ? '' : formatDuration(leader.forMs)}`.trim();
   const color = ({ healthy: 'bold', degraded: 'yellow', unavailable: 'red' } as const)[health];
-  yield [
-    `${name}  ${isUncertain(seen) ? 'unknown' : health}  ${leads ?? 'no leader'}  ${phaseText(config)}  ${clock}`,
-    color,
-  ];
+  const facts = `${name}  ${isUncertain(seen) ? 'unknown' : health}  ${leads ?? 'no leader'}  ${phaseText(config)}`;
+  yield line(`${facts.slice(0, width - clock.length - 2)}  ${clock}`, color);
 
-  const elections = events.filter(({ type, ts }) => type === 'leader' && ts && now.getTime() - Date.parse(ts) < dayMs);
+  const elections = events.filter(({ type, ts }) => type === 'leader' && ts && nowMs - Date.parse(ts) < dayMs);
   const snapshots = nodes.filter(({ progress }) => progress?.state === 'snapshot');
   const figures = [
     `${quorumText(quorum.sets)}  margin ${marginText(quorum)}`,
     `warnings ${causes.length}`,
-    `${orUnknown(commitRate(state), (rate) => rate.toFixed(rate < 10 ? 1 : 0))} entries/s`,
+    `${orUnknown(presentSample(timeline, nowMs)?.rate, countText)} entries/s`,
     ...(state.lacksEvents ? [] : [`elections/24h ${elections.length}`]),
     ...(snapshots.length > 0 ? [`snapshots ${snapshots.length}`] : []),
   ];
+  const silentMs = nowMs - (timeline.lastLookMs ?? nowMs);
+  if (silentMs > gapMs) yield line(`! this screen is ${formatDuration(silentMs)} old: waiting for an answer`, 'yellow');
   // Figures that do not fit are left out whole.
-  yield [fitParts(figures, width, '  ', '').split('\n')[0] ?? ''];
-  if (state.showConfig) yield [configText(config, (id) => memberWord(id, seen.members))];
-  if (change) yield [`! change ${change} ${changeState?.phase ?? 'runs'}: ${changeState?.text ?? ''}`, 'yellow'];
+  else yield line(fitParts(figures, width, '  ', '').split('\n')[0]);
+  if (state.showConfig) yield line(configText(config, (id) => memberWord(id, seen.members)));
+  if (change) yield line(`! change ${change} ${changeState?.phase ?? 'runs'}: ${changeState?.text ?? ''}`, 'yellow');
 }
 
-/** The keys. If they do not fit, the least important ones are left out. */
-function footerText({ paused, sort, filter }: TopState, width: number): string {
-  const keys = [`[s]ort ${sort}`, `[f]ilter ${filter}`, '[enter] node', '[w]hat-if', '[c]onfig', '[e]vents'];
-  const last = ' [p]ause [q]uit';
-  return fitParts(paused ? ['PAUSED ', ...keys] : keys, width - last.length, ' ', '').split('\n')[0] + last;
-}
-
-function warningLines({ cluster }: TopState, width: number): Line[] {
-  const lines = cluster?.causes.flatMap(({ what }) => fitSentence(`! ${escapeControl(what)}`, width, '  ').split('\n'));
-  return lines?.map((text) => [text, 'yellow']) ?? [];
+function warningLines({ cluster, problem }: TopState, width: number): Line[] {
+  const sentences = problem ? [problem.message] : (cluster?.causes.map(({ what }) => what) ?? []);
+  const lines = sentences.flatMap((what) => fitSentence(`! ${escapeControl(what)}`, width, '  ').split('\n'));
+  return lines.map((text) => line(text, 'yellow'));
 }
 
 function marginText({ available, tolerates, state, unknown }: Assessment['data']['quorum']): string {
@@ -117,10 +131,12 @@ function quorumText(sets: readonly { size: number; needed: number; live: number 
   return `quorum ${sets.map(({ size, needed, live }) => `${needed}/${size} live ${live}`).join(' and ')}`;
 }
 
-function tableLines(state: TopState, { unicode, width }: Terminal): Line[] {
+/** At most `rows` lines. If the nodes need more, the table follows the selection. */
+function tableLines(state: TopState, nowMs: number, rows: number, terminal: Terminal): Line[] {
+  const { width } = terminal;
   const nodes = shownNodes(state);
   const columns = new Map<string, string[]>();
-  for (const [head, cellOf] of Object.entries(columnsOf(state, unicode))) {
+  for (const [head, cellOf] of Object.entries(columnsOf(state, nowMs, terminal))) {
     const cells = [head, ...nodes.map((node) => String(cellOf(node) ?? '-'))];
     const widest = Math.max(...cells.map(({ length }) => length));
     const padded = cells.map((cell) => (leftAligned.includes(head) ? cell.padEnd(widest) : cell.padStart(widest)));
@@ -131,14 +147,20 @@ function tableLines(state: TopState, { unicode, width }: Terminal): Line[] {
     if (state.cluster?.seen.members.every(({ figures }) => figures?.[figure] === undefined)) columns.delete(head);
   }
   for (const head of dropOrder) if (row(0).length >= width) columns.delete(head);
-  const rows = nodes.map((node, at): Line => {
-    const text = `${node === selectedNode(state) ? '>' : ' '}${row(at + 1)}`.trimEnd();
-    return flagsOf(node, state).length === 0 ? [text] : [text, node.reachable ? 'yellow' : 'red'];
+  const selected = selectedNode(state);
+  const lines = nodes.map((node, at) => {
+    const color = flagsOf(node, state).length === 0 ? undefined : node.reachable ? 'yellow' : 'red';
+    return line(`${node === selected ? '>' : ' '}${row(at + 1)}`.trimEnd(), color);
   });
-  return [[` ${row(0)}`.trimEnd(), 'dim'], ...rows];
+  const head = line(` ${row(0)}`.trimEnd(), 'dim');
+  if (lines.length < rows) return [head, ...lines];
+  const count = Math.max(1, rows - 2);
+  const first = Math.max(0, nodes.findIndex(({ id }) => id === selected?.id) - count + 1);
+  const place = line(` nodes ${first + 1} to ${first + count} of ${nodes.length}; up and down scroll`, 'dim');
+  return [head, ...lines.slice(first, first + count), place];
 }
 
-function columnsOf(state: TopState, unicode: boolean): Columns<MemberRow> {
+function columnsOf(state: TopState, nowMs: number, terminal: Terminal): Columns<MemberRow> {
   const formatted = (value: number | null, format: (value: number) => string) => (value === null ? '-' : format(value));
   return {
     ...identityColumns(state.cluster?.seen.members ?? [], false),
@@ -149,8 +171,7 @@ function columnsOf(state: TopState, unicode: boolean): Columns<MemberRow> {
       if (progress.state !== 'snapshot' || progress.snapshotBytesTotal === null) return orUnknown(progress.lag);
       return `${Math.floor(((progress.snapshotBytesSent ?? 0) * 100) / progress.snapshotBytesTotal)}%`;
     },
-    '': ({ id, progress, lag }) =>
-      sparkline(((progress?.recentActive ?? lag !== null) && state.lags.get(id)) || [], unicode ? '▁▂▃▅▇' : '_.-=#'),
+    '': ({ id }) => lagSparkline(state.timeline, id, nowMs, terminal),
     MATCH: ({ role, progress, log, commit }) => {
       if (progress !== null) return orUnknown(progress.match);
       return log === null ? commit : role === 'leader' ? log.last : null;
@@ -165,26 +186,12 @@ function columnsOf(state: TopState, unicode: boolean): Columns<MemberRow> {
   };
 }
 
-function sparkline(samples: readonly number[], bars: string): string {
-  const highest = Math.max(...samples, 1);
-  return samples.map((value) => bars[Math.ceil((value / highest) * (bars.length - 1))]).join('');
-}
-
-function eventLines({ events, lacksEvents }: TopState, width: number): Line[] {
-  if (lacksEvents) return [['events  this cluster keeps no history', 'dim']];
-  if (events.length === 0) return [['events  none yet', 'dim']];
-  return events.toReversed().flatMap((event, at) => {
-    const text = fitSentence(`${at === 0 ? 'events  ' : '        '}${eventLine(event)}`, width, ' '.repeat(10));
-    return text.split('\n').map((line): Line => [line]);
-  });
-}
-
-function panelLines(state: TopState, width: number): Line[] {
-  if (state.panel === undefined || state.panel === 'events') return eventLines(state, width);
+function panelLines(state: TopState): Line[] | undefined {
+  if (state.panel === undefined) return undefined;
   const node = selectedNode(state);
-  if (state.cluster === undefined || node === undefined) return [['no node is shown', 'dim']];
+  if (state.cluster === undefined || node === undefined) return [line('no node is shown', 'dim')];
   const lines = state.panel === 'what-if' ? whatIfPanel(node, state.cluster) : nodePanel(node);
-  return [...lines].map((text, at) => [text, at === 0 ? 'bold' : undefined]);
+  return [...lines].map((text, at) => line(text, at === 0 ? 'bold' : undefined));
 }
 
 function* nodePanel(node: MemberRow): Iterable<string> {

@@ -1,45 +1,53 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { MemberId } from '../../clusters/observation.js';
 import type { Assessment } from '../../diagnosis/assess.js';
-import { commitOf } from '../../diagnosis/members.js';
 import type { MemberRow } from '../../diagnosis/status-data.js';
 import type { EventData } from '../status/events.js';
+import { emptyTimeline, record, type Timeline } from './timeline.js';
 
 const nextSort = { id: 'lag', lag: 'role', role: 'id' } as const;
 const nextFilter = { all: 'voters', voters: 'trouble', trouble: 'all' } as const;
-const lagSamplesMax = 5;
-const rateWindowMs = 5000;
+const nextMinutes = { 5: 30, 30: 1, 1: 5 } as const;
 /** The number of events that are kept. */
 export const eventsMax = 50;
 
-/** Everything that a frame is drawn from. Each input produces a new state. */
-export interface TopState {
-  readonly cluster?: Assessment | undefined;
+/** All that is known of the cluster. */
+interface Knowledge {
+  readonly cluster: Assessment | undefined;
   /** Why there is no `cluster`. */
-  readonly problem?: RaftctlError | undefined;
-  /** Oldest first, like the samples below. */
+  readonly problem: RaftctlError | undefined;
+  /** Oldest first. */
   readonly events: readonly EventData[];
-  readonly lags: ReadonlyMap<MemberId, readonly number[]>;
-  readonly commits: readonly { readonly atMs: number; readonly commit: number }[];
+  readonly timeline: Timeline;
+}
+
+/** Everything that a frame is drawn from. Each input produces a new state. */
+export interface TopState extends Knowledge {
+  /** The charts cover about this time, or more if the terminal is wide. */
+  readonly minutes: keyof typeof nextMinutes;
   readonly sort: keyof typeof nextSort;
   readonly filter: keyof typeof nextFilter;
   /** The cluster keeps no history. */
   readonly lacksEvents?: boolean;
-  readonly paused?: boolean;
+  /** What the screen shows during a pause. The rest of the state moves on. */
+  readonly paused?: { readonly atMs: number; readonly known: Knowledge } | undefined;
   readonly showConfig?: boolean;
   readonly selected?: MemberId | undefined;
-  /** The panel that replaces the latest events. `events` takes the whole screen. */
-  readonly panel?: 'node' | 'what-if' | 'events' | undefined;
+  /** The panel that replaces the latest events. `events` and `keys` take the whole screen. */
+  readonly panel?: 'node' | 'what-if' | 'events' | 'keys' | undefined;
 }
 
 /** The state before the first answer. */
-export const emptyState: TopState = { events: [], lags: new Map(), commits: [], sort: 'id', filter: 'all' };
+export const emptyState: TopState = {
+  ...{ cluster: undefined, problem: undefined, events: [], timeline: emptyTimeline },
+  ...{ sort: 'id', filter: 'all', minutes: 5 },
+};
 
-/** Takes a new assessment of the cluster, unless the screen is paused. */
-export function seeCluster(state: TopState, cluster: Assessment | RaftctlError): TopState {
-  if (state.paused) return state;
-  if (cluster instanceof RaftctlError) return { ...state, cluster: undefined, problem: cluster };
-  return { ...state, cluster, problem: undefined };
+/** Takes a new assessment of the cluster, or the error that prevented it. */
+export function seeCluster(state: TopState, sight: Assessment | RaftctlError, now = new Date()): TopState {
+  const timeline = record(state.timeline, sight, now.getTime());
+  if (sight instanceof RaftctlError) return { ...state, timeline, cluster: undefined, problem: sight };
+  return { ...state, timeline, cluster: sight, problem: undefined };
 }
 
 /** Takes a new event. */
@@ -47,28 +55,20 @@ export function seeEvent(state: TopState, event: EventData): TopState {
   return { ...state, events: [...state.events, event].slice(-eventsMax) };
 }
 
-/** Samples the lags and the commit index. Called once a second. */
-export function sample(state: TopState, nowMs: number): TopState {
-  if (state.cluster === undefined || state.paused) return state;
-  const { data, seen } = state.cluster;
-  const lags = data.nodes.map(({ id, lag }) => {
-    return [
-      id,
-      (state.lags.get(id) ?? []).concat(id === seen.leader?.id ? [] : (lag ?? [])).slice(-lagSamplesMax),
-    ] as const;
-  });
-  const recent = state.commits.filter(({ atMs }) => atMs > nowMs - rateWindowMs);
-  const commit = commitOf(seen);
-  return { ...state, lags: new Map(lags), commits: commit === undefined ? [] : [...recent, { atMs: nowMs, commit }] };
+/** The state as the screen shows it. */
+export function shownState(state: TopState): TopState {
+  return { ...state, ...state.paused?.known };
 }
 
 /** Handles a key. Returns undefined to quit. */
-export function press(state: TopState, key: string): TopState | undefined {
+export function press(state: TopState, key: string, now = new Date()): TopState | undefined {
   const toggle = (panel: TopState['panel']) => ({ ...state, panel: state.panel === panel ? undefined : panel });
   if (key === 'q' || key === '\u0003' || key === '\u0004') return undefined;
   if (key === 's') return { ...state, sort: nextSort[state.sort] };
   if (key === 'f') return { ...state, filter: nextFilter[state.filter] };
-  if (key === 'p' || key === ' ') return { ...state, paused: !state.paused };
+  if (key === 't') return { ...state, minutes: nextMinutes[state.minutes] };
+  if (key === 'p' || key === ' ') return togglePause(state, now.getTime());
+  if (key === '?') return toggle('keys');
   if (key === 'c') return { ...state, showConfig: !state.showConfig };
   if (key === 'e') return toggle('events');
   if (key === 'enter') return toggle('node');
@@ -79,9 +79,15 @@ export function press(state: TopState, key: string): TopState | undefined {
   return state;
 }
 
+function togglePause(state: TopState, atMs: number): TopState {
+  const { cluster, problem, events, timeline, paused } = state;
+  return { ...state, paused: paused ? undefined : { atMs, known: { cluster, problem, events, timeline } } };
+}
+
 function moveSelection(state: TopState, rows: number): TopState {
-  const nodes = shownNodes(state);
-  const at = nodes.findIndex(({ id }) => id === selectedNode(state)?.id);
+  const shown = shownState(state);
+  const nodes = shownNodes(shown);
+  const at = nodes.findIndex(({ id }) => id === selectedNode(shown)?.id);
   return { ...state, selected: (nodes[at + rows] ?? nodes[at])?.id };
 }
 
@@ -126,11 +132,4 @@ const flagsByFinding: Readonly<Record<string, string>> = {
 export function flagsOf(node: MemberRow, { cluster }: TopState): string[] {
   const findings = cluster?.findings.filter(({ nodes }) => nodes?.includes(node.id)) ?? [];
   return findings.flatMap(({ id }) => flagsByFinding[id] ?? []);
-}
-
-/** Entries committed per second; undefined until there are two samples. */
-export function commitRate({ commits }: TopState): number | undefined {
-  const [first, last] = [commits[0], commits.at(-1)];
-  if (first === undefined || last === undefined || last.atMs <= first.atMs) return undefined;
-  return Math.max(0, ((last.commit - first.commit) * 1000) / (last.atMs - first.atMs));
 }

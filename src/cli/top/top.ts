@@ -10,10 +10,10 @@ import { INTERRUPTED_EXIT } from '../terminal/interrupted.js';
 import { isUtf8, type Style } from '../terminal/style.js';
 import { FullScreen } from './full-screen.js';
 import { topScreen } from './screen.js';
-import { emptyState, eventsMax, press, sample, seeCluster, seeEvent, type TopState } from './state.js';
+import { emptyState, eventsMax, press, seeCluster, seeEvent, type TopState } from './state.js';
 
 const frameMs = 250;
-const sampleMs = 1000;
+const clockMs = 1000;
 const retryMs = 2000;
 /** In raw mode, Ctrl-C arrives as a key and not as a signal. */
 const ctrlC = '\u0003';
@@ -49,17 +49,14 @@ export async function runTop(follow: Follow, style: Style): Promise<undefined> {
 
   const screen = new FullScreen(process.stdout, process.stdin, onKey, draw);
   const frames = setInterval(() => state !== drawn && draw(), frameMs);
-  const samples = setInterval(() => {
-    state = sample(state, performance.now());
-    draw();
-  }, sampleMs);
+  const clock = setInterval(draw, clockMs);
   try {
     draw();
     await Promise.race([once(stop.signal, 'abort'), Promise.all([followCluster(), followEvents()])]);
   } finally {
     stop.abort();
     clearInterval(frames);
-    clearInterval(samples);
+    clearInterval(clock);
     screen.close();
   }
 }

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Certificate } from '../observation.js';
 import { reachesIndex } from '../progress.js';
+import { timed } from '../timed.js';
 import type { EtcdConnection } from './connection.js';
 import { type Divergence, findDivergence } from './divergence.js';
 import { fetchMetrics, type Metrics } from './metrics.js';
@@ -13,6 +14,8 @@ export interface Look extends Omit<Survey, 'members'> {
   readonly members: readonly SeenMember[];
   /** Whether some linearizable read has completed. */
   readonly hasQuorum: boolean;
+  /** The time of the fastest such read. */
+  readonly readMs?: number | undefined;
   readonly divergence: Divergence;
 }
 
@@ -47,24 +50,25 @@ async function complete(survey: Survey, connection: EtcdConnection, ports: PeerP
   const { members, leader, balancedUrls } = survey;
   const fetchPages = () => Promise.all(members.map((member) => metricsOf(member, connection)));
   const firstPages = fetchPages();
-  const [pages, frozen, keepsUp, balancedReads, peerPorts, divergence] = await Promise.all([
+  const [pages, frozen, tests, balancedReads, peerPorts, divergence] = await Promise.all([
     firstPages,
     firstPages.then((first) => findFrozen(survey, first, fetchPages)),
-    Promise.all(members.map((member) => testProgress(member, survey, connection))),
-    Promise.all(leader ? balancedUrls.map((url) => connection.servesReads(url)) : []),
+    Promise.all(members.map((member) => timed(() => testProgress(member, survey, connection)))),
+    Promise.all(leader ? balancedUrls.map((url) => timed(() => connection.servesReads(url))) : []),
     Promise.all(members.map((member) => ports.probe(member, survey, isThorough))),
     findDivergence(connection, members),
   ]);
   const seen = members.map((member, at) => ({
     ...member,
     metrics: pages[at],
-    keepsUp: keepsUp[at],
+    keepsUp: tests[at]?.result,
     isFrozen: frozen.includes(member.id),
     peerPorts: peerPorts[at] ?? [],
     chain: pages[at]?.chain ?? (member.url === undefined ? [] : connection.chainAt(member.url)),
   }));
-  const hasQuorum = balancedReads.includes(true) || seen.some((member) => member.keepsUp && !member.isLearner);
-  return { ...survey, members: seen, hasQuorum, divergence };
+  const reads = [...balancedReads, ...tests.filter((_, at) => !members[at]?.isLearner)].filter(({ result }) => result);
+  const [readMs] = reads.map(({ ms }) => ms).sort((a, b) => a - b);
+  return { ...survey, members: seen, hasQuorum: reads.length > 0, readMs, divergence };
 }
 
 /** The page comes over a new connection, so it counts only if it names the member. */

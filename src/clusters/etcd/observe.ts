@@ -38,6 +38,8 @@ export function toObservation(look: Look, options: Pick<EtcdOptions, 'endpoints'
     notChecked: [...unchecked(look, judgement)],
     twoClustersError: look.twoClustersError,
     measurements: [{ id: 'storage', ok: 'there is no alarm', value: null }],
+    // The flush times in the metrics cover the life of a process, so they hardly move.
+    latency: { of: 'quorum-read', ms: look.readMs },
     details: {
       log: logOf(leader?.status ?? furthest),
       alarms: alarms.map(({ type, member }) => ({ type, node: member === '0' ? 0 : member })),
@@ -67,6 +69,7 @@ function toMember(seen: SeenMember, look: Look, { leader, presence }: Judgement,
     state: status === undefined && clientUrls.length === 0 ? 'not started' : undefined,
     term: status?.term,
     commit: status?.commit,
+    commitMark: seen.answeredMs === undefined ? undefined : { atMs: seen.answeredMs },
     applied: status?.applied,
     version: status?.version,
     uptimeMs: metrics?.startedMs === undefined ? undefined : Math.max(0, nowMs - metrics.startedMs),

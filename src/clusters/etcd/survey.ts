@@ -17,6 +17,8 @@ export interface SurveyedMember {
   /** The URL whose open connection leads to it. A new connection may lead to another member. */
   readonly url: string | undefined;
   readonly status: Status | undefined;
+  /** When the status arrived, by `performance.now()`. */
+  readonly answeredMs?: number | undefined;
   /** Undefined if it answers, or was not asked. */
   readonly error: RaftctlError | undefined;
 }
@@ -47,6 +49,7 @@ type Probes = ReadonlyMap<string, Answer | RaftctlError>;
 interface Answer {
   readonly url: string;
   readonly status: Status;
+  readonly answeredMs: number;
   /** A learner does not list the members. */
   readonly members: readonly Member[] | RaftctlError;
   /** The status and the list came from different members. */
@@ -138,8 +141,8 @@ async function probe(ask: Ask, url: string): Promise<Answer> {
     ask(url, MaintenanceService.status, {}),
     orError(ask(url, ClusterService.memberList, { linearizable: false })),
   ]);
-  const status = toStatus(response);
-  if (list instanceof RaftctlError) return { url, status, members: list, isBalanced: false };
+  const [status, answeredMs] = [toStatus(response), performance.now()];
+  if (list instanceof RaftctlError) return { url, status, answeredMs, members: list, isBalanced: false };
   // A proxy lists itself, without an id.
   if (list.members.some(({ ID }) => ID === '0')) {
     throw new RaftctlError('E_NOT_RAFTNODE', `${url} is a gRPC proxy of etcd, which hides the members`, {
@@ -147,7 +150,7 @@ async function probe(ask: Ask, url: string): Promise<Answer> {
     });
   }
   const isBalanced = list.header !== undefined && hexId(list.header.memberId) !== status.id;
-  return { url, status, members: list.members, isBalanced };
+  return { url, status, answeredMs, members: list.members, isBalanced };
 }
 
 /**
@@ -221,6 +224,7 @@ function toSurveyed(
       ...member,
       url: balancedUrls.includes(best.url) ? undefined : best.url,
       status: best.status,
+      answeredMs: best.answeredMs,
       error: undefined,
     };
   }

@@ -41,6 +41,8 @@ export interface Answer extends Omit<Download, 'body'> {
   readonly text: string;
   /** Undefined if the text is not JSON. */
   readonly json: unknown;
+  /** When it arrived, by `performance.now()`. */
+  readonly atMs: number;
 }
 
 export const answerBytesMax = 16 * 1024 * 1024;
@@ -69,11 +71,11 @@ export async function readAnswer({ body, ...head }: Download): Promise<Answer> {
     }
     chunks.push(chunk);
   }
-  const text = Buffer.concat(chunks).toString();
+  const [text, atMs] = [Buffer.concat(chunks).toString(), performance.now()];
   try {
-    return { ...head, text, json: JSON.parse(text) };
+    return { ...head, text, atMs, json: JSON.parse(text) };
   } catch {
-    return { ...head, text, json: undefined };
+    return { ...head, text, atMs, json: undefined };
   }
 }
 

@@ -2,6 +2,7 @@
 import { hostOf, parseAddress, withoutScheme } from '../../base/address.js';
 import { optional, type RaftctlError } from '../../base/errors.js';
 import { poll } from '../../base/poll.js';
+import type { CommitMark, Latency } from '../figures.js';
 import type { Target } from '../model.js';
 import type { Automation, Certificate, Finding, NotChecked, Observation, Outage } from '../observation.js';
 import { type PortProbe, probePort } from '../port-probe.js';
@@ -23,6 +24,7 @@ export interface Survey {
   /** Set if the Raft ports have certificates of the operator. Vault makes and renews its own. */
   readonly peerTls?: 'yes' | 'unknown' | undefined;
   readonly outage?: Outage | undefined;
+  readonly latency?: Latency | undefined;
   readonly automation?: Automation | undefined;
   /** Endpoints that do not answer, and that belong to no server that is known. */
   readonly strays: readonly Silence[];
@@ -67,6 +69,7 @@ export interface OwnWord {
   readonly follows: boolean;
   readonly term?: number | undefined;
   readonly commit?: number | undefined;
+  readonly commitMark?: CommitMark | undefined;
   readonly applied?: number | undefined;
   readonly lastEntry?: { readonly term: number; readonly index: number } | undefined;
   /** The directory that has its folder `raft`. */

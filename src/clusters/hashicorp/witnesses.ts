@@ -34,7 +34,7 @@ interface Self {
 }
 
 /** A server that has answered for itself. */
-export type Witness = Self & { readonly id: string; readonly contact: Contact };
+export type Witness = Self & { readonly id: string; readonly contact: Contact; readonly answeredMs: number };
 export type Get = (url: string, path: string, needs: string, accepts?: number[]) => Promise<unknown>;
 
 /** Asks every agent about itself. */
@@ -44,22 +44,27 @@ export async function askAgents(dialect: Dialect, contacts: readonly Contact[], 
     const hint = 'start as many servers as bootstrap_expect says, with retry_join naming each other';
     throw new RaftctlError('E_NOT_BOOTSTRAPPED', 'the servers that answer have not formed a cluster yet', { hint });
   }
-  const answers = await Promise.all(asked.map(({ url }) => orError(get(url, 'agent/self', dialect.needs.self))));
+  const ask = async ({ url }: Contact) => ({
+    json: await get(url, 'agent/self', dialect.needs.self),
+    atMs: performance.now(),
+  });
+  const answers = await Promise.all(asked.map((contact) => orError(ask(contact))));
   const failures = contacts.flatMap(({ url, error }) => (error ? { url, error } : []));
   const witnesses: Witness[] = [];
   let scope = '';
   let denial: RaftctlError | undefined;
   for (const [at, contact] of asked.entries()) {
-    const answer = answers[at];
+    const answer = answers[at]!;
     if (answer instanceof RaftctlError) {
       if (answer.code === 'E_PERMISSION') denial = answer;
       else failures.push({ url: contact.url, error: answer });
       continue;
     }
-    const self = dialect.self(answer);
+    const self = dialect.self(answer.json);
     const id = textAt(self.member, 'Tags', 'id');
     scope = self.scope ?? scope;
-    if (self.raft && id && !witnesses.some((other) => other.id === id)) witnesses.push({ ...self, id, contact });
+    if (self.raft && id && !witnesses.some((other) => other.id === id))
+      witnesses.push({ ...self, id, contact, answeredMs: answer.atMs });
   }
   return { witnesses, scope, denial, failures };
 }
@@ -112,12 +117,16 @@ export function ownWordOf(witness: Witness, claimed: Peer | undefined, leading: 
   const { raft, contact, leaderAddress, dataDir } = witness;
   const [term, index] = [countAt(raft, 'last_log_term'), countAt(raft, 'last_log_index')];
   const isInTerm = leading === undefined || termOf(witness) === termOf(leading);
+  const commit = countAt(raft, 'commit_index');
+  // A restore makes a snapshot beyond the log. The commit index jumps there once a majority has that snapshot.
+  const epoch = Math.min(countAt(raft, 'last_snapshot_index') ?? 0, commit ?? 0);
   return {
     url: contact.url,
     certificates: contact.certificates,
     follows: textAt(raft, 'state') === 'Follower' && leaderAddress === claimed?.address && isInTerm,
     term: termOf(witness),
-    commit: countAt(raft, 'commit_index'),
+    commit,
+    commitMark: { atMs: witness.answeredMs, epoch },
     applied: countAt(raft, 'applied_index'),
     lastEntry: term === undefined || index === undefined ? undefined : { term, index },
     dataDir,

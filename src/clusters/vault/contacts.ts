@@ -67,6 +67,7 @@ export function place(
 
 export function ownWordOf(contact: Contact, leader: Peer | undefined, isMissed: boolean): OwnWord {
   const said = leaderOf(contact);
+  const atMs = contact.identity?.answers[1]?.atMs;
   const namesLeader = withoutScheme(textAt(said, 'leader_cluster_address') ?? '') === leader?.address;
   return {
     url: contact.url,
@@ -75,6 +76,8 @@ export function ownWordOf(contact: Contact, leader: Peer | undefined, isMissed: 
     // Older versions do not tell whether they reach the active server.
     follows: namesLeader && (flagAt(healthOf(contact), 'ha_connection_healthy') ?? !isMissed),
     ...indexesOf(said),
+    // The active server starts anew after a restore, or after an election that it has won again.
+    commitMark: atMs === undefined ? undefined : { atMs, epoch: textAt(said, 'active_time') },
   };
 }
 

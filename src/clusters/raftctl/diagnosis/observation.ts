@@ -50,6 +50,7 @@ export function toObservation(view: ClusterView, localNow = new Date(), extra?: 
     measurements: [network(facts), storage(facts)],
     clockAheadMs: now.getTime() - localNow.getTime(),
     clocks: compareClocks(view, extra?.earlier),
+    latency: { of: 'fsync-p99', ms: slowestFlushMs(view) },
     figures,
     details: { copies },
   };
@@ -80,6 +81,8 @@ function toMember(voting: ReturnType<typeof votingOf>['members'][number], node: 
     notReady: status && whyNotReady(status)[0],
     term: node.term ?? undefined,
     commit: node.commit ?? undefined,
+    // A watch repeats the last status of a silent node, and may deliver one late.
+    commitMark: status && { atMs: status.uptimeMs },
     applied: node.applied ?? undefined,
     lag: progress?.lag ?? undefined,
     version: node.version ?? undefined,
@@ -101,6 +104,11 @@ function toMember(voting: ReturnType<typeof votingOf>['members'][number], node: 
     },
     details: { space, spaceSince, cooldownMs, clockAheadMs, credentialsProblem, lost },
   };
+}
+
+function slowestFlushMs(view: ClusterView): number | undefined {
+  const times = statusesOf(view).flatMap(({ id, load }) => (votes(id, view) ? (load?.flushP99Ms ?? []) : []));
+  return times.length === 0 ? undefined : Math.max(...times);
 }
 
 function network({ members }: Facts): Measurement {
