@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -41,6 +42,10 @@ describeWithEtcd('a fleet with etcd', () => {
       await run('context add ours-by-etcdctl', { ETCDCTL_ENDPOINTS: own.address(1) });
       // This needs the password.
       expect(await run('kv put a 1 --context keys')).toMatchObject({ exitCode: 0 });
+      writeFileSync(join(etcd.home, 'wrong'), 'wrong', { mode: 0o600 });
+      await etcd.raftctl(['context', 'add', 'wrong', '--password-file', 'wrong'], { RAFTCTL_CONFIG });
+      expect((await run('kv put a 1 --context wrong')).stderr).toContain(`hint: the secret in ${etcd.home}/wrong`);
+      await run('context remove wrong');
       expect(await run('status --all-contexts')).toMatchObject({ exitCode: 0, stderr: '' });
 
       const events: string[] = [];

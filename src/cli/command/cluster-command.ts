@@ -14,7 +14,7 @@ import { beforeFatalSignal } from '../terminal/interrupted.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage } from '../terminal/table.js';
 import { BaseCommand } from './base-command.js';
-import { chooseCluster, defaultContext, localUser } from './connection.js';
+import { chooseCluster, contextLoginHint, defaultContext, localUser } from './connection.js';
 import { Connector } from './connector.js';
 import { identityOf, originOf, sourceOf } from './documents.js';
 import { ofFlag } from './errors.js';
@@ -345,7 +345,8 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     if (!credentialErrors.has(error.code)) return error;
     const withheld = error.code === 'E_PERMISSION' ? this.#withheld : new Map<string, string>();
     const facts = [...error.facts, ...withheld.keys(), ...(await this.#credentialFacts())];
-    return error.with({ facts, hint: [...withheld.values()].at(-1) ?? error.hint });
+    const ofContext = error.code === 'E_PERMISSION' && this.#kind ? contextLoginHint(chosen, this.#kind) : undefined;
+    return error.with({ facts, hint: [...withheld.values()].at(-1) ?? ofContext ?? error.hint });
   }
 
   /** Likely causes of an error about credentials: settings that were not used, or a URL with `http://`. */

@@ -11,6 +11,7 @@ import {
   credentialFlags,
   firstOf,
   hasTlsSettings,
+  type Kind,
 } from '../../clusters/choice.js';
 import { otherKinds, ownKind } from '../../clusters/kinds.js';
 import { type ConfigFiles, configFiles, findContext } from '../files/contexts.js';
@@ -107,6 +108,16 @@ export function overridingVariable(name: string, env: NodeJS.ProcessEnv): string
   if (env[context]) return env[context] === name ? undefined : context;
   if (env[endpoints]) return endpoints;
   return otherKinds.map((kind) => kind.fromEnvironment(env).shared?.namedBy).find(Boolean);
+}
+
+/** Replaces the advice to set a product's variable, if that would not apply to the chosen context. */
+export function contextLoginHint({ context, given }: ChosenCluster, kind: Kind): string | undefined {
+  const product = otherKinds.find((one) => one === kind);
+  if (context === undefined || product === undefined) return undefined;
+  const { shared } = product.fromEnvironment({});
+  const file = shared ? context.kind && (context.tokenFile ?? context.passwordFile) : given['token-file'];
+  if (file !== undefined) return `the secret in ${file} must be valid, and have the rights for this command`;
+  return shared && `give context ${context.name} a kind, a user and a passwordFile: raftctl help config-file`;
 }
 
 /** Whether the cluster is known, or assumed, to be another product's. */

@@ -13,7 +13,7 @@ import { endings, onFatalSignal } from '../terminal/interrupted.js';
 
 /** Every scalar stays as it was written. */
 const parseOptions = { schema: 'failsafe', customTags: ['null' as const], uniqueKeys: false };
-const lockPace = { intervalMs: 20, timeoutMs: 5000 };
+const lockPace = { intervalMs: 20, timeoutMs: 10_000 };
 
 /**
  * Replaces the file atomically, or creates it. Through a symbolic link, it replaces the target.
@@ -65,7 +65,7 @@ async function lock(path: string): Promise<Disposable> {
   };
 }
 
-/** Templates leave empty documents around their `---`. A file with only comments has none. */
+/** Templates leave empty documents around their `---`. A file with only comments has no document. */
 function documentsOf(text: string): Document[] {
   const documents = parseAllDocuments(text, parseOptions);
   return documents.length > 0 ? documents : [parseDocument(text, parseOptions)];

@@ -19,7 +19,7 @@ import { statusData } from '../status/screen.js';
 import { escapeControl } from '../terminal/style.js';
 import { renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
 
-/** What a command asks of each cluster. */
+/** The part of a command that runs for each cluster. */
 interface Question {
   /** The kind of its document for one cluster. */
   readonly kind: string;

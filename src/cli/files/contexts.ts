@@ -141,7 +141,10 @@ export function toContext(name: string, value: unknown, file: string, refuse: Re
   const fields = fieldsOf(value, known, place, refuse);
   const kind = textOf(fields['kind'], [...place, 'kind'], refuse)?.toLowerCase();
   if (kind !== undefined && !kinds.some(({ name }) => name === kind))
-    return refuse([...place, 'kind'], `kind must be one of ${kinds.map(({ name }) => name).join(', ')}`);
+    return refuse(
+      [...place, 'kind'],
+      `kind must be one of ${kinds.map(({ name }) => name).join(', ')}, and not "${kind}"`,
+    );
   const context = {
     name,
     file,
