@@ -39,6 +39,12 @@ command -v etcdutl >/dev/null || etcdutl() { etcdctl "$@"; }
 
 # The remaining functions are for settings.ts.
 
+# real_ssh: puts ssh on the path, for commands that start their own shell.
+real_ssh() {
+  { echo '#!/usr/bin/env bash'; declare -f ssh systemctl; echo 'ssh "$@"'; } >"$SITE/ssh"
+  chmod +x "$SITE/ssh"
+}
+
 # machines HOST…: new machines. They get the unit file of docs/install.md, if that page has run.
 machines() {
   local host

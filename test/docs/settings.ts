@@ -131,12 +131,16 @@ export const settings: Readonly<Record<string, Setting>> = {
     check: "prints 'answer 42' etcdctl get answer; raftctl snapshot diff prod-now.snap etcd-now.db --detailed-exitcode",
   },
   'docs/rolling-restart.md': {
-    given: 'cat ../n?/pid >old-pids',
-    before: { 'ssh n2': 'prints "" grep -xf old-pids ../n?/pid; raftctl node drain 2; crash n2' },
+    given: 'real_ssh; raftctl wait healthy; cat ../n?/pid >old-pids',
+    before: { '--only': 'prints "" grep -xf old-pids ../n?/pid; raftctl leader transfer 1; crash n2' },
     check: 'raftctl leader transfer 2',
   },
   'docs/monitoring.md': { before: { '/readyz': 'nodes restart n1 n2 n3; raftctl wait healthy' } },
-  'docs/upgrade.md': { given: write, check: read },
+  'docs/upgrade.md': {
+    given: write,
+    excused: { 'npm install -g': 'it needs root and a registry; docs/rolling-restart.md runs the restart' },
+    check: read,
+  },
   'docs/fewer-rights.md': {
     before: {
       chmod: 'unset RAFTCTL_CERT RAFTCTL_KEY; cp certs/ca.pem .',

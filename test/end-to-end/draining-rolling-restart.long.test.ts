@@ -3,7 +3,7 @@ import type { ClusterStatus } from './documents.js';
 import { Load } from './load.js';
 import { ProcessCluster } from './process-cluster.js';
 
-describe('a rolling restart as described in the help', () => {
+describe('a rolling restart by hand, with drains', () => {
   let cluster: ProcessCluster;
   let load: Load;
   beforeAll(async () => {

@@ -93,6 +93,7 @@ export const playbooks: readonly Playbook[] = [
       ['node election resume 2', 'same'],
       ['snapshot trigger --all', 'no-trace'],
       ['cluster maintain', 'no-trace'],
+      ["cluster restart --exec 'ssh {name} systemctl restart raftnode' --only 2", 'no-trace', caughtUp(2)],
     ],
   },
   {

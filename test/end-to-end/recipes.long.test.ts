@@ -16,7 +16,7 @@ interface ShellResult {
 }
 
 /** The script from `raftctl help scripting`. */
-const [rollingRestart = ''] = /^ {2}ids=[\s\S]*?^ {2}done$/m.exec(helpTopics['scripting']?.text() ?? '') ?? [];
+const [rollingRestart = ''] = /^ {2}raftctl cluster restart .*/m.exec(helpTopics['scripting']?.text() ?? '') ?? [];
 
 /**
  * Runs the documented recipes in a real shell. `ssh` is a stub that asks this test to restart the node. `jq` is a stub
@@ -113,15 +113,15 @@ describe('recipes for scripts', () => {
 
   test('stop the restart at the first node that does not come back', async () => {
     [restarted, isBroken] = [[], true];
-    const { exitCode } = await shell(rollingRestart.replace('--timeout 5m', '--timeout 2s'));
-    expect([exitCode, restarted.length]).toEqual([8, 1]);
-    expect((await shell(rollingRestart)).exitCode).toBe(5);
+    const { exitCode } = await shell(`${rollingRestart} --wait-timeout 2s`);
+    expect([exitCode, restarted.length]).toEqual([12, 1]);
+    expect((await shell(rollingRestart)).exitCode).toBe(9);
     expect(restarted).toHaveLength(1);
     isBroken = false;
     const [lost = 0] = restarted;
     expect(await shell(`raftctl node ok-to-stop ${lost} --require-tolerance 1`)).toMatchObject({ exitCode: 5 });
     await cluster.startNode(lost);
-    expect(await shell(`raftctl wait healthy && raftctl node undrain ${lost}`)).toMatchObject({ exitCode: 0 });
+    expect(await shell('raftctl wait healthy')).toMatchObject({ exitCode: 0 });
   });
 
   test('plan a change, and apply the plan', async () => {

@@ -112,7 +112,7 @@ export class ExampleShell {
     await this.cluster.close();
   }
 
-  /** The only edits to an example: local addresses, paths and ids, and shorter waits. */
+  /** The only edits to an example: local addresses, paths, ids and restarts, and shorter waits. */
   #localize(script: string): string {
     const address = (id: unknown) => this.cluster.address(Number(id) || 1);
     return script
@@ -120,6 +120,7 @@ export class ExampleShell {
       .replace(/10\.0\.9\.(\d):7400/g, (_, host) => address(6 + Number(host)))
       .replace(/ \/(etc|var)\//g, ' ./$1/')
       .replace('01HZX3P2QK7V', '"$CHANGE"')
+      .replace(/ssh \{\w+\} systemctl restart raftnode/, 'raftctl restart-node {id}')
       .replace('--since 48210', '--since 1')
       .replace('voter-down>30s', 'voter-down>1s')
       .replace(/ --(duration|port) \w+/g, '')
@@ -134,8 +135,15 @@ export class ExampleShell {
       received += chunk;
       const [count, context = '', ...argv] = received.split('\0').slice(0, -1);
       if (argv.length !== Number(count)) return;
+      // `cluster restart` holds the queue while it waits for this.
+      if (argv[0] === 'restart-node') return void this.#restart(Number(argv[1])).then(() => socket.end('0\n'));
       this.#queue = this.#queue.then(async () => socket.end(await this.#execute(argv, context)));
     });
+  }
+
+  async #restart(id: number): Promise<void> {
+    await this.cluster.stop(id);
+    await this.startNodes([id]);
   }
 
   /** Returns the exit code in a line, and then stdout. */

@@ -32,7 +32,7 @@ const promisedExits: readonly (readonly [RegExp, readonly number[]])[] = [
 
 /** After these commands the nodes are not in their situation any more, unless it was a dry run. */
 const changesNodes =
-  /raftctl (member (add|apply|change (-|abort|leave|revert)|demote|promote|remove|replace)|node (reset|start|unfence)|cluster bootstrap|playground|check perf|recover apply|snapshot restore apply|\w+ cas)|--cooldown|--cacert|--priority|--exec|in \$ids/;
+  /raftctl (member (add|apply|change (-|abort|leave|revert)|demote|promote|remove|replace)|node (reset|start|unfence)|cluster bootstrap|playground|check perf|recover apply|snapshot restore apply|\w+ cas)|--cooldown|--cacert|--priority|--exec/;
 
 const cases = [...examples].map((script) => {
   const line = script
@@ -52,7 +52,9 @@ afterAll(() => Promise.all([...closing, shell?.close()]));
 
 test('the examples of commands, procedures and topics are found', () => {
   const written = config.commands.flatMap(({ examples = [] }) => examples);
-  const others = ['status -e 10.0.9.1', '--context lab', 'for id in $ids'].map((part) => expect.stringContaining(part));
+  const others = ['status -e 10.0.9.1', '--context lab', 'systemctl restart raftnode'].map((part) =>
+    expect.stringContaining(part),
+  );
   expect(cases.map(({ line }) => line)).toEqual(expect.arrayContaining([...written, ...others]));
 });
 

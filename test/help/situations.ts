@@ -93,6 +93,7 @@ const situations: readonly (readonly [RegExp, Situation])[] = [
   [/leader prefer/, steps(three, 'raftctl member update 3 --zone paris')],
   [/raftctl (bench|leader (transfer|step-down))/, steps(three)],
   [/^raftctl (watch|snapshot trigger|node (drain|election))/, steps(three)],
+  [/raftctl cluster restart/, steps(three)],
   [/raftctl cluster bootstrap/, (shell) => shell.startNodes([1, 2, 3])],
   [/node start .*--join|kv cas|check perf/, three],
   [/raftctl (node start|playground)/, noEndpoints],

@@ -35,6 +35,7 @@ export const verbMethods: Readonly<Record<string, string | undefined>> = {
   'cluster bootstrap': 'ClusterService/Bootstrap',
   'cluster health': 'ClusterService/GetStatus',
   'cluster maintain': 'ClusterService/GetStatus',
+  'cluster restart': 'LeaderService/TransferLeader',
   'cluster verify': 'ClusterService/BeginStateHash',
   completion: undefined,
   'context add': undefined,

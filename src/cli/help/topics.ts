@@ -178,7 +178,7 @@ there. RAFTCTL_CONFIG names one file instead of both, also for edits.
       clusterId: 4a5ca9bb8a5fd9bb8f8a6bf9b8d25a02   # refuse any other cluster
       tls: { mode: required, ca: ca.pem, cert: ops.pem, key: ops-key.pem }
       auth: { tokenFile: ops.token }                # instead of cert and key
-      protected: true              # a new membership change needs a --reason
+      protected: true              # a member change or restart needs --reason
     lab: { endpoints: [127.0.0.1:7401] }
     jobs: { endpoints: [https://n1:4646, https://n2:4646], kind: nomad }
 
@@ -239,21 +239,13 @@ if a check warns:
 
   raftctl member change --voters 1,3 --learners 4,5 --yes || exit
 
-A rolling restart, the leader last. It stops at the first failure, and also if
-a restarted node goes down again:
+A rolling restart, the leader last. At the first failure it exits with 12, and
+prints the command that continues:
 
-  ids=$(raftctl member list --sort-by leader-last -q) || exit
-  for id in $ids; do
-    raftctl cluster health -q &&
-      raftctl node ok-to-stop "$id" &&
-      raftctl node drain "$id" &&
-      ssh "n$id" systemctl restart raftnode &&
-      raftctl wait "node=$id:caught-up" healthy --timeout 5m &&
-      raftctl node undrain "$id" || exit
-  done
+  raftctl cluster restart --exec 'ssh {name} systemctl restart raftnode' --yes
 
-With five or more voters, add --require-tolerance 1 to ok-to-stop. The cluster
-then survives one more failure during the restart.
+With five or more voters, add --require-tolerance 1. The cluster then survives
+one more failure during the restart.
 
 The same command with the same --request-id is not applied twice. A different
 command counts as a new change. So you can retry a write whose result is

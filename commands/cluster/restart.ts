@@ -1,0 +1,133 @@
+import { Flags } from '@oclif/core';
+import { orError, RaftctlError, usageError } from '../../src/base/errors.js';
+import { memberWord } from '../../src/base/member-id.js';
+import { quotedWord, shellWord } from '../../src/base/shell-word.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { ofFlag } from '../../src/cli/command/errors.js';
+import {
+  durationFlag,
+  flagType,
+  memberSetFlag,
+  numberFlag,
+  riskFlag,
+  wholeClusterFlags,
+} from '../../src/cli/command/flags.js';
+import { typedConnection } from '../../src/cli/command/hints.js';
+import { resolveMembers } from '../../src/cli/command/node-names.js';
+import { parseExec, type Step, stepsOf } from '../../src/cli/restart/exec.js';
+import { OUTAGE, planRestart, restartText } from '../../src/cli/restart/plan.js';
+import { RestartRun } from '../../src/cli/restart/run.js';
+import { confirm } from '../../src/cli/terminal/confirm.js';
+import { beforeFatalSignal } from '../../src/cli/terminal/interrupted.js';
+import { escapeControl } from '../../src/cli/terminal/style.js';
+import type { Member, Observation } from '../../src/clusters/observation.js';
+import { membersOf, ofOneCluster, requireMembers } from '../../src/diagnosis/members.js';
+
+export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart> {
+  static override summary = 'restart the members one at a time, the leader last';
+  static override description =
+    'Runs your command for each member, and waits until that member has restarted and caught up. At the first failure it stops, and prints the command that continues. Before each step it checks as node ok-to-stop does, and moves the leadership away. It refuses if a member is down, unless --only names that one. {host} is the host of the address for peers. The command runs in sh without a time limit, and its output goes to stderr. A sealed Vault waits for you to unseal it. A new start time proves a restart. A member that tells none must be seen to stop.';
+  static override examples = [
+    "raftctl cluster restart --exec 'ssh {host} systemctl restart raftnode'",
+    "raftctl cluster restart --exec 'ssh {name} systemctl restart raftnode' --only n2,n3 --yes",
+    "raftctl cluster restart --exec 'kubectl delete pod {name}' --dry-run",
+  ];
+  static override baseFlags = wholeClusterFlags;
+  static override flags = {
+    exec: flagType('COMMAND', parseExec)({ description: 'restarts the member {host}, {name} or {id}', required: true }),
+    only: memberSetFlag({ description: 'restart only these members', helpValue: 'ID,…' }),
+    'dry-run': Flags.boolean({ description: 'only show the plan; exit with 9 if refused' }),
+    yes: Flags.boolean({ char: 'y', description: 'do not ask' }),
+    'wait-timeout': durationFlag({ description: 'time to wait for each member', default: 600_000 }),
+    'require-tolerance': numberFlag({ description: 'failures that must still be tolerated', default: 0 }),
+    'accept-risk': riskFlag({ description: 'restart one or two voters', options: [OUTAGE] }),
+    reason: Flags.string({ description: 'reason; a protected context needs one', helpValue: 'TEXT' }),
+  };
+  static override kind = 'Restart';
+  static override mutating = true;
+
+  async execute() {
+    const { exec, only, yes, reason = '', 'dry-run': dryRun, 'wait-timeout': timeoutMs } = this.flags;
+    if (only?.length === 0) throw usageError('--only names no member', 'leave it out to restart all');
+    const seen = ofOneCluster(await this.observe({ isFresh: true, asksStart: true }));
+    requireMembers(seen);
+    const rules = {
+      cluster: await this.open(),
+      requireTolerance: this.flags['require-tolerance'],
+      acceptsOutage: this.flags['accept-risk'] !== undefined,
+      mayRepair: only !== undefined,
+    };
+    const chosen = only === undefined ? membersOf(seen) : await ofFlag('--only', () => membersNamed(only, seen));
+    const steps = stepsOf(exec, chosen, seen.members);
+    const plan = planRestart(steps, seen, rules);
+    for (const message of plan.warnings) this.note({ code: 'W_RESTART', message });
+    const planned = { reason: reason || null, steps: plan.steps };
+    const text = `${await this.clusterLine(seen.cluster.id || seen.cluster.name)}\n\n${restartText(plan)}`;
+    if (dryRun || plan.refusal) {
+      this.fail(plan.refusal);
+      return { data: { result: 'planned', ...planned, restarted: [], remaining: idsOf(plan.steps) }, text };
+    }
+    this.requireReason(reason);
+    // `progress` would add the flags of the connection to a raftctl in the operator's command.
+    if (!(yes && this.quiet)) process.stderr.write(`${text}\n\n`);
+    if (!yes) await confirm('Run these steps?');
+
+    const log = (line: string) => this.quiet || process.stderr.write(`${escapeControl(line)}\n`);
+    const { endpoints } = await this.chosenCluster();
+    const run = new RestartRun(plan.steps, seen, { ...rules, timeoutMs, endpoints, log });
+    const resume = () => `to continue: ${this.#commandFor(run.remaining, seen)}`;
+    const removeHandler = beforeFatalSignal(() =>
+      this.showAlways(`interrupted: a restart that has begun may still go on\nhint: ${resume()}`),
+    );
+    const failure = await orError(run.finish()).finally(removeHandler);
+    if (failure) this.fail(stopError(failure, run).with({ hint: resume() }));
+    const { restarted, remaining } = run;
+    const unproven = restarted.filter(({ proven }) => !proven);
+    const doubt = unproven.length === 0 ? '' : `\nnot proven by a start time, but seen to stop: ${listOf(unproven)}`;
+    return {
+      data: { result: failure ? 'stopped' : 'done', ...planned, restarted, remaining: idsOf(remaining) },
+      text: failure ? '' : `restarted ${listOf(restarted)}${doubt}`,
+      names: restarted.map(({ id }) => `member/${id}`),
+    };
+  }
+
+  /** The typed command, for these members. The flags of the connection are added when a hint is printed. */
+  #commandFor(steps: readonly Step[], { members }: Observation): string {
+    const kept = this.raw.flatMap((token) => {
+      if (token.type !== 'flag' || ['exec', 'only'].includes(token.flag) || typedConnection([token]) !== '') return [];
+      if (typeof this.values[token.flag] === 'boolean') return `--${token.flag}`;
+      return [`--${token.flag}`, token.flag === 'reason' ? quotedWord(token.input) : shellWord(token.input)];
+    });
+    const only = steps.map(({ id }) => memberWord(id, members)).join(',');
+    return ['raftctl cluster restart --exec', quotedWord(this.flags.exec), '--only', only, ...kept].join(' ');
+  }
+}
+
+const idsOf = (steps: readonly Step[]) => steps.map(({ id }) => id);
+const listOf = (steps: readonly Pick<Step, 'name'>[]) => escapeControl(steps.map(({ name }) => name).join(', '));
+
+/** @throws RaftctlError E_NOT_FOUND, or E_USAGE if a word is ambiguous or two mean the same member */
+function membersNamed(words: readonly string[], seen: Observation): Member[] {
+  const members = membersOf(seen);
+  const hint = seen.automation?.removesDead ? 'if the cluster has removed it while it was down, start it by hand' : '';
+  try {
+    return resolveMembers(words, members).map((id) => {
+      const member = members.find((one) => one.id === id);
+      if (member !== undefined) return member;
+      throw new RaftctlError('E_NOT_FOUND', `node ${id} is not a member`, { hint: 'raftctl member list' });
+    });
+  } catch (thrown) {
+    throw hint && thrown instanceof RaftctlError && thrown.code === 'E_NOT_FOUND' ? thrown.with({ hint }) : thrown;
+  }
+}
+
+/** Once a command has run, any failure leaves the cluster partly restarted. */
+function stopError(failure: RaftctlError, { hasRunCommand, restarted, remaining }: RestartRun): RaftctlError {
+  if (!hasRunCommand) return failure;
+  const facts = [
+    ...failure.facts,
+    ...(restarted.length > 0 ? [`restarted: ${listOf(restarted)}`] : []),
+    `remaining: ${listOf(remaining)}`,
+  ];
+  return new RaftctlError('E_PARTIAL', failure.message, { facts, changed: restarted.length > 0 ? 'yes' : 'unknown' });
+}

@@ -1,0 +1,206 @@
+/** `cluster restart` on real servers. The restart script and a writer are the witnesses, and raftctl is not. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { afterThisFile } from '../clean-up.js';
+import { binary, ending, killAtExit } from '../end-to-end/binary.js';
+import { PlainClient } from '../end-to-end/plain-client.js';
+import { ProcessCluster } from '../end-to-end/process-cluster.js';
+import { waitUntil } from '../wait-until.js';
+import { describeWithEtcd, startEtcd } from './etcd/cluster.js';
+import { describeWith, type Server } from './hashicorp/servers.js';
+import { NomadServers } from './nomad/cluster.js';
+
+interface Subject {
+  readonly names: readonly string[];
+  readonly folder: string;
+  readonly endpoints: string;
+  /** Whether the first processes tell their start. Those that `start` starts always do. */
+  readonly tellsStart: boolean;
+  leader(): Promise<string>;
+  stop(name: string): Promise<unknown>;
+  start(name: string): Promise<unknown>;
+  /** Resolves only if the write is acknowledged. */
+  put(key: string, on: string): Promise<unknown>;
+  keys(): Promise<string[]>;
+}
+
+describe('raftctl', () =>
+  story(async () => {
+    const ids = [1, 2, 3];
+    const cluster = await ProcessCluster.start({ ids, voters: ids });
+    const clients = new Map(ids.map((id) => [`n${id}`, new PlainClient(cluster.address(id))]));
+    afterThisFile(() => {
+      for (const client of clients.values()) client.close();
+      return cluster.close();
+    });
+    return {
+      ...{ names: [...clients.keys()], folder: cluster.folder, endpoints: cluster.address(1), tellsStart: true },
+      leader: async () => `n${(await cluster.runText(['leader', 'show', '-q'])).stdout.trim()}`,
+      stop: (name) => cluster.node(Number(name[1])).stop(),
+      start: (name) => cluster.startNode(Number(name[1])),
+      put: (key, on) => clients.get(on)!.call('raftctl.v1.KvService', 'Put', { key, value: key }, 1500),
+      keys: async () => (await cluster.runText(['kv', 'list', '-q'])).stdout.split('\n'),
+    };
+  }));
+
+describeWithEtcd('etcd', () =>
+  story(async () => {
+    const etcd = await startEtcd({}, afterThisFile);
+    return {
+      ...{ names: ['infra1', 'infra2', 'infra3'], folder: etcd.home, tellsStart: true },
+      endpoints: etcd.env['ETCDCTL_ENDPOINTS']!,
+      leader: () => etcd.leader(),
+      stop: (name) => etcd.kill(name),
+      start: (name) => etcd.restart(name),
+      async put(key, on) {
+        const request = { method: 'POST', body: JSON.stringify({ key: btoa(key) }), signal: AbortSignal.timeout(1500) };
+        const response = await fetch(`${etcd.member(on).clientUrl}/v3/kv/put`, request);
+        expect(await response.json()).toHaveProperty('header.revision');
+      },
+      keys: async () => (await etcd.etcdctl(['get', 'k', '--prefix', '--keys-only'])).split('\n'),
+    };
+  }),
+);
+
+describeWith('nomad', 'Nomad', () =>
+  story(async () => {
+    let hasMetrics = false;
+    const nomad = new (class extends NomadServers {
+      protected override configure(server: Server) {
+        const { args, config } = super.configure(server);
+        return { args, config: { ...config, telemetry: { prometheus_metrics: hasMetrics } } };
+      }
+    })({});
+    afterThisFile(() => nomad.stop());
+    await nomad.bootstrap();
+    hasMetrics = true;
+    return {
+      ...{ names: ['n1', 'n2', 'n3'], folder: nomad.home, endpoints: nomad.endpoints, tellsStart: false },
+      leader: () => nomad.leader(),
+      stop: (name) => nomad.kill(name),
+      start: (name) => nomad.start(name),
+      put: (key, on) => nomad.api('PUT', `var/${key}`, { Items: { key } }, on),
+      keys: async () => (await nomad.api<{ Path: string }[]>('GET', 'vars')).map(({ Path }) => Path),
+    };
+  }),
+);
+
+/** The cases share one cluster, and run in order. */
+function story(open: () => Promise<Subject>): void {
+  let cluster: Subject;
+  /** What the script does with a member. It fails if this rejects. */
+  let script: (name: string) => unknown;
+  const restart = 'raftctl cluster restart --yes --json -e "$ENDPOINTS"';
+  /** The quotes, the spaces and the nested command must survive in a hint. */
+  const exec = String.raw`--exec "./restart '{name}'  'a\\b; raftctl status.' \$HOME"`;
+
+  beforeAll(async () => {
+    cluster = await open();
+    const server = createServer((socket) =>
+      socket.once('data', async (name) => {
+        const [{ status }] = await Promise.allSettled([Promise.try(script, String(name))]);
+        socket.end(`${status}\n`);
+      }),
+    );
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const text = `#!/usr/bin/env bash
+      [ "$2" = 'a\\b; raftctl status.' ] || exit 3
+      echo "output for $1"
+      exec 3<>/dev/tcp/127.0.0.1/${(server.address() as AddressInfo).port}
+      printf %s "$1" >&3; read -r status <&3; [ "$status" = fulfilled ]`;
+    writeFileSync(join(cluster.folder, 'restart'), text, { mode: 0o755 });
+    expect(await shell('raftctl wait healthy --timeout 45s -e "$ENDPOINTS"').ended).toMatchObject({ exitCode: 0 });
+    return async () => {
+      server.close();
+      await Promise.all(cluster.names.map(cluster.stop));
+    };
+  });
+
+  function shell(line: string) {
+    const env = { PATH: process.env['PATH'], HOME: cluster.folder, ENDPOINTS: cluster.endpoints };
+    const raftctl = `raftctl() { exec '${process.execPath}' '${binary}' "$@"; }`;
+    const child: ChildProcess = spawn('sh', ['-c', `${raftctl}\n${line}`], { cwd: cluster.folder, env });
+    killAtExit(child);
+    const output = { stdout: '', stderr: '' };
+    for (const name of ['stdout', 'stderr'] as const) child[name]?.on('data', (chunk) => (output[name] += chunk));
+    const ended = ending(child).then((end) => ({ ...end, ...output }));
+    const document = async () => ({ ...JSON.parse((await ended).stdout), stderr: output.stderr });
+    return { child, output, ended, document };
+  }
+
+  test('under a writer, one voter is down at a time, although the script returns before the stop', async () => {
+    const acknowledged: string[] = [];
+    let isWriting = true;
+    const writer = (async () => {
+      for (let count = 0; isWriting; count++) {
+        const [write] = await Promise.allSettled([cluster.put(`k${count}`, cluster.names[count % 3]!), pause(20)]);
+        if (write.status === 'fulfilled') acknowledged.push(`k${count}`);
+      }
+    })();
+    const log: string[] = [];
+    const restarts: Promise<void>[] = [];
+    const restartLate = async (name: string) => {
+      log.push(`asked ${name}`);
+      await waitUntil(() => run.output.stderr.includes(`waiting: ${name} `));
+      expect(await cluster.leader()).not.toBe(name);
+      await cluster.stop(name);
+      log.push(`down ${name}`);
+      // These writes need both other voters.
+      const goal = acknowledged.length + 5;
+      await waitUntil(() => acknowledged.length >= goal && run.output.stderr.includes(`${name} is not back`));
+      log.push(`started ${name}`);
+      await cluster.start(name);
+    };
+    script = (name) => void restarts.push(restartLate(name));
+    const run = shell(`${restart} ${exec}`);
+    const { exitCode, data, stderr } = await run.document().finally(() => (isWriting = false));
+    await Promise.all([writer, ...restarts]);
+
+    expect(exitCode, stderr).toBe(0);
+    const order: string[] = data.restarted.map(({ name }: { name: string }) => name);
+    expect(order.toSorted()).toEqual(cluster.names);
+    expect(log).toEqual(order.flatMap((name) => [`asked ${name}`, `down ${name}`, `started ${name}`]));
+    expect(data.restarted).toMatchObject(order.map(() => ({ proven: cluster.tellsStart })));
+    expect(stderr).toContain(`output for ${order[0]}`);
+    expect(await cluster.keys()).toEqual(expect.arrayContaining(acknowledged));
+  });
+
+  test('a failure leaves one member down: a new run refuses, and the printed command continues', async () => {
+    const leader = await cluster.leader();
+    const [one = '', other = ''] = cluster.names.filter((name) => name !== leader).reverse();
+    const asked: string[] = [];
+    script = async (name) => {
+      asked.push(name);
+      await cluster.stop(name);
+      if (asked.length === 1) throw new Error('a bad setting');
+      await cluster.start(name);
+    };
+    const failed = await shell(`${restart} ${exec} --only ${one},${other}`).document();
+    expect(failed).toMatchObject({
+      exitCode: 12,
+      data: { result: 'stopped', restarted: [], remaining: { length: 2 } },
+    });
+
+    const refused = await shell(`${restart} ${exec}`).document();
+    expect(refused).toMatchObject({ exitCode: 9, errors: [{ message: expect.stringContaining(one), changed: 'no' }] });
+    expect(asked).toEqual([one]);
+
+    const resumed = await shell(failed.errors[0].hint.replace('to continue: ', '')).document();
+    expect(resumed, resumed.stderr).toMatchObject({ exitCode: 0, data: { restarted: { 1: { proven: true } } } });
+    expect(asked).toEqual([one, one, other]);
+  });
+
+  test('Ctrl-C prints the command that continues', async () => {
+    script = () => {};
+    const { child, output, ended } = shell(`${restart} ${exec}`);
+    await waitUntil(() => output.stderr.includes('has not restarted'));
+    child.kill('SIGINT');
+    const hint = /\nhint: to continue: raftctl cluster restart --exec '.*' --only \w+,\w+,\w+ --yes --json -e \S+\n$/;
+    expect(await ended).toMatchObject({ signal: 'SIGINT', stderr: expect.stringMatching(hint) });
+  });
+}
