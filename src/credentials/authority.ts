@@ -73,6 +73,7 @@ export class CertificateAuthority {
     const privateKey = createPrivateKey(key);
     if (!certificate.checkPrivateKey(privateKey)) throw new Error('the key does not match the certificate');
     if (!certificate.ca) throw new Error('the certificate is not a CA certificate');
+    if (privateKey.asymmetricKeyType !== 'ec') throw new Error('its key is not an elliptic curve key');
     const name = /^CN=(.*)$/.exec(certificate.subject)?.[1];
     if (name === undefined) throw new Error('the authority was not made by raftctl certs create');
     return new CertificateAuthority(name, cert, privateKey);
@@ -104,6 +105,22 @@ export class CertificateAuthority {
     const cert = certify(request, publicKey, extensions, { name: this.name, key: this.key });
     return { cert, key: exportKey(privateKey) };
   }
+
+  /**
+   * Signs one of its certificates again, with a new serial number and new dates. The key, the subject and all
+   * extensions stay, byte for byte.
+   * @returns PEM text
+   */
+  renew(
+    certificate: X509Certificate,
+    { notBefore, notAfter }: Pick<CertificateRequest, 'notBefore' | 'notAfter'>,
+  ): string {
+    const fields = der.partsOf(der.partsOf(certificate.raw)[0]!);
+    // Version 1 has no field for the version (RFC 5280 §4.1).
+    const serialAt = fields[0]?.[0] === 0xa0 ? 1 : 0;
+    const [issuer, validity] = [fields[serialAt + 2]!, der.sequence(der.time(notBefore), der.time(notAfter))];
+    return signed(fields.toSpliced(serialAt, 4, newSerial(), signatureAlgorithm, issuer, validity), this.key);
+  }
 }
 
 /** Signs a certificate and returns it as PEM text. */
@@ -113,21 +130,30 @@ function certify(
   extensions: readonly Buffer[],
   signer: { readonly name: string; readonly key: KeyObject },
 ): string {
-  const serial = randomBytes(16);
-  // The serial number must be positive and minimally encoded (RFC 5280 §4.1.2.2).
-  serial[0] = ((serial[0] ?? 0) & 0x7f) | 0x40;
-  const body = der.sequence(
+  const fields = [
     der.tagged(0, der.integer(Buffer.of(2))),
-    der.integer(serial),
+    newSerial(),
     signatureAlgorithm,
     commonName(signer.name),
     der.sequence(der.time(notBefore), der.time(notAfter)),
     commonName(name),
     publicKey.export({ type: 'spki', format: 'der' }),
     der.tagged(3, der.sequence(...extensions)),
-  );
-  const certificate = der.sequence(body, signatureAlgorithm, der.bitString(sign('sha256', body, signer.key)));
+  ];
+  return signed(fields, signer.key);
+}
+
+function signed(fields: readonly Uint8Array[], key: KeyObject): string {
+  const body = der.sequence(...fields);
+  const certificate = der.sequence(body, signatureAlgorithm, der.bitString(sign('sha256', body, key)));
   return new X509Certificate(certificate).toString();
+}
+
+function newSerial(): Buffer {
+  const serial = randomBytes(16);
+  // The serial number must be positive and minimally encoded (RFC 5280 §4.1.2.2).
+  serial[0] = ((serial[0] ?? 0) & 0x7f) | 0x40;
+  return der.integer(serial);
 }
 
 const newKey = () => generateKeyPairSync('ec', { namedCurve: 'prime256v1' });

@@ -1,4 +1,4 @@
-/** An ASN.1 DER encoder (X.690) for the types that certificates need. OpenSSL does all parsing. */
+/** An ASN.1 DER encoder (X.690) for the types that certificates need. OpenSSL validates all input. */
 
 /** Length octets (X.690 §8.1.3). */
 function lengthOf(bytes: number): Buffer {
@@ -44,4 +44,24 @@ function base128(value: number): number[] {
 export function time(date: Date): Buffer {
   const digits = date.toISOString().replace(/[-:T]|\.\d+/g, '');
   return date.getUTCFullYear() < 2050 ? encode(0x17, Buffer.from(digits.slice(2))) : encode(0x18, Buffer.from(digits));
+}
+
+/** The encoded values in a sequence that OpenSSL has parsed and encoded, such as `X509Certificate.raw`. */
+export function partsOf(encoded: Buffer): Buffer[] {
+  const parts: Buffer[] = [];
+  let rest = encoded.subarray(sizesOf(encoded).head);
+  while (rest.length > 0) {
+    const { head, content } = sizesOf(rest);
+    parts.push(rest.subarray(0, head + content));
+    rest = rest.subarray(head + content);
+  }
+  return parts;
+}
+
+/** The bytes of the tag and length, and of the content, of the first value. */
+function sizesOf(encoded: Buffer): { head: number; content: number } {
+  const first = encoded.readUInt8(1);
+  return first < 0x80
+    ? { head: 2, content: first }
+    : { head: 2 + first - 0x80, content: encoded.readUIntBE(2, first - 0x80) };
 }

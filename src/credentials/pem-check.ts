@@ -44,6 +44,11 @@ export function certificatesIn(file: PemFile): X509Certificate[] {
   );
 }
 
+/** Replaces the first certificate of a PEM file. The rest, such as its chain, stays. */
+export function withFirstCertificate(text: string, pem: string): string {
+  return text.replace(new RegExp(certificatePattern.source), () => pem.trimEnd());
+}
+
 const anyExtendedKeyUsage = '2.5.29.37.0';
 
 /**

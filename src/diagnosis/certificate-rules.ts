@@ -52,15 +52,15 @@ function* judge(words: string, certificate: Certificate, users: readonly Member[
   const isValid = endsMs > nowMs && !isEarly;
   const time = formatDuration(Math.abs((isEarly ? startsMs : endsMs) - nowMs));
   const state = isEarly ? `is not valid for another ${time}` : isValid ? `expires in ${time}` : `expired ${time} ago`;
-  // Open connections outlive a certificate, so only a restart would show the fault.
-  const blocksPeers = !isValid && use !== 'server' && users.length > 0;
+  // Open connections outlive a certificate, so only a restart would show the fault. One that is valid fails no check.
+  const blocksCallers = !isValid && users.length > 0;
   yield {
     id: 'certificate',
     code: 'W_CERTIFICATE',
     severity: isValid || (use === 'authority' && users.length === 0) ? 'warning' : 'acts-now',
     what: `${words} ${state}${byClock}`,
-    ...(blocksPeers && { evidence: ['open connections still work, but new ones fail'], checks: { members: 'warn' } }),
-    next: advice.renew(certificate, users[0]),
+    ...(blocksCallers && { evidence: ['open connections still work, but new ones fail'], checks: { members: 'warn' } }),
+    next: [...advice.renew(certificate, users[0]), 'to list all certificates: raftctl certs check'],
     nodes: users.map(({ id }) => id),
   };
 }

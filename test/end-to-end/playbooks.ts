@@ -23,7 +23,8 @@ export interface Playbook {
 }
 
 /** Commands that change no cluster and write no file. */
-export const readOnly = `audit list, audit tail, auth can-i, auth whoami, bench compare, check net, cluster health,
+export const readOnly = `audit list, audit tail, auth can-i, auth whoami, bench compare, certs check,
+  check net, cluster health,
   cluster verify, context list, help, history, kv get, kv list, kv usage, kv watch, leader show, log list, member change list,
   member change status, member change watch, member diff, member list, member show, node list, node ok-to-stop,
   node ready, node show, offline entries, offline fsck, offline hash, offline info, progress, recover verify,
@@ -149,6 +150,7 @@ export const playbooks: readonly Playbook[] = [
       ['snapshot export a.snap a.db', 'refuses'],
       ['snapshot restore plan a.snap --out restore.json', 'refuses'],
       ['certs create --dir certs --node 1=localhost', 'refuses'],
+      ['certs renew --dir certs --dry-run', 'no-trace'],
       ['auth token ci --role viewer --out ci.token', 'refuses'],
       ['completion bash', 'same'],
       ['context add lab -e 10.0.0.1:7400', 'same'],

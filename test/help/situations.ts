@@ -126,6 +126,7 @@ const untilVersion7 = (write: string) =>
 
 /** Scripts that create the files and keys that examples name. Every match applies. */
 export const preparations: readonly (readonly [RegExp, string])[] = [
+  [/certs renew/, '[ -d certs ] || raftctl certs create --dir certs --node 1=127.0.0.1 --client admin:ops'],
   [/bench compare/, 'raftctl bench run --out before.json; cp before.json after.json'],
   [/\/var\/lib\/raft/, 'mkdir -p /var/lib/raft'],
   [/kv (get|delete|list)/, `raftctl kv put greeting hello; raftctl kv put ships/1 '{"crew":6}'`],

@@ -96,6 +96,7 @@ export function privateInterfaces(tree: SourceTree, allowed = privateInterfaceFi
 export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/cli/status/period.ts': 'events since a time of day',
   'commands/top.ts': 'incidents have a time of day',
+  'commands/certs/check.ts': 'validity of a certificate',
   'commands/history.ts': 'how long the current leader has led',
   'src/cli/member/joint/change-status.ts': 'age of a recorded change',
   'commands/snapshot/save.ts': 'the name of a backup has its date',

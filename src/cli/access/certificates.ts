@@ -1,34 +1,22 @@
-import { X509Certificate } from 'node:crypto';
-import {
-  chmodSync,
-  closeSync,
-  existsSync,
-  fstatSync,
-  lstatSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  rmSync,
-  type Stats,
-  statSync,
-} from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { isHostName } from '../../base/address.js';
 import { formatIdentity, isClientName, isClusterId } from '../../base/certificate-identity.js';
-import { codeOf, messageOf, RaftctlError, usageError } from '../../base/errors.js';
-import { accessText, refuseOpenFile } from '../../base/file-access.js';
+import { codeOf, RaftctlError, usageError } from '../../base/errors.js';
 import { type ClientRole, clientRoles, isClientRole } from '../../base/permissions.js';
 import { CertificateAuthority, newClusterId, newToken, tokenLine } from '../../credentials/index.js';
 import { findDuplicate } from '../command/flag-values.js';
 import { cannotWrite, writeNewFile } from '../files/write-file.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
-
-const dayMs = 86_400_000;
-const authorityDays = 3650;
-/** Certificates are backdated, so that they are valid at once on a machine with a slow clock. */
-const clockSkewMs = 300_000;
-const authorityName = 'raftctl cluster ';
+import {
+  authorityDays,
+  authorityName,
+  readAuthority,
+  requireLasting,
+  requireOwnFolder,
+  validFor,
+} from './authority-folder.js';
 
 interface CertsPlan {
   readonly dir: string;
@@ -77,16 +65,13 @@ export function createCerts(plan: CertsPlan, now: Date) {
     ...clients.map((who) => ({ file: who.name, hosts: [], who })),
   ];
   if (wanted.length === 0) throw usageError('nothing to make: give --node ID=HOST or --client ROLE:NAME');
-  const folder = existsSync(dir) ? statSync(dir) : undefined;
-  // The owner of a folder can replace its files. Root can do that anywhere.
-  if (folder !== undefined && folder.uid !== 0) requireOwn(dir, folder);
+  requireOwnFolder(dir);
   refuseTaken(dir, ['ca', ...wanted.map(({ file }) => file)]);
   const newFiles: NewFile[] = [];
   const { authority, clusterId } = openAuthority(plan, now, newFiles);
   const isNewCa = newFiles.length > 0;
-  const notBefore = new Date(now.getTime() - clockSkewMs);
-  const notAfter = new Date(now.getTime() + days * dayMs);
-  requireLasting(authority, join(dir, 'ca.pem'), now, days);
+  const { notBefore, notAfter } = validFor(days, now);
+  requireLasting(authority, dir, now, days);
   const files = wanted.map(({ file, hosts, who }) => {
     const identity = { ...who, clusterId };
     const made = authority.issue({ name: file, identity, hosts, notBefore, notAfter });
@@ -118,16 +103,6 @@ function writeAllOrNone(dir: string, files: readonly NewFile[]): void {
   }
 }
 
-/** A certificate stops working when its authority expires, whatever its own date says. */
-function requireLasting({ cert }: CertificateAuthority, file: string, now: Date, days: number): void {
-  const ends = new Date(new X509Certificate(cert).validTo);
-  const daysLeft = Math.ceil((ends.getTime() - now.getTime()) / dayMs);
-  if (days <= daysLeft) return;
-  const shorter = daysLeft > 1 ? `, or give --days ${daysLeft - 1}` : '';
-  const message = `${file} is valid until ${ends.toISOString().slice(0, 10)}, not for ${days} days`;
-  throw new RaftctlError('E_REFUSED', message, { hint: `replace the authority as in docs/security.md${shorter}` });
-}
-
 /** Checks all file names before the first file is written. */
 function refuseTaken(dir: string, names: readonly string[]): void {
   const [authority = [], ...others] = names.map((name) => [`${name}.pem`, `${name}-key.pem`]);
@@ -137,62 +112,30 @@ function refuseTaken(dir: string, names: readonly string[]): void {
   const there = files.find((file) => existsSync(join(dir, file)));
   if (there === undefined) return;
   throw new RaftctlError('E_CONFLICT', `${join(dir, there)} already exists, and is not overwritten`, {
-    hint: 'to renew it, move the certificate and its key away; another --dir would make a new authority',
+    hint: 'for a later end: raftctl certs renew --help; for a new key or name, move the certificate and its key away',
   });
 }
 
 /** Loads the authority, or creates one and adds its files to `newFiles`. */
 function openAuthority({ dir, clusterId }: CertsPlan, now: Date, newFiles: NewFile[]) {
   const [certFile, keyFile] = [join(dir, 'ca.pem'), join(dir, 'ca-key.pem')];
-  if (existsSync(certFile)) return loadAuthority(certFile, keyFile, clusterId);
+  if (existsSync(certFile)) return withClusterId(readAuthority(dir), certFile, clusterId);
   const ofCluster = clusterId ?? newClusterId();
   const authority = CertificateAuthority.create({
     name: `${authorityName}${ofCluster}`,
-    notBefore: new Date(now.getTime() - clockSkewMs),
-    notAfter: new Date(now.getTime() + authorityDays * dayMs),
+    ...validFor(authorityDays, now),
   });
   newFiles.push([keyFile, authority.exportKey(), 0o600], [certFile, authority.cert, 0o644]);
   return { authority, clusterId: ofCluster };
 }
 
-function loadAuthority(certFile: string, keyFile: string, wantedId: string | undefined) {
-  let authority: CertificateAuthority;
-  try {
-    authority = CertificateAuthority.load({ cert: readOwnFile(certFile), key: readOwnFile(keyFile) });
-  } catch (thrown) {
-    if (thrown instanceof RaftctlError) throw thrown;
-    throw usageError(`${certFile} is not an authority that can sign: ${messageOf(thrown)}`);
-  }
+function withClusterId(authority: CertificateAuthority, certFile: string, wantedId: string | undefined) {
   const clusterId = authority.name.startsWith(authorityName) ? authority.name.slice(authorityName.length) : wantedId;
   if (clusterId === undefined) throw usageError(`${certFile} does not say its cluster: give --cluster-id`);
   if (wantedId !== undefined && wantedId !== clusterId) {
     throw new RaftctlError('E_CONFLICT', `${certFile} is the authority of cluster ${clusterId}, not of ${wantedId}`);
   }
   return { authority, clusterId };
-}
-
-/** Reads a file of the authority. It checks the open file, so that no other can take its place in between. */
-function readOwnFile(path: string): string {
-  requireOwn(path, lstatSync(path));
-  const file = openSync(path, 'r');
-  try {
-    const stats = fstatSync(file);
-    requireOwn(path, stats);
-    refuseOpenFile(path, stats, process, { code: 'E_USAGE', isSecret: false });
-    return readFileSync(file, 'utf8');
-  } finally {
-    closeSync(file);
-  }
-}
-
-/** A user who plants an authority keeps its key, and can then issue any identity of the cluster. */
-function requireOwn(path: string, stats: Stats): void {
-  const caller = process.getuid?.() ?? stats.uid;
-  if (stats.uid === caller || (caller === 0 && process.env['SUDO_UID'] === String(stats.uid))) return;
-  throw new RaftctlError('E_REFUSED', `${path} belongs to another user, who could issue any identity of the cluster`, {
-    facts: [accessText(stats)],
-    hint: 'run this as that user, or give a --dir of your own; if you trust that authority, copy ca.pem and ca-key.pem there',
-  });
 }
 
 /** The new files, and the next step. */

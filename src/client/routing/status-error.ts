@@ -158,7 +158,7 @@ export function connectError(details: string, address: string, secured: boolean)
 
 function certificateHint(details: string): string {
   if (details.includes(expired))
-    return 'renew the certificate of that node or its authority, or check the clock of this machine';
+    return 'renew the certificate of that node or its authority, or check the clock of this machine: raftctl certs check';
   if (details.includes('not yet valid'))
     return 'check the clock of this machine, and of the one that made the certificate';
   if (!/altnames/i.test(details)) return 'name the authority with --cacert FILE';

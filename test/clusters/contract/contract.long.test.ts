@@ -1,5 +1,6 @@
 /** The verdicts that every kind of cluster must give. The cases of a kind share one cluster, and run in order. */
 import { beforeAll, describe, expect, test } from 'vitest';
+import type { CheckData } from '../../../src/cli/access/certificate-check.js';
 import type { DoctorData } from '../../../src/diagnosis/assess.js';
 import type { StatusData } from '../../../src/diagnosis/status-data.js';
 import { afterThisFile } from '../../clean-up.js';
@@ -73,6 +74,17 @@ function contract(start: () => Promise<Subject>, { isWhole = true, hasKeys = fal
     expect(findings.filter(({ severity }) => severity === 'acts-now')).toEqual([]);
   });
 
+  aboutAccess('TLS: certificates that end soon fail certs check, and not cluster health', async () => {
+    const { exitCode, json } = await cluster.run<CheckData>(['certs', 'check', '--json']);
+    const { certificates = [], notChecked } = json.data ?? {};
+    expect([exitCode, notChecked]).toEqual([5, []]);
+    const ending = certificates.filter(({ state, uses }) => state === 'ending' && uses.includes('server'));
+    expect(ending.flatMap(({ holders }) => holders).sort()).toEqual(cluster.names);
+    expect(certificates.at(-1)).toMatchObject({ uses: ['authority'], state: 'ok' });
+    expect(await exitOf('certs', 'check', '--within', '1d')).toBe(0);
+    await poll(async () => (await exitOf('cluster', 'health')) === 0);
+  });
+
   aboutAccess('missing rights: a change is denied, and a look is denied or true', async () => {
     const { one } = await roles();
     const { json } = await status({ isWeak: true });
@@ -105,6 +117,7 @@ function contract(start: () => Promise<Subject>, { isWhole = true, hasKeys = fal
     await poll(async () => (await status()).data.quorum.tolerates === 0);
     expect(await exitOf('node', 'ok-to-stop', other)).toBe(5);
     expect(await exitOf('cluster', 'health')).toBe(5);
+    if (isWhole) expect(await exitOf('certs', 'check', '--within', '1d')).toBe(12);
     expect((await doctor())[0]).toMatchObject({ severity: 'acts-now', what: expect.stringContaining(one) });
     expect(await exitOf('member', 'remove', other, '--yes')).toBe(9);
     expect((await status()).data).toMatchObject({ quorum: { state: 'proven', sets: [{ size: 3 }] } });

@@ -4,6 +4,7 @@ import { readFileSync, renameSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { CheckData } from '../../../src/cli/access/certificate-check.js';
 import type { NotChecked } from '../../../src/clusters/observation.js';
 import { probePort } from '../../../src/clusters/port-probe.js';
 import type { DoctorData } from '../../../src/diagnosis/assess.js';
@@ -78,6 +79,18 @@ describeWithEtcd('the verdict on etcd', () => {
     }
     const unprobed = await doctor(etcd, '--no-discover');
     expect(unprobed).toMatchObject({ ids: [], unchecked: expect.stringContaining('peer URL and certificate') });
+
+    const check = async (...flags: string[]) => {
+      const { exitCode, json } = await etcd.raftctl<CheckData>(['certs', 'check', '--json', ...flags]);
+      const due = json.data?.certificates.filter(({ state }) => state !== 'ok');
+      return [exitCode, ...new Set(due?.map(({ uses, state }) => `${uses} ${state}`))];
+    };
+    etcd.issue('peer', -1, -0.5);
+    expect(await check()).toEqual([5, 'peer expired']);
+    expect(await check('--no-discover')).toEqual([12]);
+    expect((await etcd.raftctl(['cluster', 'health'])).exitCode).toBe(5);
+    etcd.issue('client', -1, -0.5);
+    expect(await check()).toEqual([5, 'client expired']);
   });
 
   test('is degraded if the followers reach only the leader', async () => {

@@ -18,9 +18,9 @@ export const nodesAdvice: Advice = {
   },
   recover: () => [destroyedHint],
   grow: () => ['raftctl member add --help'],
-  renew: () => [
-    'replace the certificate files: the node reloads them automatically',
-    'if it is the authority that expires, replace that: see docs/security.md',
+  renew: ({ use }) => [
+    `raftctl certs renew --dir DIR${use === 'authority' ? ' --authority' : ''}`,
+    'copy the new files to their holders: a node reloads them by itself',
   ],
   handOver: ({ id }) => `raftctl node drain ${id}`,
   refine(finding, { facts }: NodesObservation) {

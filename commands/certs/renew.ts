@@ -1,0 +1,34 @@
+import { Flags } from '@oclif/core';
+import { renewalText, renewCerts } from '../../src/cli/access/certificate-renewal.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { dirFlag, numberFlag } from '../../src/cli/command/flags.js';
+
+export default class CertsRenew extends BaseCommand<typeof CertsRenew> {
+  static override summary = 'renew the certificates of certs create, in place';
+  static override description =
+    'Keys, names and roles stay. Copy each new file to its holder: a running node takes it up within ten seconds. An expired client is renewed only if --only names it. Files that the CA in --dir has not signed are skipped. Each file is replaced in one step, and keeps its owner and mode. Without --days, no certificate is shortened.';
+  static override examples = [
+    'raftctl certs renew --dir certs',
+    'raftctl certs renew --dir certs --only node-1,ops --days 90',
+    'raftctl certs renew --dir certs --authority --dry-run',
+  ];
+  static override flags = {
+    dir: dirFlag({ description: 'folder with the CA and the certificates', required: true }),
+    only: Flags.string({
+      description: 'only these files, such as node-1,ops',
+      helpValue: 'NAME,…',
+      multiple: true,
+      delimiter: ',',
+    }),
+    days: numberFlag({ description: 'how long they are valid from now [default: 365]', min: 1, max: 3650 }),
+    authority: Flags.boolean({ description: 'also renew ca.pem, for ten years', default: false }),
+    'dry-run': Flags.boolean({ description: 'show what would be renewed, and write nothing', default: false }),
+  };
+  static override kind = 'CertificateRenewal';
+
+  async execute() {
+    const { dir, only, days, authority: withAuthority, 'dry-run': dryRun } = this.flags;
+    const data = await renewCerts({ dir, only, days, withAuthority, dryRun }, new Date());
+    return { data, text: () => renewalText(data, this.tableOptions), paths: data.renewed.map(({ cert }) => cert) };
+  }
+}
