@@ -2,7 +2,13 @@ import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { inputFlag } from '../../src/cli/command/flags.js';
 import { typedConnection } from '../../src/cli/command/hints.js';
-import { differenceError, diffMembers, type MemberDiffData, memberDiffText } from '../../src/cli/member/member-diff.js';
+import { fileCommand } from '../../src/cli/member/declaration.js';
+import {
+  compareMembers,
+  differenceError,
+  type MemberDiffData,
+  memberDiffText,
+} from '../../src/cli/member/member-diff.js';
 import { readSpec } from '../../src/cli/member/member-file.js';
 import { readMembers } from '../../src/cli/status/member-list.js';
 import { clusterIdOf } from '../../src/clusters/membership.js';
@@ -12,7 +18,7 @@ import { ofOneCluster } from '../../src/diagnosis/members.js';
 export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
   static override summary = 'compare the members with a file';
   static override description =
-    'Reads a file from raftctl member export. Shows the members that differ, and the commands that would make the cluster match. Fields that the file omits are not compared.';
+    'Reads a file from raftctl member export. Shows the members that differ, and how to make the cluster match: usually with raftctl member apply -f. Fields that the file omits are not compared.';
   static override examples = [
     'raftctl member diff -f members.yaml',
     'raftctl member diff -f members.yaml --detailed-exitcode',
@@ -30,7 +36,15 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
     const { seen, list, warning } = await readMembers(cluster);
     if (warning) this.caution(warning);
     if (this.flags['detailed-exitcode'] && seen.leader === undefined) throw outageOf(assess(seen, cluster.advice));
-    const diff = diffMembers(list, spec, clusterIdOf(ofOneCluster(seen)), await this.ability('membership'));
+    const listed = { ...list, clusterId: clusterIdOf(ofOneCluster(seen)) };
+    const { differences, commands, manualSteps, doubts } = compareMembers(
+      listed,
+      spec,
+      await this.ability('membership'),
+    );
+    const same = differences.length === 0;
+    const apply = same || manualSteps.length + doubts.length > 0 ? null : fileCommand('apply', this.flags.file);
+    const diff = { same, differences, apply, commands, manualSteps, doubts };
     if (list.phase === 'joint') {
       const message = 'the configuration is joint: the file is compared with its target. Finish that change first';
       this.caution({ code: 'W_JOINT', message });
@@ -40,8 +54,8 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
       if (code === 'W_WIPED' && nodes?.length) this.caution({ code, message: `${what}; see raftctl doctor` });
     }
     // Scripts run these commands, so they must name the same cluster.
-    const commands = diff.commands.map((line) => `${line} ${typedConnection(this.raw)}`.trimEnd());
-    const data: MemberDiffData = { ...diff, commands };
+    const connected = (line: string) => `${line} ${typedConnection(this.raw)}`.trimEnd();
+    const data: MemberDiffData = { ...diff, apply: apply && connected(apply), commands: commands.map(connected) };
     if (!data.same && this.flags['detailed-exitcode']) this.answer(differenceError(data, this.flags.file));
     return { data, text: memberDiffText(diff, this.style), names: data.differences.map(({ id }) => `member/${id}`) };
   }

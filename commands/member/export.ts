@@ -11,7 +11,7 @@ import { ofOneCluster } from '../../src/diagnosis/members.js';
 export default class MemberExport extends ClusterCommand<typeof MemberExport> {
   static override summary = 'export the members as YAML';
   static override description =
-    'Writes voters and learners with names, addresses and zones, for version control. raftctl member diff compares the file with the cluster.';
+    'Writes voters and learners with names, addresses and zones, for version control. Edit the file, and raftctl member apply -f makes the cluster match it. raftctl member diff only compares them.';
   static override examples = [
     'raftctl member export members.yaml',
     'raftctl member export > members.yaml',

@@ -1,10 +1,11 @@
 import { Flags } from '@oclif/core';
 import { RaftctlError } from '../../src/base/errors.js';
 import { shellWord } from '../../src/base/shell-word.js';
-import { fileFlag, overwriteFlag } from '../../src/cli/command/flags.js';
+import { fileFlag, inputFlag, overwriteFlag } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, writeDocumentFile } from '../../src/cli/files/write-file.js';
 import { planFlags, promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
-import { checkWarnings } from '../../src/cli/member/engine.js';
+import { readDeclaration } from '../../src/cli/member/declaration.js';
+import { type Change, checkWarnings } from '../../src/cli/member/engine.js';
 import { MemberCommand } from '../../src/cli/member/member-command.js';
 import { sealPlan } from '../../src/cli/member/plan-file.js';
 import { plannedRequest, requestFlags } from '../../src/cli/member/request-flags.js';
@@ -12,13 +13,19 @@ import { plannedRequest, requestFlags } from '../../src/cli/member/request-flags
 export default class MemberPlan extends MemberCommand<typeof MemberPlan> {
   static override summary = 'plan a membership change, and save the plan';
   static override description =
-    'Plans and checks the change, but does not start it. raftctl member apply runs exactly the saved plan, and only if the configuration has not changed.';
+    'Plans and checks the change, but does not start it. With -f, one plan covers all differences from the file. raftctl member apply runs exactly the saved plan, and only if the configuration has not changed.';
   static override examples = [
+    'raftctl member plan -f members.yaml',
     'raftctl member plan --voters 1,3,4 --out plan.json',
     'raftctl member plan --replace 3 --with 10.0.0.6:7400 --out p.json',
     'raftctl member plan --remove 2 --detailed-exitcode',
   ];
   static override flags = {
+    file: inputFlag({
+      char: 'f',
+      description: 'the wanted members, from raftctl member export',
+      exclusive: Object.keys(requestFlags),
+    }),
     out: fileFlag({ description: 'file for the plan' }),
     ...requestFlags,
     ...planFlags,
@@ -32,10 +39,7 @@ export default class MemberPlan extends MemberCommand<typeof MemberPlan> {
   async execute() {
     const { out, overwrite } = this.flags;
     if (out !== undefined) await refuseToOverwrite(out, overwrite);
-    const request = plannedRequest(this.flags);
-    const engine = await this.engine(request.verb, `--${request.verb}`);
-    this.kind = engine.kinds.plan;
-    const plan = await (await engine.prepare(request, true)).plan();
+    const plan = await (await this.#change()).plan();
     const { data, names, unchanged, refusal } = plan;
     this.advise(plan);
     this.fail(refusal);
@@ -51,5 +55,15 @@ export default class MemberPlan extends MemberCommand<typeof MemberPlan> {
     const text = async () =>
       unchanged ? 'nothing to change' : `${await this.textOf(plan)}\nA plan: nothing was changed.`;
     return { data, text, names };
+  }
+
+  async #change(): Promise<Change> {
+    const { file } = this.flags;
+    const wanted =
+      file === undefined ? plannedRequest(this.flags) : await readDeclaration(file, this.caution.bind(this));
+    const verb = 'verb' in wanted ? wanted.verb : undefined;
+    const engine = await this.engine(verb, verb && `--${verb}`);
+    this.kind = engine.kinds.plan;
+    return 'verb' in wanted ? engine.prepare(wanted, true) : engine.declare(wanted, true);
   }
 }

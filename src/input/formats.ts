@@ -71,7 +71,7 @@ const memberPlan = { name: 'a plan of a membership change', command: 'raftctl me
 
 /** The documents that commands write, by their field `kind`. */
 export const documents = {
-  MemberSpec: { name: 'a member file', command: 'raftctl member diff -f %' },
+  MemberSpec: { name: 'a member file', command: 'raftctl member apply -f % --dry-run' },
   ChangePlanFile: memberPlan,
   StepPlanFile: memberPlan,
   RecoveryFacts: { name: 'a file of recover collect', command: 'raftctl recover plan --help' },

@@ -4,20 +4,30 @@
  */
 import { RaftctlError } from '../../base/errors.js';
 import type { MemberId } from '../../base/member-id.js';
+import type { Membership } from '../../clusters/membership.js';
 import type { MemberRequest, UpdateRequest } from '../../planning/members/request.js';
 import type { Actor } from '../../planning/members/single-steps/plan.js';
 import type { Output } from '../command/base-command.js';
 import type { Warning } from '../command/documents.js';
+import type { Comparison, ListedCluster } from './member-diff.js';
 
 export interface Engine {
   /** The `kind` of its documents, for a plan alone and for a change. */
   readonly kinds: { readonly plan: string; readonly change: string };
   /** Resolves the words. @param isForFile the plan is saved, so it must not continue an earlier change */
   prepare(request: MemberRequest, isForFile: boolean): Promise<Change>;
+  /** The change that makes the members those of a file. It always shows its plan, and asks. */
+  declare(declaration: Declaration, isForFile: boolean): Promise<Change>;
   /** @throws RaftctlError E_WRONG_CLUSTER; E_CONFLICT if the plan would be different now */
   load(file: PlanFile, path: string): Promise<Change>;
   update(request: UpdateRequest): Promise<Output>;
 }
+
+/**
+ * Compares a member file with the members that an engine plans from.
+ * @throws RaftctlError as `compareMembers`; E_REFUSED if the file is doubtful, or needs work by hand
+ */
+export type Declaration = (cluster: ListedCluster, membership: Membership) => Comparison;
 
 /** A change that can be shown, or run. */
 export interface Change {

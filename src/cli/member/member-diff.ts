@@ -3,19 +3,30 @@ import { shellWord } from '../../base/shell-word.js';
 import { nodeList } from '../../base/words.js';
 import type { Membership, StepMembership } from '../../clusters/membership.js';
 import { isJoinerName } from '../../planning/members/single-steps/goal.js';
-import type { MemberListData } from '../status/member-list.js';
 import { escapeControl, type Style } from '../terminal/style.js';
+import { fitSentence, usualWidth } from '../terminal/table.js';
 import { peerFlag } from './joint/change-data.js';
-import { type DescribedMember, type MemberFile, matchMembers, type SpecId } from './member-file.js';
+import {
+  type DescribedMember,
+  isSameText,
+  type ListedMember,
+  type MemberFile,
+  matchMembers,
+  type SpecId,
+} from './member-file.js';
 
 /** `data` of `member diff`. */
 export interface MemberDiffData {
   readonly same: boolean;
   readonly differences: readonly MemberDifference[];
-  /** Commands that make the cluster match the file, in order. */
+  /** The one command that makes the cluster match the file. Null if it matches, or if that command would refuse. */
+  readonly apply: string | null;
+  /** Single commands that make the cluster match the file, in order. */
   readonly commands: readonly string[];
   /** Work that no command does. */
   readonly manualSteps: readonly string[];
+  /** Signs that the file is outdated, truncated or meant for another cluster. */
+  readonly doubts: readonly string[];
 }
 
 interface MemberDifference {
@@ -25,28 +36,77 @@ interface MemberDifference {
   readonly wanted: DescribedMember | null;
 }
 
+/** The side of the cluster in a comparison. */
+export interface ListedCluster {
+  readonly clusterId: string;
+  readonly members: readonly ListedMember[];
+  /** The former members that the cluster remembers. */
+  readonly removed: readonly { readonly id: SpecId; readonly address: string }[];
+}
+
+export type Comparison = ReturnType<typeof compareMembers>;
+
 /**
- * Compares the members with a file. A joint configuration counts as its target.
+ * Compares the members with a file, for `member diff`, `plan` and `apply`. A joint configuration counts as its target.
  * @throws RaftctlError E_WRONG_CLUSTER; E_USAGE as `matchMembers`
  */
-export function diffMembers(
-  list: MemberListData,
-  spec: MemberFile,
-  clusterId: string,
-  membership: Membership,
-): MemberDiffData {
-  if (spec.clusterId !== undefined && spec.clusterId !== clusterId) {
+export function compareMembers(cluster: ListedCluster, spec: MemberFile, membership: Membership) {
+  if (spec.clusterId !== undefined && !isSameText(spec.clusterId, cluster.clusterId)) {
     throw new RaftctlError('E_WRONG_CLUSTER', 'the file describes another cluster', {
-      facts: [`described ${spec.clusterId}`, `this one  ${clusterId}`],
+      facts: [`described ${spec.clusterId}`, `this one  ${cluster.clusterId}`],
     });
   }
-  const { now, wanted, joiners } = matchMembers(list.members, spec, membership.engine);
+  const { now, wanted, joiners, entries } = matchMembers(cluster.members, spec, membership.engine);
   const ids = [...new Set([...now.keys(), ...wanted.keys()])].sort(byId);
   const differences = ids.flatMap((id) => difference(id, now.get(id) ?? null, wanted.get(id) ?? null));
   const change = changeCommands(differences, wanted, joiners);
-  const steps =
-    membership.engine === 'joint' ? jointSteps(differences, change) : singleSteps(differences, now, change, membership);
-  return { same: differences.length === 0, differences, ...steps };
+  const isJoint = membership.engine === 'joint';
+  const steps = isJoint ? jointSteps(differences, change) : singleSteps(differences, now, change, membership);
+  const doubts = [
+    ...differences.flatMap((one) => (isJoint ? returnDoubt(one, cluster) : idDoubt(one, entries.get(one.id)?.hasId))),
+    ...omissionDoubts(differences, spec, cluster),
+  ];
+  return { differences, wanted, joiners, entries, doubts, ...steps };
+}
+
+/** A file that lists a removed voter is probably older than the removal. */
+function returnDoubt({ id, kind }: MemberDifference, { removed }: ListedCluster): string[] {
+  const gone = kind === 'add' ? removed.find((member) => member.id === id) : undefined;
+  if (gone === undefined) return [];
+  const remedy = `raftctl member add ${shellWord(`${id}=${gone.address}`)}`;
+  return [
+    `node ${id} was removed, so the file may be outdated. A new node needs an unused id. To take it back: ${remedy}`,
+  ];
+}
+
+/** The cluster chooses the ids, so an id that it does not know was removed, or belongs to another cluster. */
+function idDoubt({ id, now, wanted }: MemberDifference, hasId = false): string[] {
+  if (!hasId || wanted === null) return [];
+  const remedy = `If ${wanted.name ?? id} is a new member, delete its id from the file`;
+  if (now === null)
+    return [`no member has the id of ${id}, so the file may be outdated or of another cluster. ${remedy}`];
+  const isOther = now.name !== wanted.name && now.address !== wanted.address;
+  return isOther ? [`${wanted.name} has the id of ${now.name}, with another name and address. ${remedy}`] : [];
+}
+
+/** A file may take a member away only if it names its cluster, and if its lists are complete. */
+function omissionDoubts(differences: readonly MemberDifference[], spec: MemberFile, { clusterId }: ListedCluster) {
+  const doubts: string[] = [];
+  const unsure = differences.filter(({ now, wanted }) => now && !wanted && !spec.isComplete[now.set]);
+  if (unsure.length > 0) {
+    const remedy = `To remove ${namesOf(unsure)}, write "learners: []"`;
+    doubts.push(`the file has no list of learners, so it may be truncated. ${remedy}`);
+  }
+  const lost = differences.filter(({ now, wanted }) => now && now.address !== wanted?.address);
+  if (lost.length > 0 && spec.clusterId === undefined) {
+    doubts.push(`the file names no cluster. To remove or move ${namesOf(lost)}, add "clusterId: ${clusterId}"`);
+  }
+  return doubts;
+}
+
+/** The present names of members that differ. */
+export function namesOf(differences: readonly MemberDifference[]): string {
+  return differences.map(({ id, now }) => now?.name || id).join(', ');
 }
 
 function byId(a: SpecId, b: SpecId): number {
@@ -54,7 +114,8 @@ function byId(a: SpecId, b: SpecId): number {
 }
 
 /** One line for each member that differs, then the commands. */
-export function memberDiffText({ same, differences, commands, manualSteps }: MemberDiffData, style: Style): string {
+export function memberDiffText(data: MemberDiffData, style: Style): string {
+  const { same, differences, apply, commands, manualSteps, doubts } = data;
   if (same) return 'the cluster is as the file describes it';
   const lines = differences.map(({ id, kind, now, wanted }) => {
     const sign = { add: '+', remove: '-', change: '~' }[kind];
@@ -63,7 +124,12 @@ export function memberDiffText({ same, differences, commands, manualSteps }: Mem
   });
   const section = (title: string, items: readonly string[]) =>
     items.length === 0 ? [] : ['', title, ...items.map((item) => `  ${escapeControl(item)}`)];
-  return [...lines, ...section('to apply the differences:', commands), ...section('by hand:', manualSteps)].join('\n');
+  if (doubts.length > 0) {
+    const sentences = doubts.map((doubt) => fitSentence(`  ${escapeControl(doubt)}`, usualWidth, '    '));
+    return [...lines, '', 'the file cannot be applied as it is:', ...sentences].join('\n');
+  }
+  const remedy = section('to apply the differences:', apply === null ? commands : [apply]);
+  return [...lines, ...remedy, ...section('by hand:', manualSteps)].join('\n');
 }
 
 /** The error for `--detailed-exitcode`. */
@@ -103,7 +169,7 @@ function jointSteps(differences: readonly MemberDifference[], change: readonly s
     ...differences.flatMap(({ id, now, wanted }) => (now && wanted ? updateCommand(id, now, wanted) : [])),
     ...change,
   ];
-  return { commands, manualSteps: [] };
+  return { commands, manualSteps: [] as string[] };
 }
 
 /** A member names itself. At most, `member update` gives a voter one peer URL, which no other member may have. */

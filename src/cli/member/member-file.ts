@@ -1,5 +1,6 @@
 import { isDialable, normalizeAddress, splitAddresses, withoutScheme } from '../../base/address.js';
 import { nameProblem } from '../../base/limits.js';
+import { findMember } from '../../base/member-id.js';
 import type { Membership } from '../../clusters/membership.js';
 import { documents } from '../../input/formats.js';
 import { priorityRange, zoneProblem } from '../command/flag-values.js';
@@ -9,7 +10,9 @@ import type { MemberData, MemberListData } from '../status/member-list.js';
 /** The content of a member file, and a function to reject a part of it. */
 export type MemberFile = Awaited<ReturnType<typeof readSpec>>;
 /** The members that a file describes. Undefined fields are not compared. */
-type MemberSpec = Omit<MemberFile, 'refuse'>;
+type MemberSpec = Pick<MemberFile, 'clusterId'> & Record<'voters' | 'learners', Omit<SpecMember, 'hasId'>[]>;
+/** What the comparison reads of a present member. */
+export type ListedMember = Pick<MemberData, 'id' | 'name' | 'address' | 'set' | 'role' | 'zone' | 'priority'>;
 /** Throws an error that names the line of a member's field. */
 type RefuseField = (field: keyof SpecMember, why: string) => never;
 type SpecMember = ReturnType<typeof memberOf>;
@@ -65,7 +68,9 @@ export async function readSpec(path: string) {
   for (const [place, { id }] of learners.entries()) {
     if (ids.has(id)) refuse(['learners', place], `node ${id} is a voter already`);
   }
-  return { clusterId: textOf(top['clusterId'], ['clusterId'], refuse), voters, learners, refuse };
+  // An export ends with the learners. Without their key, a file may be cut off among the voters.
+  const isComplete = { voter: 'learners' in top, learner: Array.isArray(top['learners']) };
+  return { clusterId: textOf(top['clusterId'], ['clusterId'], refuse), voters, learners, isComplete, refuse };
 }
 
 function membersOf(value: unknown, set: string, refuse: Refuse): SpecMember[] {
@@ -86,7 +91,8 @@ function memberOf(value: unknown, place: Place, refuse: Refuse) {
   const address = textOf(fields['address'], [...place, 'address'], refuse);
   const idText = textOf(fields['id'], [...place, 'id'], refuse);
   const id = idText === undefined ? name : idOf(idText);
-  if (id === undefined) return refuse([...place, 'id'], 'a member needs an id: a number from 1 to 2^53-1');
+  if (id === undefined)
+    return refuse([...place, 'id'], 'a member needs an id, or a name if the cluster chooses the ids');
   const { min, max } = priorityRange;
   const priorityText = textOf(fields['priority'], [...place, 'priority'], refuse);
   const priority = priorityText === undefined ? undefined : wholeNumberOf(priorityText);
@@ -94,6 +100,7 @@ function memberOf(value: unknown, place: Place, refuse: Refuse) {
     return refuse([...place, 'priority'], `a priority is a whole number from ${min} to ${max}`);
   return {
     id,
+    hasId: idText !== undefined,
     name,
     address: address
       ?.split(/,(?=https?:)/)
@@ -126,9 +133,10 @@ export interface DescribedMember {
 /**
  * The members of the cluster (`now`) and of the file (`wanted`), by id. A joint configuration counts as its target.
  * A member may have no name until it starts. `joiners` has the names that the file gives to such members.
+ * `entries` has only the fields that the file gives.
  * @throws RaftctlError E_USAGE with file and line, for a duplicate member or an invalid new value
  */
-export function matchMembers(members: readonly MemberData[], file: MemberFile, engine: Membership['engine']) {
+export function matchMembers(members: readonly ListedMember[], file: MemberFile, engine: Membership['engine']) {
   const staying = members.filter(({ set }) => set !== 'voter(out)');
   const now = new Map(staying.map((member) => [member.id, describedNow(member)]));
   const normalize = engine === 'joint' ? withOwnId : withListedId;
@@ -147,7 +155,7 @@ export function matchMembers(members: readonly MemberData[], file: MemberFile, e
     if (listed.name !== undefined && member.name === undefined) joiners.set(member.id, listed.name);
   }
   for (const { member, refuse } of entries) checkNewValues(member.id, now, wanted, refuse);
-  return { now, wanted, joiners };
+  return { now, wanted, joiners, entries: new Map(entries.map(({ member }) => [member.id, member])) };
 }
 
 /** The operator chooses the ids. */
@@ -160,7 +168,7 @@ function withOwnId(member: SpecMember, refuse: RefuseField): SpecMember {
 }
 
 /** The cluster chooses the ids, and keeps only a name and peer addresses. */
-function withListedId(listed: SpecMember, refuse: RefuseField, members: readonly MemberData[]): SpecMember {
+function withListedId(listed: SpecMember, refuse: RefuseField, members: readonly ListedMember[]): SpecMember {
   const { name, zone, priority } = listed;
   if (zone !== undefined || priority !== undefined)
     refuse(zone === undefined ? 'priority' : 'zone', 'this cluster has no zones or priorities');
@@ -170,14 +178,27 @@ function withListedId(listed: SpecMember, refuse: RefuseField, members: readonly
   const [id, address] = [String(listed.id), hasUrls ? listed.address : listed.address && withoutScheme(listed.address)];
   const member = { ...listed, address };
   // A member that was replaced has a new id. One that has not started has no name.
-  const known =
-    members.find((other) => other.id === id) ??
-    members.find((other) => (other.role === 'not started' ? other.address === address : other.name === name));
-  if (known === undefined) return { ...member, id: name ?? id };
+  const alike = members.filter((other) =>
+    other.role === 'not started' ? isSameText(other.address, address) : other.name === name,
+  );
+  const ids = members.map((other) => ({ ...other, name: '' }));
+  const byId = listed.hasId ? findMember(id, ids) : undefined;
+  if (byId === undefined && alike.length > 1) refuse('name', `${alike.length} members have this name: give the id`);
+  const known = byId ?? alike[0];
+  if (known === undefined) {
+    const twin = members.find((other) => isSameText(other.name, name));
+    if (twin !== undefined) refuse('name', `${name} differs from the member ${twin.name} only in letter case`);
+    return { ...member, id: name ?? id };
+  }
   return { ...member, id: known.id, name: known.role === 'not started' ? undefined : name };
 }
 
-function describedNow({ set, name, address, zone, priority }: MemberData): DescribedMember {
+/** Letter case has no meaning in host names and in hexadecimal ids. */
+export function isSameText(text: string | null | undefined, other: string | undefined): boolean {
+  return other !== undefined && text?.toLowerCase() === other.toLowerCase();
+}
+
+function describedNow({ set, name, address, zone, priority }: ListedMember): DescribedMember {
   const votes = set === 'voter' || set === 'voter(in)';
   return { set: votes ? 'voter' : 'learner', name, address, zone, priority };
 }
@@ -187,7 +208,7 @@ function describedIn(set: DescribedMember['set'], member: SpecMember, known?: De
   return {
     set,
     name: member.name ?? known?.name ?? null,
-    address: member.address ?? known?.address ?? null,
+    address: (isSameText(known?.address, member.address) ? undefined : member.address) ?? known?.address ?? null,
     zone: (member.zone ?? known?.zone) || null,
     priority: member.priority ?? known?.priority ?? null,
   };

@@ -78,7 +78,7 @@ export const requestFlags = {
 export function plannedRequest(flags: Interfaces.InferredFlags<typeof requestFlags>): MemberRequest {
   const { voters, learners, add, promote, demote, remove, replace } = flags;
   if ([voters ?? learners, add, promote, demote, remove, replace].filter(Boolean).length !== 1) {
-    const choices = '--voters and --learners, --add, --promote, --demote, --remove, or --replace with --with';
+    const choices = '-f FILE, --voters and --learners, --add, --promote, --demote, --remove, or --replace with --with';
     throw usageError(`name one change: ${choices}`, 'raftctl member plan --help');
   }
   if (voters ?? learners) return setsRequest(flags);

@@ -61,7 +61,7 @@ export async function readMembers(cluster: Cluster) {
 }
 
 /** Members, announced nodes and removed voters. Role and status come from the nodes themselves. */
-function toMemberListData(response: ListMembersResponse, nodes: readonly MemberRow[]): MemberListData {
+export function toMemberListData(response: ListMembersResponse, nodes: readonly MemberRow[]): MemberListData {
   const { confState, configIndex, members, announced, removed } = response;
   const config = toConfigData(configIndex, confState);
   const toMemberData = ({ zone, priority, addedIndex, instance, ...member }: Member) => ({

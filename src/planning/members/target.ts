@@ -112,7 +112,10 @@ function checkIds(set: string, ids: readonly number[] = []): void {
 function resolveMembers(facts: PlanningFacts, request: ChangeMembersRequest, ids: readonly number[]): Member[] {
   checkPeers(request.peers, ids);
   requireAddresses(facts, request, ids);
-  const staying = facts.members.filter(({ id }) => ids.includes(id));
+  // With their new names, so that two members can swap theirs.
+  const staying = facts.members
+    .filter(({ id }) => ids.includes(id))
+    .map((member) => resolveMember(facts, request, member.id, member));
   const changed: Member[] = [];
   const owners = new Map<string, number>();
   for (const id of ids) {
@@ -148,7 +151,7 @@ export function addressConflict({ id, address }: Member, wanted: string): Raftct
 
 /** Refuses a name that another member has, or gets in the same change. */
 function checkNewName({ id, name, address }: Member, members: readonly Member[]): void {
-  const owner = members.find((other) => other.name === name);
+  const owner = members.find((other) => other.id !== id && other.name === name);
   if (owner === undefined || name === '') return;
   throw new RaftctlError('E_CONFLICT', `node ${owner.id} has the name ${name}`, {
     hint: `give node ${id} another name: raftctl member add ${id}=${address} --name NAME`,

@@ -18,6 +18,15 @@ import { checkNewNodes } from './joiner.js';
 import { toPlan } from './plan.js';
 import { toPlanFile } from './plan-file.js';
 
+/** A change that the leader runs. A caller that has shown the plan, and has asked, passes `asked`. */
+export interface JointChange extends Change {
+  plan(): Promise<Plan & { readonly data: ChangeData }>;
+  run(consent?: 'asked'): Promise<Output & { readonly data: ChangeData }>;
+}
+
+type JointPlan = Awaited<ReturnType<JointChange['plan']>>;
+type JointOutput = Awaited<ReturnType<JointChange['run']>>;
+
 /** The changes of one command. */
 export class JointChanges {
   constructor(
@@ -27,19 +36,19 @@ export class JointChanges {
   ) {}
 
   /** The change of a request. If the leader knows the request or its target already, it follows that change. */
-  async of(request: ChangeMembersRequest): Promise<Change> {
+  async of(request: ChangeMembersRequest): Promise<JointChange> {
     if (this.dialogue.verbose) this.dialogue.progress(`request ${request.requestId}`);
     const advice = await checkNewNodes(this.nodes, request);
-    return { plan: () => this.#plan(request, advice), run: () => this.#send(request, advice) };
+    return { plan: () => this.#plan(request, advice), run: (consent) => this.#send(request, advice, consent) };
   }
 
   /** A change that has begun earlier. Only `run` differs between its uses. */
-  begun(record: ChangeRecord, run: Change['run']): Change {
+  begun(record: ChangeRecord, run: JointChange['run']): JointChange {
     return { plan: async () => recordedPlan(record), run };
   }
 
   /** Follows a change that was started earlier. */
-  async resume({ id, request, from, to }: ChangeRecord): Promise<Output> {
+  async resume({ id, request, from, to }: ChangeRecord): Promise<JointOutput> {
     const asked = { requestId: id, explicitLeave: request?.explicitLeave ?? false };
     const watch: Events = (...caller) => this.nodes.changes.watch(id, ...caller);
     const { plan, last, ...end } = await this.#follow(watch, asked, this.dialogue.caution);
@@ -47,12 +56,12 @@ export class JointChanges {
     return this.#ended(toChangeData({ ...plan, from, to }, last, request ?? {}), end);
   }
 
-  output(data: ChangeData): Output {
+  output(data: ChangeData): JointOutput {
     const empty = data.phase === 'done' ? this.dialogue.suggest(emptyLearnersLine(data)) : '';
     return { data, text: `${changeLine(data, this.dialogue.width)}\n${empty}`.trimEnd(), names: [`change/${data.id}`] };
   }
 
-  async #plan(request: ChangeMembersRequest, advice: readonly string[]): Promise<Plan> {
+  async #plan(request: ChangeMembersRequest, advice: readonly string[]): Promise<JointPlan> {
     const trial = { ...request, dryRun: true };
     const isResult = this.options['dry-run'] === true;
     for await (const event of this.nodes.changeMembers(trial)) {
@@ -62,15 +71,15 @@ export class JointChanges {
       const { hash } = event.plan;
       if (isResult && data.unchanged && request.leaderAfter) await this.#warnOfOtherLeader(request.leaderAfter);
       const file = async () => toPlanFile(trial, data, hash, (await this.nodes.listMembers()).clusterId);
-      return { ...toPlan(data), advice, file };
+      return { ...toPlan(data), data, advice, file };
     }
     throw noPlan();
   }
 
-  async #send(request: ChangeMembersRequest, advice: readonly string[]): Promise<Output> {
+  async #send(request: ChangeMembersRequest, advice: readonly string[], given?: 'asked'): Promise<JointOutput> {
     const { requireReason, confirm, note, caution } = this.dialogue;
     requireReason(request.reason);
-    const consent = await confirm(() => this.#plan(request, advice));
+    const consent = given ?? (await confirm(() => this.#plan(request, advice)));
     const asked = { ...request, refuseWarnings: consent === 'none' };
     const send: Events = (...caller) => this.nodes.changeMembers(asked, ...caller);
     const following =
@@ -109,7 +118,7 @@ export class JointChanges {
     });
   }
 
-  async #ended(data: ChangeData, end: { detached: boolean; outage: string | undefined }): Promise<Output> {
+  async #ended(data: ChangeData, end: { detached: boolean; outage: string | undefined }): Promise<JointOutput> {
     const { id, phase, from, to } = data;
     const newVoters = to.voters.filter((voter) => !from.voters.includes(voter));
     if (end.detached) {
@@ -128,7 +137,7 @@ export class JointChanges {
   }
 
   /** Uses the cluster's record, if the events had no plan or the change did not succeed. */
-  async #fromRecord(id: string, detached: boolean): Promise<Output> {
+  async #fromRecord(id: string, detached: boolean): Promise<JointOutput> {
     const { record } = await fetchChange(this.nodes, id).catch(rethrowAfterChanges);
     const end = endOf(record);
     // A change that waits for the operator is not an error.
@@ -157,10 +166,12 @@ function noPlan(): RaftctlError {
   return new RaftctlError('E_CONN_TIMEOUT', 'timed out waiting for the plan');
 }
 
-function recordedPlan(record: ChangeRecord): Plan {
+function recordedPlan(record: ChangeRecord): JointPlan {
   const end = endOf(record);
+  const data = { ...recordedChange(record), dryRun: true };
   return {
-    ...toPlan({ ...recordedChange(record), dryRun: true }),
+    ...toPlan(data),
+    data,
     refusal: end?.code === 'E_PENDING' ? undefined : end,
     file: () => Promise.reject(new RaftctlError('E_CONFLICT', `change ${record.id} has begun already`)),
   };

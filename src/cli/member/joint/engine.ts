@@ -10,13 +10,15 @@ import type { Output } from '../../command/base-command.js';
 import { localUser } from '../../command/connection.js';
 import { findDuplicate, parseId } from '../../command/flag-values.js';
 import { eachOnce, resolveNode } from '../../command/node-names.js';
+import { toMemberListData } from '../../status/member-list.js';
 import type { ChangeOptions } from '../change-flags.js';
-import { type Change, type Dialogue, type Engine, type PlanFile, wrongCluster } from '../engine.js';
+import { type Change, type Declaration, type Dialogue, type Engine, type PlanFile, wrongCluster } from '../engine.js';
 import { recordedChange, retriedWith } from './change-data.js';
 import { fetchChange, refuseStuckPromotion } from './change-status.js';
-import { JointChanges } from './changes.js';
+import { type JointChange, JointChanges } from './changes.js';
+import { DeclaredChange, declaredTarget } from './declared.js';
 import { resolveJoiner, withOwnNames } from './joiner.js';
-import { earlierResult, isJointPlanFile, plannedRequest } from './plan-file.js';
+import { earlierResult, isJointPlanFile, type Move, plannedRequest } from './plan-file.js';
 import { type ChangeTarget, type JointOptions, toRequest } from './request.js';
 import { begunReversal, refuseRevert, reversal, reversalLine } from './reversal.js';
 import * as targets from './target.js';
@@ -51,14 +53,25 @@ export class JointEngine implements Engine {
     return begin(targets.targetFrom(current, newest, make));
   }
 
+  async declare(declaration: Declaration): Promise<Change> {
+    const current = await this.#current();
+    const cluster = { ...toMemberListData(current, []), clusterId: current.clusterId };
+    const { target, moves } = declaredTarget(declaration(cluster, { engine: 'joint', nodes: this.nodes }), current);
+    const request = toRequest(await withOwnNames(this.nodes, target), await this.#resolvedOptions());
+    return this.#declared(await this.#changes.of(request), moves, request.reason);
+  }
+
   async load(file: PlanFile, path: string): Promise<Change> {
     const { clusterId } = await this.nodes.listMembers();
     if (clusterId !== file.clusterId || !isJointPlanFile(file)) throw wrongCluster(file, path, clusterId);
     const request = plannedRequest(file, localUser());
     const before = this.options['dry-run'] ? undefined : await earlierResult(this.nodes, request);
-    if (before === undefined) return this.#changes.of({ ...request, reason: this.options.reason ?? request.reason });
-    this.dialogue.progress(`change ${before.id} was already applied`);
-    return this.#changes.begun(before, async () => this.#changes.output(recordedChange(before)));
+    const reason = this.options.reason ?? request.reason;
+    if (before !== undefined) this.dialogue.progress(`change ${before.id} was already applied`);
+    const change = before
+      ? this.#changes.begun(before, async () => this.#changes.output(recordedChange(before)))
+      : await this.#changes.of({ ...request, reason });
+    return file.moves === undefined ? change : this.#declared(change, file.moves, reason);
   }
 
   async update({ member, address, ...fields }: UpdateRequest): Promise<Output> {
@@ -101,6 +114,11 @@ export class JointEngine implements Engine {
     const request = { ...toRequest(target, options), reverts: record.id };
     const { plan, run } = await this.#changes.of(request);
     return { plan, run: () => run().catch(retriedWith(`raftctl member change revert ${record.id}`, request)) };
+  }
+
+  #declared(change: JointChange, moves: readonly Move[], reason: string): Change {
+    const { nodes, dialogue } = this;
+    return new DeclaredChange(change, moves, reason, { nodes, dialogue, changes: this.#changes });
   }
 
   /** Lets a change go on that waits for its promotion. */

@@ -62,16 +62,16 @@ export async function resolveJoiner(
 }
 
 /**
- * Asks the new nodes of `--peer` for their names. The leader knows a name only if the node was started with `--join`.
- * A name that is taken is ignored, because `--peer` cannot set another one.
+ * Asks the unnamed new nodes of a target for their names. The leader knows a name only if the node was started with
+ * `--join`. A name that is taken is ignored, because `--peer` cannot set another one.
  */
 export async function withOwnNames(cluster: RaftctlAdapter, target: ChangeTarget): Promise<ChangeTarget> {
   if (!target.peers?.length) return target;
   const { members, confState } = await cluster.listMembersOfLeader();
   const staying = memberIds(wantedSets(settledSets(confState), target));
-  const taken = new Set(members.filter(({ id }) => staying.includes(id)).map(({ name }) => name));
-  const ownName = async ({ id, address }: Member) =>
-    members.some((member) => member.id === id) ? undefined : (await cluster.statusIfUp(address, id))?.name;
+  const taken = new Set([...members, ...target.peers].filter(({ id }) => staying.includes(id)).map(({ name }) => name));
+  const ownName = async ({ id, name, address }: Member) =>
+    name || members.some((member) => member.id === id) ? undefined : (await cluster.statusIfUp(address, id))?.name;
   const names = await Promise.all(target.peers.map(ownName));
   const peers = target.peers.map((peer, at) => {
     const name = names[at];

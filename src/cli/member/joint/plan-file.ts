@@ -6,8 +6,15 @@ import { isMapping } from '../../files/yaml-file.js';
 import { type ChangeData, endOf } from './change-data.js';
 import { fetchChange } from './change-status.js';
 
-/** The content of a plan file for raftctl's own nodes. */
-type JointPlanFile = ReturnType<typeof toPlanFile>;
+/** The content of a plan file for raftctl's own nodes. Only the plan of a member file has `moves`. */
+type JointPlanFile = ReturnType<typeof toPlanFile> & { readonly moves?: readonly Move[] };
+
+/** A new address of a voter. A change cannot set it, so the command does that afterwards. */
+export interface Move {
+  readonly id: number;
+  readonly from: string;
+  readonly to: string;
+}
 
 /**
  * Builds a plan file.
@@ -62,7 +69,10 @@ export function plannedRequest({ request, configIndex, planHash }: JointPlanFile
 /** Checks the fields that `member apply` reads. */
 export function isJointPlanFile(value: unknown): value is JointPlanFile {
   if (!isMapping(value) || value['kind'] !== 'ChangePlanFile') return false;
-  const { clusterId, configIndex, planHash, request, plan } = value;
+  const { clusterId, configIndex, planHash, request, plan, moves = [] } = value;
+  const isMove = (move: unknown) =>
+    isMapping(move) && isCount(move['id']) && isText(move['from']) && isText(move['to']);
+  if (!Array.isArray(moves) || !moves.every(isMove)) return false;
   const isWhole = isText(clusterId) && isCount(configIndex) && isText(planHash) && isMapping(plan);
   return isWhole && isMapping(request) && isRequest(request);
 }

@@ -15,12 +15,14 @@ import type { ChangeOptions } from '../change-flags.js';
 import {
   type Change,
   checkWarnings,
+  type Declaration,
   type Dialogue,
   type Engine,
   type Plan,
   type PlanFile,
   wrongCluster,
 } from '../engine.js';
+import { declaredRequest } from './declared.js';
 import { isStepPlanFile, restOf, type StepPlanFile, type StepSettings } from './plan-file.js';
 import { continueHint, pollMs, StepRun } from './run.js';
 import { outlineOf, resultText, startText } from './text.js';
@@ -40,7 +42,15 @@ export class StepEngine implements Engine {
     private readonly dialogue: Dialogue,
   ) {}
 
-  async prepare(request: MemberRequest, isForFile: boolean): Promise<Change> {
+  prepare(request: MemberRequest, isForFile: boolean): Promise<Change> {
+    return this.#prepare(() => request, isForFile);
+  }
+
+  declare(declaration: Declaration, isForFile: boolean): Promise<Change> {
+    return this.#prepare((roster) => declaredRequest(declaration, roster, this.cluster), isForFile);
+  }
+
+  async #prepare(requestFor: (roster: Roster) => MemberRequest, isForFile: boolean): Promise<Change> {
     await this.#refuseFlags(this.cluster.learners ? [] : ['max-lag']);
     // etcd itself accepts a learner that has 90 % of the leader's index, which may be millions of entries behind.
     const { 'accept-risk': acceptRisks = [], 'max-lag': maxLag = MAX_LAG_DEFAULT, reason = '' } = this.options;
@@ -49,6 +59,7 @@ export class StepEngine implements Engine {
     const unknown = acceptRisks.find((id) => !risks.includes(id));
     if (unknown !== undefined)
       throw usageError(`${unknown} cannot be accepted as a risk`, `risks: ${risks.join(', ')}`);
+    const request = requestFor(roster);
     const goal = goalOf(request, roster, (message) => this.dialogue.caution({ code: 'W_ASSUMED_DONE', message }));
     return this.#change(planSteps(goal, roster), roster, { acceptRisks, maxLag, reason }, isForFile);
   }
