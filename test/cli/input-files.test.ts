@@ -84,7 +84,7 @@ describe('a file of another format is named', () => {
   });
 
   test.each([
-    ['member:apply', members, 'is a member file, and not a plan of a membership change\nhint: raftctl member diff -f'],
+    ['member:apply', members, 'is a member file, and not a plan of a membership change\nhint: raftctl member apply -f'],
     ['what-if', members, 'is a member file, and not a plan'],
     ['member:diff', facts, 'is a file of recover collect, and not a member file'],
     ['recover:apply', facts, 'is a file of recover collect, and not a recovery plan'],

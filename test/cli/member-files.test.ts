@@ -125,6 +125,11 @@ describe('a plan in a file', () => {
     expect(parsePlanFile('turned', turned)).toEqual(parsePlanFile('first', whole));
   });
 
+  test('is not a member file', async () => {
+    const { exitCode, stderr } = await runCommand(MemberApply, 'member:apply', ['-f', file(), ...at]);
+    expect([exitCode, stderr]).toEqual([2, expect.stringContaining(`hint: raftctl member apply ${file()}`)]);
+  });
+
   test('cannot be overridden by flags of member apply', async () => {
     expect(await apply('--max-lag', '9')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--max-lag') });
   });
@@ -144,6 +149,7 @@ describe('member plan', () => {
   });
 
   test('requires exactly one change', async () => {
+    expect((await make('-f', yaml(), '--remove', '2')).stderr).toContain('--remove');
     expect((await make()).exitCode).toBe(2);
     expect((await make('--remove', '2', '--demote', '3')).exitCode).toBe(2);
   });
@@ -167,6 +173,7 @@ describe('member plan', () => {
 
 describe('the members in a file', () => {
   const diff = (...flags: string[]) => runCommand(MemberDiff, 'member:diff', ['-f', yaml(), ...flags, ...at]);
+  const commands = async () => (documentOf(await diff('--json')).data as { commands: string[] }).commands.join('\n');
   const edit = (change: (whole: string) => string) => writeFileSync(yaml(), change(text(yaml())));
   beforeEach(async () => {
     const run = await runCommand(MemberExport, 'member:export', [yaml(), ...at]);
@@ -186,7 +193,8 @@ describe('the members in a file', () => {
 
   test('have no zone if the file gives an empty one', async () => {
     edit((whole) => `${whole.replace('zone: z2', "zone: ''")}    zone: ''\n`);
-    expect((await diff()).stdout).toMatchSnapshot();
+    expect((await diff()).stdout.replace(folder, 'FOLDER')).toMatchSnapshot();
+    expect(await commands()).toContain("raftctl member update 2 --zone '' -e");
   });
 
   test.each([
@@ -206,7 +214,7 @@ describe('the members in a file', () => {
 
   test('can get a name that looks like a flag', async () => {
     edit((whole) => whole.replace('name: n2', 'name: -h'));
-    expect((await diff()).stdout).toContain('raftctl member update 2 --name=-h\n');
+    expect(await commands()).toContain('raftctl member update 2 --name=-h -e');
   });
 
   test('may keep a zone that commands no longer accept', async () => {
@@ -220,7 +228,8 @@ describe('the members in a file', () => {
     edit((whole) => `${whole.replace('zone: z2', 'zone: a zone').replace('id: 4', 'id: 5')}    zone: z5\n`);
     const run = await diff();
     expect(run).toMatchObject({ exitCode: 0, stderr: `add -e ${nodes[0].address} to the commands above\n` });
-    expect(run.stdout).toMatchSnapshot();
+    expect(run.stdout.replace(folder, 'FOLDER')).toMatchSnapshot();
+    expect((await commands()).replaceAll(/ -e .*/g, '')).toMatchSnapshot();
     expect(await diff('--detailed-exitcode')).toMatchObject({
       exitCode: 13,
       stderr: expect.not.stringContaining('error'),
@@ -241,7 +250,7 @@ describe('the members in a file', () => {
 
   test('give up a name before another member takes it', async () => {
     edit((whole) => whole.replace(/name: n[12]/g, (line) => (line === 'name: n1' ? 'name: n2' : 'name: n1')));
-    const renames = [...(await diff()).stdout.matchAll(/update (\d) --name (.*)/g)].map(([, id, to]) => `${id}=${to}`);
+    const renames = [...(await commands()).matchAll(/update (\d) --name (\S*)/g)].map(([, id, to]) => `${id}=${to}`);
     expect(renames).toEqual(['1=renaming-1', '2=renaming-2', '1=n2', '2=n1']);
   });
 

@@ -94,7 +94,7 @@ function omissionDoubts(differences: readonly MemberDifference[], spec: MemberFi
   const doubts: string[] = [];
   const unsure = differences.filter(({ now, wanted }) => now && !wanted && !spec.isComplete[now.set]);
   if (unsure.length > 0) {
-    const remedy = `To remove ${namesOf(unsure)}, write "learners: []"`;
+    const remedy = `If it is complete, write "learners: []" to remove ${namesOf(unsure)}`;
     doubts.push(`the file has no list of learners, so it may be truncated. ${remedy}`);
   }
   const lost = differences.filter(({ now, wanted }) => now && now.address !== wanted?.address);

@@ -1,5 +1,7 @@
 /** Membership changes on real etcd. The stories mostly wait for etcd's 5 s of health, so they run at the same time. */
 import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it, type TestContext, vi } from 'vitest';
@@ -321,6 +323,22 @@ describeWithEtcd('changes of the members of etcd', () => {
 });
 
 describeWithEtcd('changes with faults at every step', () => {
+  it.concurrent('applies a member file that replaces two voters, and continues after an interruption', async (test) => {
+    const { etcd, member, peerUrl } = await setUp(test);
+    await member('export old.yaml');
+    const added = `  - {name: new, address: "${peerUrl}"}\n  - {name: next, address: "${(await etcd.reserve('next')).peerUrl}"}\n`;
+    const kept = readFileSync(join(etcd.home, 'old.yaml'), 'utf8').replace(/.*\n.*name: infra[23]\n.*\n/g, '');
+    writeFileSync(join(etcd.home, 'members.yaml'), kept.replace('learners:', `${added}learners:`));
+    expect(await etcd.shell('raftctl member apply -f - <members.yaml')).toMatchObject({ exitCode: 11 });
+    const line = 'apply -f members.yaml --yes';
+    (await untilWaiting(etcd, line)).child.kill('SIGKILL');
+    await Promise.all([member(line), etcd.join('new').then(() => etcd.join('next'))]);
+    await expectMembers(etcd, ['infra1', 'new', 'next']);
+    await member('diff -f members.yaml --detailed-exitcode');
+    expect((await member('apply -f members.yaml')).stdout).toContain('nothing to change');
+    expect((await member('apply -f old.yaml --yes', 9)).stderr).toContain('the file may be outdated');
+  });
+
   for (const members of [5, 3]) {
     it.concurrent(`finishes each plan for ${members}, with the command and a member killed at each step`, {
       timeout: 600_000,

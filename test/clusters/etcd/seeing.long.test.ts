@@ -108,7 +108,7 @@ describeWithEtcd('a healthy etcd cluster', () => {
     );
     const { stdout } = await etcd.shell(`sed '/^voters:/a\\
   - { name: infra4, address: "http://127.0.0.1:1" }' m.yaml >new.yaml; raftctl member diff -f new.yaml`);
-    const change = /raftctl member change .*/.exec(stdout)?.[0];
+    const change = /raftctl member apply .*/.exec(stdout)?.[0];
     const run = await etcd.shell(
       `${change} --dry-run --json >plan.json && raftctl what-if --during plan.json --down infra1`,
     );

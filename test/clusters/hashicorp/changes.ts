@@ -1,5 +1,7 @@
 /** Helpers for the tests of member changes on Vault, Nomad and Consul. */
 import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'vitest';
 import { poll, type Servers } from './servers.js';
 
@@ -46,6 +48,23 @@ export async function expectVoters(servers: Servers, names: readonly string[]): 
   await servers.leader();
   const listed = (await servers.peers()).map(({ name, isVoter }) => (isVoter ? name : `${name} (learner)`));
   expect(listed.sort()).toEqual(names.toSorted());
+}
+
+/** Adds a server through a member file. A second run must recognise it. */
+export async function expectAdditionByFile(servers: Servers, name: string): Promise<void> {
+  const { run, start } = memberCommands(servers);
+  const before = (await servers.peers()).map((peer) => peer.name);
+  await run('export members.yaml');
+  const path = join(servers.home, 'members.yaml');
+  const entry = `  - {name: ${name}, address: "${(await servers.reserve(name)).raftAddress}"}\n`;
+  writeFileSync(path, readFileSync(path, 'utf8').replace('learners:', `${entry}learners:`));
+  const change = start('apply -f members.yaml --yes');
+  expect(await change.says(`${name} has not joined`)).toMatch(/1 {2}operator +start .*\n.*2 {2}cluster +promote/);
+  await servers.join(name);
+  await change.succeeds();
+  await expectVoters(servers, [...before, name]);
+  await run('diff -f members.yaml --detailed-exitcode');
+  expect((await run('apply -f members.yaml')).stdout).toContain('nothing to change');
 }
 
 /** Kills a follower. The removal of the other one must be refused, and the cluster must still commit. */

@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { afterThisFile } from '../../clean-up.js';
-import { expectRefusalWithOneDown, expectVoters, memberCommands } from '../hashicorp/changes.js';
+import { expectAdditionByFile, expectRefusalWithOneDown, expectVoters, memberCommands } from '../hashicorp/changes.js';
 import { describeWith } from '../hashicorp/servers.js';
 import { type NomadServers, startNomad } from './cluster.js';
 
@@ -44,4 +44,6 @@ describeWith('nomad', 'changes of the servers of Nomad', () => {
     const [follower] = await nomad.followers();
     expect((await memberCommands(nomad).run(`remove ${follower} --yes`, 9)).stderr).toContain('first add a voter');
   });
+
+  it('adds a server that a member file names', () => expectAdditionByFile(nomad, 'n5'));
 });

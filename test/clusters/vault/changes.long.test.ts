@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { afterThisFile } from '../../clean-up.js';
-import { expectRefusalWithOneDown, expectVoters, memberCommands } from '../hashicorp/changes.js';
+import { expectAdditionByFile, expectRefusalWithOneDown, expectVoters, memberCommands } from '../hashicorp/changes.js';
 import { describeWith } from '../hashicorp/servers.js';
 import { startVault, type VaultServers } from './cluster.js';
 
@@ -41,4 +41,6 @@ describeWith('vault', 'changes of the servers of Vault', () => {
     await vault.kill(leader);
     await expectVoters(vault, others);
   });
+
+  it('adds a server that a member file names', () => expectAdditionByFile(vault, 'v5'));
 });

@@ -92,6 +92,12 @@ describe('the target of a change', () => {
     expect(planChange(cluster, { ...request({ learners: [5] }), peers }).target.members).toMatchObject(peers);
   });
 
+  it('lets two members swap their names', () => {
+    const peers = [1, 2].map((id) => ({ id, name: `n${3 - id}`, address: '', addedIndex: 0 }));
+    const { members } = planChange(cluster, { ...request({ learners: [4] }), peers }).target;
+    expect(members.map(({ name }) => name)).toEqual(['n2', 'n1']);
+  });
+
   it('refuses two new nodes with the same name, but not two without a name', () => {
     const twins = (name: string) => ({
       ...request({ learners: [4, 5, 6] }),
