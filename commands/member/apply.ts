@@ -10,7 +10,7 @@ import { readPlanFile } from '../../src/cli/member/plan-file.js';
 export default class MemberApply extends MemberCommand<typeof MemberApply> {
   static override summary = 'make the members match a file, or run a saved plan';
   static override description =
-    'With -f, shows one plan for all differences, asks, and runs it. Members that the file omits are removed. A new member needs id and address; on etcd, Vault, Nomad and Consul, name and address, and no id. Run it again to continue. A saved plan runs exactly as it is: it exits with 10 if the configuration or the plan would be different now, and with 2 if it was edited. A second run changes nothing.';
+    'With -f, shows one plan for all differences, asks, and runs it: omitted members are removed, and a new one needs id and address (on other products: name and address, no id). If it is interrupted, run it again. A saved plan runs exactly as it is: it exits with 10 if the configuration or the plan would be different now, and with 2 if it was edited. A second run changes nothing.';
   static override examples = [
     'raftctl member apply -f members.yaml',
     'raftctl member apply plan.json --yes --reason OPS-412',

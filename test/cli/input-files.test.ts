@@ -157,6 +157,7 @@ describe('a member file', () => {
     [members.replace('n1', 'n1\u200b'), 'line 5: it has an invisible character'],
     [members.replace('n1', '\u201cn1\u201d'), 'line 5: it has a typographic quote'],
     [members.replace('- id', '\u2013 id'), 'line 4: it has a long dash'],
+    [Buffer.from(members, 'utf16le').toString(), 'line 1: it has a zero byte: it is UTF-16'],
     [`${members}---\n${members}`, 'line 7: a second document'],
     [`${head}voters: &a [{id: 1}]\nlearners: *a`, 'line 4: aliases are not read'],
   ])('names the cause: case %#', async (text, sentence) => {

@@ -46,6 +46,9 @@ export async function readYaml(path: string, { wanted, hint, check }: YamlOption
     if (format !== undefined && format !== wanted) return wrongFormat(path, format, wanted.name);
     return new RaftctlError('E_USAGE', `${inputName(path)}, line ${lineOf(text, offset)}: ${why}`, { hint });
   };
+  // UTF-16 without a byte order mark is valid UTF-8, and so are the zeros that a crash leaves in a file.
+  if (text.includes('\0'))
+    throw refusal(text.indexOf('\0'), 'it has a zero byte: it is UTF-16, or damaged. Save it as UTF-8');
   const document = onlyDocument(yaml, text, refusal);
   refuseRepeats(yaml, document, refusal);
   /** Names the line of the innermost part of the path that exists. */
