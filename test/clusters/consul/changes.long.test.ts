@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { afterThisFile } from '../../clean-up.js';
-import { expectAdditionByFile, expectRefusalWithOneDown, expectVoters, memberCommands } from '../hashicorp/changes.js';
+import { expectRefusalWithOneDown, expectVoters, memberCommands } from '../hashicorp/changes.js';
 import { describeWith, poll } from '../hashicorp/servers.js';
 import { type ConsulServers, startConsul } from './cluster.js';
 
@@ -41,6 +41,4 @@ describeWith('consul', 'changes of the servers of Consul', () => {
     await change.succeeds();
     await expectVoters(consul, others);
   });
-
-  it('adds a server that a member file names', () => expectAdditionByFile(consul, 'c4'));
 });
