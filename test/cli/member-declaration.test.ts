@@ -1,4 +1,4 @@
-/** What a member file asks of a cluster that chooses its own ids. */
+/** Member files on a cluster that chooses its own ids. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';

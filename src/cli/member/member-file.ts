@@ -11,7 +11,7 @@ import type { MemberData, MemberListData } from '../status/member-list.js';
 export type MemberFile = Awaited<ReturnType<typeof readSpec>>;
 /** The members that a file describes. Undefined fields are not compared. */
 type MemberSpec = Pick<MemberFile, 'clusterId'> & Record<'voters' | 'learners', Omit<SpecMember, 'hasId'>[]>;
-/** What the comparison reads of a present member. */
+/** The fields of a present member that the comparison reads. */
 export type ListedMember = Pick<MemberData, 'id' | 'name' | 'address' | 'set' | 'role' | 'zone' | 'priority'>;
 /** Throws an error that names the line of a member's field. */
 type RefuseField = (field: keyof SpecMember, why: string) => never;
