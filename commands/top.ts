@@ -11,7 +11,7 @@ import { type Assessment, assess } from '../src/diagnosis/assess.js';
 export default class Top extends WatchCommand<typeof Top> {
   static override summary = 'watch the cluster live, full screen';
   static override description =
-    'Shows the nodes, charts of write rate, latency and lag, and the elections and outages since it started. ? shows the keys, and q quits. Read-only. FSYNC and APPLY are 99th percentile latencies. Falls back to raftctl status --watch without a terminal, below 80 columns, or with TERM=dumb. --json watches for one --interval, and prints the status with these figures in "watched". -o ndjson keeps printing them.';
+    'Shows the nodes, charts of write rate, latency and lag, and the elections and outages since it started. ? shows the keys, and q quits. Read-only. FSYNC and APPLY are 99th percentile latencies. Without a terminal, below 80 columns, or with TERM=dumb, it prints the status at each --interval. --json watches for one interval, and adds the figures to the status as "watched". -o ndjson keeps printing that.';
   static override examples = [
     'raftctl top',
     'raftctl top -e 10.0.0.1:7400',
@@ -22,6 +22,8 @@ export default class Top extends WatchCommand<typeof Top> {
   static override flags = { interval: watchFlags.interval };
   static override kind = 'ClusterStatus';
 
+  #timeline = emptyTimeline;
+
   async execute() {
     if (this.format === 'json' || this.format === 'yaml') return this.#once();
     if (this.format === 'ndjson') return this.#stream();
@@ -30,14 +32,13 @@ export default class Top extends WatchCommand<typeof Top> {
     return fits && this.format === 'table' ? runTop(await this.follow(), this.style) : this.watchStatus();
   }
 
-  #timeline = emptyTimeline;
-
   /** A rate needs two looks. */
   async #once() {
-    const { advice } = await this.open();
+    const cluster = await this.open();
+    const { advice } = cluster;
     this.#record(assess(await this.observe(), advice));
     await pause(Math.max(sampleMs, this.flags.interval));
-    const seen = await (await this.open()).observe();
+    const seen = await cluster.observe();
     this.#record(assess(seen, advice));
     const { error, warnings, ...output } = this.#render(seen, advice);
     for (const warning of warnings) if (warning.code !== 'W_WRONG_CLUSTER') this.note(warning);

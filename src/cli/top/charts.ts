@@ -26,7 +26,7 @@ const roundScales = [1, 1.5, 2, 3, 4, 5, 6, 8, 10];
 
 interface Chart {
   readonly name: string;
-  /** What it shows, exactly. */
+  /** The exact meaning of the figure. */
   readonly about: string;
   /** Follows the present value. */
   readonly unit: string;

@@ -48,7 +48,7 @@ function incidentLines({ timeline, panel }: TopState, nowMs: number, width: numb
 }
 
 function incidentText({ type, text, fromMs, toMs }: Incident, startMs: number, nowMs: number): string {
-  // It may have begun before the first look.
+  // The incident may have begun before the first look.
   const time = `${fromMs === startMs ? 'at least ' : ''}${formatDuration(Math.max(0, (toMs ?? nowMs) - fromMs))}`;
   const during = `for ${time}${toMs === undefined && fromMs !== startMs ? ' so far' : ''}`;
   return {

@@ -29,7 +29,7 @@ export interface TopState extends Knowledge {
   readonly filter: keyof typeof nextFilter;
   /** The cluster keeps no history. */
   readonly lacksEvents?: boolean;
-  /** What the screen shows during a pause. The rest of the state moves on. */
+  /** The frozen picture during a pause. The rest of the state moves on. */
   readonly paused?: { readonly atMs: number; readonly known: Knowledge } | undefined;
   readonly showConfig?: boolean;
   readonly selected?: MemberId | undefined;

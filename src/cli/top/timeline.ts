@@ -1,4 +1,4 @@
-/** What `top` remembers of its looks at a cluster. Times are Unix milliseconds, so a suspended machine leaves a gap. */
+/** The samples and incidents of `top`. Times are Unix milliseconds, so a suspended machine leaves a gap. */
 import { RaftctlError } from '../../base/errors.js';
 import { isoTime } from '../../base/units.js';
 import type { Latency } from '../../clusters/figures.js';
