@@ -2,6 +2,7 @@
 import { orError, RaftctlError } from '../../base/errors.js';
 import type { LookOptions } from '../model.js';
 import type { Automation, Finding, NotChecked } from '../observation.js';
+import { timed } from '../timed.js';
 import type { Api } from './api.js';
 import { countAt, durationMsAt, flagAt, listAt, textAt } from './fields.js';
 import { entriesOf, gossipOf, outsiders } from './gossip.js';
@@ -9,6 +10,7 @@ import { testProgress } from './progress.js';
 import { withStartTimes } from './start-times.js';
 import {
   heardAgain,
+  latencyOf,
   type Peer,
   peerAt,
   prevented,
@@ -56,13 +58,14 @@ export async function surveyAgents(api: Api, dialect: Dialect, options: LookOpti
   const fromLeader = (path: string, accepts?: number[]) =>
     leaderUrl === undefined ? undefined : orError(get(leaderUrl, path, needs.autopilot, accepts));
   const readHealth = () => fromLeader('operator/autopilot/health', [429]);
-  const [ports, members, health, settings, verified] = await Promise.all([
+  const [ports, members, health, settingsRead, verifiedRead] = await Promise.all([
     probing,
     orError(get(via, 'agent/members', needs.gossip)),
     readHealth(),
-    fromLeader('operator/autopilot/configuration'),
-    dialect.verifiedRead === undefined ? undefined : fromLeader(dialect.verifiedRead),
+    timed(() => fromLeader('operator/autopilot/configuration')),
+    timed(() => (dialect.verifiedRead === undefined ? undefined : fromLeader(dialect.verifiedRead))),
   ]);
+  const [settings, verified] = [settingsRead.result, verifiedRead.result];
   const gossip = gossipOf([...witnesses.map(({ member }) => member), ...entriesOf(members)], dialect, scope);
   const autopilot = autopilotOf(health);
   const silenceOf = (id: string) => failures.find(({ url }) => peerAt(url, peers)?.id === id);
@@ -115,6 +118,7 @@ export async function surveyAgents(api: Api, dialect: Dialect, options: LookOpti
     isLeaderHeard: isLeaderHeard || isVerified,
     isVerified: dialect.verifiedRead === undefined ? undefined : isVerified,
     peerTls: witnesses.length === 0 ? 'unknown' : tlsByte === undefined ? undefined : 'yes',
+    latency: dialect.verifiedRead ? latencyOf('quorum-read', verifiedRead) : latencyOf('leader-read', settingsRead),
     automation: { ...automationOf(settings), votersExpected },
     strays: failures.filter((failure) => !servers.some(({ silence }) => silence === failure)),
     findings: [...outsiders(servers, gossip), ...unjoined.map(({ url }) => notJoined(url, peerAt(url, peers)))],

@@ -1,6 +1,6 @@
 /** The answers of the servers of Vault, Nomad or Consul, before they are judged. */
 import { hostOf, parseAddress, withoutScheme } from '../../base/address.js';
-import { optional, type RaftctlError } from '../../base/errors.js';
+import { optional, RaftctlError } from '../../base/errors.js';
 import { poll } from '../../base/poll.js';
 import type { CommitMark, Latency } from '../figures.js';
 import type { Target } from '../model.js';
@@ -132,6 +132,11 @@ export async function heardAgain(
   };
   if (awaited.length > 0) await poll(isDone, { intervalMs: 200, timeoutMs });
   return heard;
+}
+
+/** The time of a read counts only if it was made, and has succeeded. */
+export function latencyOf(of: Latency['of'], { result, ms }: { result: unknown; ms: number }): Latency {
+  return { of, ms: result === undefined || result instanceof RaftctlError ? undefined : ms };
 }
 
 /** A check that a failed call has prevented. A denied call names the right that it needs. */

@@ -65,7 +65,7 @@ export function place(
   return placed;
 }
 
-export function ownWordOf(contact: Contact, leader: Peer | undefined, isMissed: boolean): OwnWord {
+export function ownWordOf(contact: Contact, leader: Peer | undefined, isMissed: boolean, epoch: string): OwnWord {
   const said = leaderOf(contact);
   const atMs = contact.identity?.answers[1]?.atMs;
   const namesLeader = withoutScheme(textAt(said, 'leader_cluster_address') ?? '') === leader?.address;
@@ -76,8 +76,7 @@ export function ownWordOf(contact: Contact, leader: Peer | undefined, isMissed: 
     // Older versions do not tell whether they reach the active server.
     follows: namesLeader && (flagAt(healthOf(contact), 'ha_connection_healthy') ?? !isMissed),
     ...indexesOf(said),
-    // The active server starts anew after a restore, or after an election that it has won again.
-    commitMark: atMs === undefined ? undefined : { atMs, epoch: textAt(said, 'active_time') },
+    commitMark: atMs === undefined ? undefined : { atMs, epoch },
   };
 }
 

@@ -11,6 +11,7 @@ import { testProgress } from '../hashicorp/progress.js';
 import { withStartTimes } from '../hashicorp/start-times.js';
 import {
   heardAgain,
+  latencyOf,
   type Peer,
   prevented,
   probePeers,
@@ -19,6 +20,7 @@ import {
   uninitialized,
 } from '../hashicorp/survey.js';
 import type { LookOptions } from '../model.js';
+import { timed } from '../timed.js';
 import { indexesOf, isActive, ownWordOf, place, sealOf, standIn, standIns, stateOf } from './contacts.js';
 import { outageOf, recoveryFindings, stateFindings } from './findings.js';
 
@@ -30,6 +32,7 @@ const reportMs = echoMs + 2000;
 /** Facts from earlier looks. A command that watches thus keeps the names when the active server is lost. */
 export interface Memory {
   peers?: readonly Peer[];
+  stableSince?: string | undefined;
   readonly idsByUrl: Map<string, string>;
 }
 
@@ -44,9 +47,12 @@ export async function surveyVault(api: Api, memory: Memory, options: LookOptions
   };
   const { via, configuration } = await readConfiguration(known, read);
   const fromLeader = (path: string) => (via === undefined ? undefined : orError(read(via, path)));
-  const [status, autopilot, settings] = await Promise.all(
-    ['ha-status', 'storage/raft/autopilot/state', 'storage/raft/autopilot/configuration'].map(fromLeader),
-  );
+  const [status, autopilot, settingsRead] = await Promise.all([
+    fromLeader('ha-status'),
+    fromLeader('storage/raft/autopilot/state'),
+    timed(() => fromLeader('storage/raft/autopilot/configuration')),
+  ]);
+  const settings = settingsRead.result;
   const listed = listAt(configuration, 'config', 'servers').slice(0, serversMax);
   if (listed.length > 0) memory.peers = listed.map(peerOf);
   else refuseWithoutRaft(known);
@@ -76,6 +82,11 @@ export async function surveyVault(api: Api, memory: Memory, options: LookOptions
   const readEchoes = async () => echoesOf(await fromLeader('ha-status'));
   const heard = await heardAgain(isOutside ? awaited.map(({ id }) => id) : [], echoesOf(status), readEchoes, echoMs);
 
+  // A restore restarts autopilot. The indexes of this look may be older than that, so the next look differs too.
+  const stableSince = textAt(autopilot, 'servers', leader?.id ?? '', 'stable_since');
+  const epoch = `${memory.stableSince ?? stableSince} ${stableSince}`;
+  memory.stableSince = stableSince;
+
   const serverOf = (peer: Peer, contact: Contact | undefined): Server => {
     const judged = fieldAt(autopilot, 'servers', peer.id);
     const isMissed = flagAt(judged, 'healthy') === false;
@@ -87,7 +98,7 @@ export async function surveyVault(api: Api, memory: Memory, options: LookOptions
       !isCertificateExpired(contact?.error);
     return {
       ...peer,
-      own: contact?.identity && ownWordOf(contact, leader, isMissed),
+      own: contact?.identity && ownWordOf(contact, leader, isMissed, epoch),
       silence: contact?.error && !isExcused ? { url: contact.url, error: contact.error } : undefined,
       port: ports.get(peer.id),
       isHeard,
@@ -118,6 +129,7 @@ export async function surveyVault(api: Api, memory: Memory, options: LookOptions
     isLeaderHeard: leader !== undefined,
     isPartial,
     outage: leader ? undefined : outageOf(servers, isPartial, mayBeActive),
+    latency: latencyOf('leader-read', settingsRead),
     automation: {
       promotesAfterMs: durationMsAt(settings, 'server_stabilization_time'),
       removesDead: flagAt(settings, 'cleanup_dead_servers'),
