@@ -52,6 +52,7 @@ export function openCluster(target: Target): Cluster {
     },
     membership: consulMembership(api, handover),
     snapshots: agentSnapshots(api, observe, { path: '/v1/snapshot', needs: 'acl = "write"' }),
+    space: 'automatic',
     [Symbol.dispose]() {},
   };
 }

@@ -59,6 +59,7 @@ export function openCluster(target: Target): Cluster {
       path: '/v1/operator/snapshot',
       needs: 'operator { capabilities = ["snapshot-save"] }',
     }),
+    space: 'automatic',
     [Symbol.dispose]() {},
   };
 }

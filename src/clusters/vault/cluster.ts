@@ -41,6 +41,7 @@ export function openCluster(target: Target): Cluster {
     leadership: { stepDown: () => moveLeadership(handover) },
     membership: vaultMembership(api, handover),
     snapshots: vaultSnapshots(api),
+    space: 'automatic',
     [Symbol.dispose]() {},
   };
 }
