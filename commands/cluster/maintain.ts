@@ -1,25 +1,30 @@
 import { Flags } from '@oclif/core';
-import { rethrowAfterChanges } from '../../src/base/errors.js';
+import { orError, RaftctlError, rethrowAfterChanges } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { maintenanceText, planMaintenance, runMaintenance, sizesText, toSizes } from '../../src/cli/health/maintain.js';
+import { runMaintenance } from '../../src/cli/health/maintain.js';
+import { isShortOfRoom, planCompaction, planMaintenance, servingMembers } from '../../src/cli/health/maintain-plan.js';
+import { planText, resultText, toSizes } from '../../src/cli/health/maintain-text.js';
 import { confirm } from '../../src/cli/terminal/confirm.js';
+import type { Space } from '../../src/clusters/upkeep.js';
 
 export default class ClusterMaintain extends ClusterCommand<typeof ClusterMaintain> {
   static override summary = 'compact and defragment etcd, and clear NOSPACE';
   static override description =
-    "Deletes old revisions, then defragments one voter at a time, the leader last. It is safe to stop and to repeat. Watchers that still need a deleted revision must start again. A member answers no requests while it is defragmented, and all must serve reads before the next one begins. Learners and members that are down are skipped. NOSPACE is cleared only if every member has room. raftctl's own nodes need none of this.";
+    'Deletes old revisions, but leaves those of Kubernetes to it. Then defragments one voter at a time, the leader last, if that pays: the file is mostly free space, or close to its quota. Under NOSPACE it skips neither. It is safe to stop and to repeat, and suits cron with --yes -q. Other kinds of cluster have nothing to do, and exit with 0. Mostly free is half of the file, and 100 MiB or a quarter of the quota. Above 80% of the quota, a gain of 1% of it pays. Watchers that still need a deleted revision must start again. A member answers no requests while it is defragmented, and all must serve reads before the next one begins. Learners and members that are down are skipped. NOSPACE is cleared only if every member has room.';
   static override examples = [
     'raftctl cluster maintain --dry-run',
+    'raftctl cluster maintain --yes -q',
     'raftctl cluster maintain --keep-revisions 10000',
-    'raftctl cluster maintain --no-compact --yes',
+    'raftctl cluster maintain --no-compact --defragment-all',
   ];
   static override baseFlags = wholeClusterFlags;
   static override flags = {
     'dry-run': Flags.boolean({ description: 'only show the plan; exit with 9 if refused' }),
     yes: Flags.boolean({ char: 'y', description: 'do not ask' }),
-    'keep-revisions': numberFlag({ description: 'old revisions to keep [default: 0]' }),
+    'keep-revisions': numberFlag({ description: 'old revisions to keep [default: 0; Kubernetes: all]' }),
     'no-compact': Flags.boolean({ description: 'keep all revisions', exclusive: ['keep-revisions'] }),
+    'defragment-all': Flags.boolean({ description: 'defragment even if it would not pay' }),
     force: Flags.boolean({ description: 'run even if no more voters may fail' }),
     'wait-timeout': durationFlag({ description: 'time to wait for each member', default: 600_000 }),
   };
@@ -27,30 +32,48 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
   static override mutating = true;
 
   async execute() {
-    const { 'dry-run': dryRun, 'keep-revisions': keep = 0, 'wait-timeout': timeoutMs, yes, force } = this.flags;
+    const { 'dry-run': dryRun, 'wait-timeout': timeoutMs, yes, force } = this.flags;
     const [cluster, space] = [await this.open(), await this.ability('space')];
     if (space === 'automatic') {
       await this.observe();
       const text = 'nothing to do: these nodes compact their history themselves, and reuse free space';
-      return { data: { result: 'unchanged', steps: [], members: [] }, text };
+      return { data: { result: 'unchanged', steps: [], members: [], notes: [] }, text };
     }
-    // `inspect` may wait for an election, so the plan looks at the cluster after it.
-    const { revision, isFull } = await space.inspect();
-    const seen = await this.observe();
-    const plan = planMaintenance(seen, this.flags['no-compact'] ? 0n : revision - BigInt(keep), isFull);
-    const { steps, warnings } = plan;
+    const { seen, plan } = await this.#plan(space);
+    const { steps, notes, warnings } = plan;
     for (const message of warnings) this.note({ code: 'W_MAINTENANCE', message });
-    const text = `${await this.clusterLine(seen.cluster.id)}\n\n${maintenanceText(plan)}`;
+    const sizes = toSizes(seen);
+    const text = `${await this.clusterLine(seen.cluster.id)}\n\n${await planText(plan, sizes, this.tableOptions)}`;
     const refusal = force ? undefined : plan.refusal;
+    if (steps.length === 0 && !refusal) return { data: { result: 'unchanged', steps, members: sizes, notes }, text };
     if (dryRun || refusal) {
       this.fail(refusal);
-      return { data: { result: 'planned', steps, members: toSizes(seen) }, text };
+      return { data: { result: 'planned', steps, members: sizes, notes }, text };
     }
     if (yes) this.progress(`${text}\n`);
     else this.showAlways(`${text}\n`);
     if (!yes) await confirm('Run these steps?');
-    await runMaintenance(steps, { cluster, space, timeoutMs, progress: this.progress });
-    const members = toSizes(seen, await this.observe().catch(rethrowAfterChanges));
-    return { data: { result: 'done', steps, members }, text: () => sizesText(members, this.tableOptions) };
+    const run = await runMaintenance(plan, { cluster, space, timeoutMs, progress: this.progress });
+    const members = toSizes(seen, { ...run, after: await this.observe().catch(rethrowAfterChanges) });
+    const data = { result: 'done', steps: run.taken, members, notes };
+    return { data, text: () => resultText(members, this.tableOptions) };
+  }
+
+  async #plan(space: Space) {
+    const { flags } = this;
+    // `inspect` may wait for an election, so the plan looks at the cluster after it.
+    const facts = await space.inspect();
+    const { isFull } = facts;
+    let compaction = planCompaction(facts, flags['no-compact'] ? 'all' : flags['keep-revisions']);
+    if (!isFull && compaction.revision && !(await space.hasHistoryBefore(compaction.revision))) compaction = {};
+    let seen = await this.observe();
+    // Without a compaction the plan is final, so it must count the pages that an earlier one has freed.
+    if (compaction.revision === undefined && !isShortOfRoom(seen, isFull)) {
+      const ids = servingMembers(seen).map(({ id }) => id);
+      const result = await orError(space.refreshSizes(ids, flags['wait-timeout']));
+      if (result instanceof RaftctlError) throw result.with({ changed: 'no' });
+      seen = await this.observe();
+    }
+    return { seen, plan: planMaintenance(seen, { compaction, isFull, defragmentsAll: flags['defragment-all'] }) };
   }
 }

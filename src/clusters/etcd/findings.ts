@@ -6,6 +6,7 @@ import { shellWord } from '../../base/shell-word.js';
 import { formatShare, orUnknown } from '../../base/units.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
 import type { Finding, Member, Observation } from '../observation.js';
+import { isMostlyFree, quotaShareMax } from '../upkeep.js';
 import { startAdvice } from './advice.js';
 import { silenceCause, silenceHint } from './errors.js';
 import { isTelling, reaches } from './liveness.js';
@@ -21,9 +22,6 @@ interface Facts {
   readonly endpoints: readonly string[];
 }
 
-const quotaShareMax = 0.8;
-/** A defragmentation blocks the member, so it must free half of the file, and this much or a quarter of the quota. */
-const freeBytesMin = 100 * 1024 ** 2;
 /** etcd's default heartbeat interval. Slower flushes can cause elections. */
 const flushMsMax = 100;
 
@@ -312,7 +310,7 @@ const rules: Readonly<Record<string, (facts: Facts) => Iterable<Finding>>> = {
     const full = members.filter(
       ({ figures }) => (figures?.dbBytes ?? 0) > quotaShareMax * (figures?.quotaBytes ?? Infinity),
     );
-    const sparse = members.filter(isSparse);
+    const sparse = members.filter(isMostlyFree);
     const about = (some: readonly Member[], problem: string) => ({
       severity: 'warning' as const,
       what: `the database of ${namesOf(some, members)} ${problem}`,
@@ -371,11 +369,6 @@ type Named = readonly Pick<Member, 'id' | 'name'>[];
 
 function namesOf(some: Named, members: Named): string {
   return some.map(({ id }) => memberName(id, members)).join(', ');
-}
-
-function isSparse({ figures }: Member): boolean {
-  const [bytes, inUseBytes] = [figures?.dbBytes ?? 0, figures?.dbInUseBytes ?? 0];
-  return bytes - inUseBytes > Math.max(inUseBytes, Math.min(freeBytesMin, (figures?.quotaBytes ?? Infinity) / 4));
 }
 
 function sizeLine({ name, figures = {} }: Member): string[] {

@@ -1,13 +1,24 @@
-import { orError, RaftctlError } from '../../base/errors.js';
+import { optional, orError, RaftctlError } from '../../base/errors.js';
 import { retry } from '../../base/poll.js';
-import { AlarmAction, AlarmType, KVService, MaintenanceService } from '../../gen/wide/etcdserverpb/etcd.js';
+import { LeaseService } from '../../gen/etcdserverpb/etcd.js';
+import {
+  AlarmAction,
+  AlarmType,
+  KVService,
+  MaintenanceService,
+  RangeRequest,
+} from '../../gen/wide/etcdserverpb/etcd.js';
 import type { Space } from '../upkeep.js';
 import type { EtcdConnection } from './connection.js';
 import { dataProblemsIn, findDivergence } from './divergence.js';
 import { isCompacted } from './errors.js';
+import { servesKubernetes } from './kubernetes.js';
 import { alarmsUnlessCorrupt, readBarrier } from './quorum-calls.js';
 
 const pollMs = 200;
+/** etcd counts this revision as compacted from its first start, so a compaction up to it never deletes anything. */
+const beforeAllRevisions = -1n;
+const leaseSeconds = '60';
 
 /** The calls of `cluster maintain`. */
 export class EtcdSpace implements Space {
@@ -18,7 +29,34 @@ export class EtcdSpace implements Space {
     await this.#requireAdmin();
     const isFull = (await this.#spaceAlarms()).length > 0;
     await this.#requireSameRevisions();
-    return { revision, isFull };
+    return { revision, isFull, hasKubernetesKeys: await optional(servesKubernetes(this.connection, 'leader')) };
+  }
+
+  async hasHistoryBefore(revision: bigint): Promise<boolean> {
+    const past = { revision: String(revision - 1n), countOnly: true, serializable: true };
+    const request = RangeRequest.create({ key: Buffer.of(0), ...past });
+    const result = await orError(this.connection.call('leader', KVService.range, request));
+    if (!(result instanceof RaftctlError)) return true;
+    if (isCompacted(result)) return false;
+    throw result.with({ changed: 'no' });
+  }
+
+  /**
+   * etcd counts a page as free only one or two commits after the one that freed it, and an idle member commits
+   * nothing. A refused compaction forces a commit. etcd 3.4 skips an empty one, so there a lease comes and goes.
+   */
+  async refreshSizes(ids: readonly string[], timeoutMs: number): Promise<void> {
+    const commit = async () => {
+      for (const id of ids) await this.compact(id, beforeAllRevisions, timeoutMs);
+    };
+    const { members } = await this.connection.lastSurvey();
+    const lease = members.some(({ status }) => status?.version.startsWith('3.4.'))
+      ? await this.connection.change('voter', LeaseService.leaseGrant, { ID: '0', TTL: leaseSeconds })
+      : undefined;
+    await commit();
+    // The lease may have expired, if the commit had to wait for a long compaction.
+    if (lease) await optional(this.connection.change('voter', LeaseService.leaseRevoke, { ID: lease.ID }));
+    await commit();
   }
 
   async compact(id: string, revision: bigint, timeoutMs: number): Promise<void> {

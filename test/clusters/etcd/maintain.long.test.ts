@@ -4,8 +4,9 @@ import { expect, test } from 'vitest';
 import { describeWithEtcd, startEtcd } from './cluster.js';
 
 interface Maintenance {
+  readonly result: string;
   readonly steps: readonly { readonly action: string; readonly name?: string }[];
-  readonly members: readonly { readonly beforeBytes: number; readonly afterBytes: number }[];
+  readonly members: readonly Record<'beforeBytes' | 'afterBytes' | 'expectedGainBytes' | 'gainBytes', number>[];
 }
 
 const quotaBytes = 16 * 1024 * 1024;
@@ -16,6 +17,7 @@ describeWithEtcd('cluster maintain', () => {
   test('makes a full cluster take writes again, but only after a confirmation', async () => {
     const cluster = await startEtcd({ quotaBytes, tls: true, password: 'secret' });
     await cluster.etcdctl(['put', 'colour', 'green']);
+    await cluster.etcdctl(['put', 'compact_rev_key', '0']);
     await cluster.fill();
     const leader = await cluster.leader();
 
@@ -32,6 +34,37 @@ describeWithEtcd('cluster maintain', () => {
     expect(await cluster.etcdctl(['alarm', 'list'])).toBe('');
     expect(await cluster.raftctl(['cluster', 'verify'])).toMatchObject(succeeded);
     expect(await cluster.etcdctl(['put', 'colour', 'blue', '--prev-kv'])).toContain('green');
+  });
+
+  test('does only what pays on an idle cluster, and leaves the history of Kubernetes alone', async () => {
+    const cluster = await startEtcd({ quotaBytes: 4 * quotaBytes });
+    const run = async (...flags: string[]) =>
+      (await cluster.raftctl<Maintenance>([...maintain, '--yes', '--json', ...flags])).data;
+    const actions = ({ steps }: Maintenance) => steps.map(({ action }) => action);
+    const rewrite = () => cluster.shell('for _ in {1..20}; do printf %1000000s | etcdctl put filler; done');
+    const all = ['defragment', 'defragment', 'defragment'];
+    const leader = await cluster.leader();
+    for (const value of ['two', 'three']) await cluster.etcdctl(['put', 'key', value]);
+    expect(actions(await run())).toEqual(['compact']);
+    expect(await run()).toMatchObject({ result: 'unchanged', steps: [] });
+    expect(await cluster.raftctl([...maintain, '-q'])).toMatchObject({ exitCode: 0, stdout: '', stderr: '' });
+    expect(await cluster.leader()).toBe(leader);
+
+    // No write follows these compactions, so etcd does not count their gain by itself.
+    await rewrite();
+    const freed = await run();
+    expect(actions(freed)).toEqual(['compact', ...all]);
+    for (const { expectedGainBytes, gainBytes } of freed.members) {
+      expect(Math.min(expectedGainBytes, gainBytes)).toBeGreaterThan(quotaBytes);
+    }
+    await cluster.etcdctl(['put', 'compact_rev_key', '0']);
+    await rewrite();
+    expect(await run()).toMatchObject({ result: 'unchanged' });
+    expect(await cluster.etcdctl(['get', 'key', '--rev=24'])).toContain('three');
+    await cluster.etcdctl(['compact', '43']);
+    expect(actions(await run())).toEqual(all);
+    expect(actions(await run('--keep-revisions=0'))).toEqual(['compact']);
+    expect(await cluster.etcdctl(['lease', 'list'])).toContain('found 0 leases');
   });
 
   test('keeps the alarm while keys fill the quota, and can be killed at each step', async () => {
@@ -61,9 +94,12 @@ describeWithEtcd('cluster maintain, if it must skip a member,', () => {
     const cluster = await startEtcd({ quotaBytes });
     const [dead = ''] = await cluster.followers();
     await cluster.kill(dead);
+    const idle = await cluster.raftctl([...maintain, '--yes']);
+    expect(idle).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/is skipped.*nothing to do/s) });
+    await cluster.etcdctl(['put', 'colour', 'red']);
     const refused = await cluster.raftctl([...maintain, '--yes']);
     expect(refused).toMatchObject({ exitCode: 9, stdout: expect.stringContaining(`${dead} is skipped`) });
-    expect(await cluster.raftctl([...maintain, '--yes', '--force'])).toMatchObject(succeeded);
+    expect(await cluster.raftctl([...maintain, '--yes', '--force', '--defragment-all'])).toMatchObject(succeeded);
 
     await cluster.fill();
     expect((await cluster.raftctl([...maintain, '--yes'])).stderr).toContain(`NOSPACE stays: ${dead} does not answer`);
@@ -79,7 +115,7 @@ describeWithEtcd('cluster maintain, if it must skip a member,', () => {
     await cluster.join('infra2');
     for (const value of ['two', 'three', 'four']) await cluster.etcdctl(['put', 'key', value]);
 
-    const run = await cluster.raftctl([...maintain, '--yes', '--no-compact']);
+    const run = await cluster.raftctl([...maintain, '--yes', '--no-compact', '--defragment-all']);
     expect(run).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('infra2 is skipped') });
     expect(await cluster.etcdctl(['get', 'key', '--rev=2'])).toContain('two');
     expect(await cluster.raftctl([...maintain, '--yes', '--keep-revisions', '1'])).toMatchObject(succeeded);
@@ -93,7 +129,8 @@ describeWithEtcd('cluster maintain, if it must skip a member,', () => {
       etcdctl put key old; etcdctl put key new
       etcdctl user add client:unused; etcdctl user grant-role client root; etcdctl user add bob:bob`);
     expect(setUp).toMatchObject(succeeded);
-    const maintainAs = (user?: string) => cluster.raftctl([...maintain, '--yes'], { ETCDCTL_USER: user });
+    const maintainAs = (user?: string) =>
+      cluster.raftctl([...maintain, '--yes', '--defragment-all'], { ETCDCTL_USER: user });
     for (const user of ['bob:bob', 'bob:wrong']) expect(await maintainAs(user)).toMatchObject({ exitCode: 4 });
     expect(await cluster.etcdctl(['get', 'key', '--rev=2'])).toContain('old');
     expect(await maintainAs(undefined)).toMatchObject(succeeded);

@@ -6,12 +6,14 @@ import { describeWith, type Servers } from './servers.js';
 
 const oneLine = (text: string) => text.replaceAll(/\s+/g, ' ');
 
-/** A command that has only the address of a server, without its scheme, names the product. */
+/** A command that has only the address of a server, without its scheme, names the product. Maintenance passes. */
 async function expectRecognised(servers: Servers, name: string, product: string): Promise<void> {
   const nothing = Object.fromEntries(Object.keys(servers.env).map((variable) => [variable, undefined]));
   const { ports, raftAddress } = servers.member(name);
   const refused = await servers.raftctl(['kv', 'get', 'k', '-e', `127.0.0.1:${ports.http}`], nothing);
   expect(refused.stderr).toContain(`kv get has no meaning for a ${product} cluster`);
+  const maintained = await servers.raftctl(['cluster', 'maintain', '-e', servers.endpoints]);
+  expect(maintained).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('nothing to do') });
   const { stderr } = await servers.raftctl(['status', '-e', raftAddress], nothing);
   expect(stderr).toMatch(/may be a port for Raft|refused the connection/);
 }

@@ -3,13 +3,13 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { optional, usageError } from '../../../base/errors.js';
 import { memberName } from '../../../base/member-id.js';
-import { KVService, RangeRequest } from '../../../gen/wide/etcdserverpb/etcd.js';
 import { etcdSnapshot } from '../../../input/formats.js';
 import { asFile, discard, type OnProgress, openSnapshot, reporting } from '../../../input/snapshot-input.js';
 import type { PlanSource } from '../../recovery.js';
 import type { SnapshotMember } from '../../snapshots.js';
 import type { EtcdConnection } from '../connection.js';
 import { findDataProblems } from '../divergence.js';
+import { isKubernetesKey, servesKubernetes } from '../kubernetes.js';
 import { Contents, Database } from '../snapshot/database.js';
 import type { Survey } from '../survey.js';
 import { type LogEnd, readLogEnd } from './wal.js';
@@ -27,9 +27,6 @@ export interface Source extends Omit<PlanSource, 'isChosen'> {
   readonly file?: { readonly path: string; readonly sha256: string; readonly isCompressed: boolean } | undefined;
   readonly log?: LogEnd | undefined;
 }
-
-/** The usual prefixes of the API server, and the key in which it notes its compactions under any prefix. */
-const kubernetesPrefixes = ['/registry/', '/kubernetes.io/', 'compact_rev_key'].map((text) => Buffer.from(text));
 
 /** Verifies a snapshot, a database, or the database of a data directory. @throws RaftctlError E_USAGE, E_CORRUPT */
 export async function readSource(name: string, onProgress?: OnProgress): Promise<Source> {
@@ -49,9 +46,7 @@ export async function readSource(name: string, onProgress?: OnProgress): Promise
   const contents = new Contents();
   let hasKubernetesKeys = false;
   for await (const versions of database.verifying(contents)) {
-    hasKubernetesKeys ||= versions.some(({ key }) =>
-      kubernetesPrefixes.some((prefix) => prefix.equals(key.subarray(0, prefix.length))),
-    );
+    hasKubernetesKeys ||= versions.some(({ key }) => isKubernetesKey(key));
   }
   const log = isDirectory ? await readLogEnd(join(name, 'member', 'wal')) : undefined;
   const { revision, members, settings, sha256 } = contents;
@@ -99,15 +94,6 @@ function listedMembers({ members }: Survey): SnapshotMember[] {
   return members.map(({ id, name, isLearner, peerUrls }) => {
     return { id, name: name || null, role: isLearner ? 'learner' : 'voter', peerAddresses: peerUrls };
   });
-}
-
-async function servesKubernetes(connection: EtcdConnection, id: string): Promise<boolean> {
-  for (const key of kubernetesPrefixes) {
-    const rangeEnd = Buffer.concat([key, Buffer.of(0xff)]);
-    const request = RangeRequest.create({ key, rangeEnd, countOnly: true, serializable: true });
-    if ((await connection.call(id, KVService.range, request)).count > 0n) return true;
-  }
-  return false;
 }
 
 /** The revision decides. The index then finds changes of leases and users, but etcd 3.4 does not always store it. */
