@@ -38,7 +38,6 @@ const noRecord =
   'there is no record of changes. To continue one, type it again. To see how far it is: raftctl member list';
 
 const sharedTools: Readonly<Record<string, string>> = {
-  'cluster maintain': 'the servers compact their own logs. For a backup: raftctl snapshot save FILE',
   'cluster verify': 'the servers have no hash of their state. For their health: raftctl doctor',
   history: 'the servers keep no history of their cluster, so read their logs',
   'member change': noRecord,
