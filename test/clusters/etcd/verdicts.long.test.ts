@@ -202,7 +202,7 @@ describeWithEtcd('unusual states of etcd', () => {
     expect(await etcd.raftctl(['status'])).toMatchObject(succeeded);
     const folder = join(etcd.member('infra1').dataDir, 'member/snap');
     renameSync(folder, `${folder}.gone`);
-    const { stderr } = await etcd.raftctl(['cluster', 'maintain', '--yes']);
+    const { stderr } = await etcd.raftctl(['cluster', 'maintain', '--yes', '--defragment-all']);
     expect(stderr).toMatch(/no such file or directory.*E_DISK/s);
     expect(stderr).not.toContain('safe to run');
   });
