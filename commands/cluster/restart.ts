@@ -68,7 +68,7 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
       return { data: { result: 'planned', ...planned, restarted: [], remaining: idsOf(plan.steps) }, text };
     }
     this.requireReason(reason);
-    // `progress` would add the flags of the connection to a raftctl in the operator's command.
+    // The operator's command may run raftctl, and `progress` would add the flags of the connection to that.
     if (!(yes && this.quiet)) process.stderr.write(`${text}\n\n`);
     if (!yes) await confirm('Run these steps?');
 
