@@ -1,4 +1,4 @@
-/** What shows that a member has stopped, or has restarted. No rule compares the clocks of two machines. */
+/** The evidence that a member has stopped, or has restarted. No rule compares the clocks of two machines. */
 import { codeOf, type RaftctlError } from '../../base/errors.js';
 import type { Member, MemberId, Observation } from '../../clusters/observation.js';
 

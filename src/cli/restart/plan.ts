@@ -49,7 +49,7 @@ export function handsOver(seen: Observation, id: MemberId, { leadership }: Clust
   return leader?.id === id && !causesOutage(seen, id) && leadership !== undefined && !leadership.isFixed?.(leader);
 }
 
-/** What is wrong with a member that does not serve. */
+/** The reason why a member does not serve. */
 export function troubleOf(id: MemberId, { seen, causes }: Assessment): string {
   const member = memberIn(seen, id);
   if (member === undefined) return 'it is not in the list of members';

@@ -49,6 +49,7 @@ export function openCluster(target: Target): Cluster {
     leadership: {
       transfer: (to, maxLag) => moveLeadership(handover, to, maxLag),
       stepDown: () => moveLeadership(handover),
+      isFixed: ({ version }) => isBefore(version, '1.15'),
     },
     membership: consulMembership(api, handover),
     snapshots: agentSnapshots(api, observe, { path: '/v1/snapshot', needs: 'acl = "write"' }),
