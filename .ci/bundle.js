@@ -5,6 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { build } from 'rolldown';
+import { tableOf } from '../dist/src/cli/completion/table.js';
 
 process.chdir(`${import.meta.dirname}/..`);
 
@@ -36,6 +37,14 @@ const node = await bundle([nodeStart], { chunkFileNames: 'node/[name].cjs' });
 // The descriptor set of src/server/schema.ts. Clients of reflection bring the schema of reflection itself.
 const flags = ['--as-file-descriptor-set', '--exclude-source-info', '--exclude-path=proto/grpc/reflection'];
 execFileSync('node_modules/.bin/buf', ['build', ...flags, '--output=dist/bundle/schema.binpb']);
+
+// The table of shell completion. src/cli/completion/answer.ts reads it.
+const classes = commands.map(async (file) => {
+  const name = file.slice('commands/'.length, -'.ts'.length);
+  return [name.replaceAll('/', ':'), (await import(`../dist/commands/${name}.js`)).default];
+});
+const { topics } = JSON.parse(readFileSync('package.json', 'utf8')).oclif;
+writeFileSync('dist/bundle/completion.json', JSON.stringify([...tableOf(new Map(await Promise.all(classes)), topics)]));
 
 const modules = [...program.output, ...node.output].flatMap(({ moduleIds = [] }) => moduleIds);
 const packages = new Set(modules.flatMap((id) => id.match(/^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/)?.[0] ?? []));

@@ -1,21 +1,23 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../src/cli/command/base-command.js';
-import { loadingLine, shells, writeFunctions } from '../src/cli/terminal/completion.js';
+import { shellNames, shells } from '../src/cli/completion/shells.js';
 
 export default class Completion extends BaseCommand<typeof Completion> {
   static override summary = 'set up shell completion';
   static override description =
-    'Writes the completion functions to the cache directory, and prints the line that loads them. Put that line in the start-up file of your shell.';
+    'Prints the script that makes TAB complete commands, flags and their values, such as members and contexts. Add it to the start-up file of your shell, as in the examples, and open a new terminal. Members come from the cluster that the command line chooses. If it does not answer within 2 seconds, none are offered.';
   static override examples = [
-    'eval "$(raftctl completion bash)"',
+    'raftctl completion bash >> ~/.bashrc',
     'raftctl completion zsh >> ~/.zshrc',
+    'mkdir -p ~/.config/fish && raftctl completion fish >> ~/.config/fish/config.fish',
     'raftctl completion powershell',
+    'eval "$(raftctl completion bash)"',
   ];
-  static override args = { shell: Args.option({ options: shells })({ required: true, description: 'your shell' }) };
+  static override args = { shell: Args.option({ options: shellNames })({ required: true, description: 'your shell' }) };
   static override kind = 'Completion';
 
   async execute() {
-    await writeFunctions(this.config);
-    return { data: { shell: this.args.shell, written: true }, text: loadingLine(this.args.shell, this.config) };
+    const { script } = shells[this.args.shell];
+    return { data: { shell: this.args.shell, script }, text: script };
   }
 }

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
-import { numberFlag, proposalIdFlag } from '../src/cli/command/flags.js';
+import { inputFlag, numberFlag, proposalIdFlag } from '../src/cli/command/flags.js';
 import { checkBatch, readProposals } from '../src/cli/kv/payload.js';
 import { noKeyChanged, proposeAll } from '../src/cli/kv/propose.js';
 
@@ -17,7 +17,7 @@ export default class Propose extends ClusterCommand<typeof Propose> {
   static override flags = {
     'request-id': proposalIdFlag,
     count: numberFlag({ description: 'propose it N times', default: 1, min: 1, max: 1_000_000 }),
-    batch: Flags.string({ description: 'propose each line of a JSON Lines file, or of stdin', helpValue: 'FILE|-' }),
+    batch: inputFlag({ description: 'propose each line of a JSON Lines file, or of stdin' }),
     noop: Flags.boolean({ description: 'propose an entry that changes nothing' }),
   };
   static override kind = 'Proposal';

@@ -1,7 +1,6 @@
-import { Args } from '@oclif/core';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
-import { durationFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
-import { conditionLine, parseCondition, waitFor } from '../src/cli/health/wait.js';
+import { durationFlag, wholeClusterFlags, wordArg } from '../src/cli/command/flags.js';
+import { conditionLine, conditionWords, parseCondition, waitFor } from '../src/cli/health/wait.js';
 import { fitSentence, usualWidth } from '../src/cli/terminal/table.js';
 
 export default class Wait extends ClusterCommand<typeof Wait> {
@@ -15,7 +14,12 @@ export default class Wait extends ClusterCommand<typeof Wait> {
   ];
   static override baseFlags = wholeClusterFlags;
   static override args = {
-    conditions: Args.string({ description: 'conditions to wait for', required: true, multiple: true }),
+    conditions: wordArg({
+      description: 'conditions to wait for',
+      required: true,
+      multiple: true,
+      completes: conditionWords,
+    }),
   };
   static override flags = {
     timeout: durationFlag({ description: 'time to wait; 0 checks once', default: 60_000 }),

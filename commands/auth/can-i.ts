@@ -1,6 +1,7 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { RaftctlError, usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { wordArg } from '../../src/cli/command/flags.js';
 import { allVerbs, checkVerbs, findVerb } from '../../src/cli/command/verb-methods.js';
 import { renderTable } from '../../src/cli/terminal/table.js';
 
@@ -13,7 +14,9 @@ export default class AuthCanI extends ClusterCommand<typeof AuthCanI> {
     'raftctl auth can-i --list',
     'raftctl auth can-i kv put -q && raftctl kv put colour green',
   ];
-  static override args = { verb: Args.string({ description: 'a command, such as member change', multiple: true }) };
+  static override args = {
+    verb: wordArg({ description: 'a command, such as member change', multiple: true, completes: 'commands' }),
+  };
   static override flags = { list: Flags.boolean({ description: 'check all commands' }) };
   static override kind = 'CanI';
 

@@ -1,6 +1,5 @@
-import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { shareFlag } from '../../src/cli/command/flags.js';
+import { fileArg, shareFlag } from '../../src/cli/command/flags.js';
 import {
   compareBenches,
   comparisonText,
@@ -18,8 +17,8 @@ export default class BenchCompare extends BaseCommand<typeof BenchCompare> {
     'raftctl bench compare before.json after.json --fail-over 25%',
   ];
   static override args = {
-    before: Args.string({ description: 'file of the earlier run, or - for standard input', required: true }),
-    after: Args.string({ description: 'file of the later run, or -', required: true }),
+    before: fileArg({ description: 'file of the earlier run, or - for standard input', required: true }),
+    after: fileArg({ description: 'file of the later run, or -', required: true }),
   };
   static override flags = {
     'fail-over': shareFlag({ description: 'allowed regression', default: 0.1, defaultHelp: async () => '10%' }),

@@ -1,6 +1,6 @@
-import { Args } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
 import { shellWord } from '../../src/base/shell-word.js';
+import { contextArg } from '../../src/cli/command/flags.js';
 import { ContextCommand, contextData } from '../../src/cli/context/context-command.js';
 import { editConfig, removeContext } from '../../src/cli/context/edit.js';
 import { unknownContext } from '../../src/cli/files/contexts.js';
@@ -11,7 +11,7 @@ export default class ContextRemove extends ContextCommand<typeof ContextRemove> 
   static override description =
     'Removes the context from your configuration file. The cluster, and the files of its credentials, are not touched. If it was the current context, the file then names none.';
   static override examples = ['raftctl context remove lab'];
-  static override args = { name: Args.string({ description: 'name of the context', required: true }) };
+  static override args = { name: contextArg({ description: 'name of the context', required: true }) };
   static override kind = 'Context';
 
   async execute() {

@@ -1,4 +1,4 @@
-import { Args } from '@oclif/core';
+import { contextArg } from '../../src/cli/command/flags.js';
 import { ContextCommand } from '../../src/cli/context/context-command.js';
 import { editConfig, setCurrent } from '../../src/cli/context/edit.js';
 import { findContext } from '../../src/cli/files/contexts.js';
@@ -9,7 +9,7 @@ export default class ContextUse extends ContextCommand<typeof ContextUse> {
   static override description =
     'Sets currentContext in your configuration file, for all your shells. Warns if a variable or a .raftctl.yaml still overrides it. For one shell, set RAFTCTL_CONTEXT instead. For one command, give --context.';
   static override examples = ['raftctl context use lab'];
-  static override args = { name: Args.string({ description: 'name of the context', required: true }) };
+  static override args = { name: contextArg({ description: 'name of the context', required: true }) };
   static override kind = 'CurrentContext';
 
   async execute() {

@@ -1,7 +1,7 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { counted } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { proposalIdFlag } from '../../src/cli/command/flags.js';
+import { fileArg, proposalIdFlag } from '../../src/cli/command/flags.js';
 import { comparisonFailed, txnOutput } from '../../src/cli/kv/kv.js';
 import { readTxn } from '../../src/cli/kv/txn-input.js';
 import { confirm } from '../../src/cli/terminal/confirm.js';
@@ -19,7 +19,7 @@ export default class KvTxn extends ClusterCommand<typeof KvTxn> {
     'raftctl kv txn move.txt --request-id job-42',
   ];
   static override args = {
-    file: Args.string({ description: 'the transaction, or - for standard input', default: '-' }),
+    file: fileArg({ description: 'the transaction, or - for standard input', default: '-' }),
   };
   static override flags = {
     yes: Flags.boolean({ char: 'y', description: 'on etcd: do not ask before a range of keys is deleted' }),

@@ -1,6 +1,6 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { RaftctlError, usageError } from '../../src/base/errors.js';
-import { inputFlag } from '../../src/cli/command/flags.js';
+import { fileArg, inputFlag } from '../../src/cli/command/flags.js';
 import { changeCommandFlags, refusePlanFlags } from '../../src/cli/member/change-flags.js';
 import { readDeclaration } from '../../src/cli/member/declaration.js';
 import type { Change } from '../../src/cli/member/engine.js';
@@ -18,7 +18,7 @@ export default class MemberApply extends MemberCommand<typeof MemberApply> {
     'raftctl member apply plan.json --dry-run',
   ];
   static override args = {
-    plan: Args.string({ description: 'a plan from raftctl member plan --out, or -' }),
+    plan: fileArg({ description: 'a plan from raftctl member plan --out, or -' }),
   };
   static override flags = {
     file: inputFlag({ char: 'f', description: 'the wanted members, from raftctl member export' }),

@@ -1,7 +1,6 @@
-import { Args } from '@oclif/core';
 import { counted } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { overwriteFlag } from '../../src/cli/command/flags.js';
+import { fileArg, overwriteFlag } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, standardOutput, writeWholeFile } from '../../src/cli/files/write-file.js';
 import { specOf, specText } from '../../src/cli/member/member-file.js';
 import { readMembers } from '../../src/cli/status/member-list.js';
@@ -17,7 +16,7 @@ export default class MemberExport extends ClusterCommand<typeof MemberExport> {
     'raftctl member export > members.yaml',
     "raftctl member export --json | jq '.data.voters'",
   ];
-  static override args = { file: Args.string({ description: 'file to write [default: stdout]' }) };
+  static override args = { file: fileArg({ description: 'file to write [default: stdout]' }) };
   static override flags = { overwrite: overwriteFlag };
   static override kind = 'MemberSpec';
 

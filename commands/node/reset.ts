@@ -4,7 +4,7 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { isClusterNamed } from '../../src/cli/command/connection.js';
 import { ofFlag } from '../../src/cli/command/errors.js';
 import { backupDirFlag, confirmFlag, dataDirFlag, memberFlag, riskFlag } from '../../src/cli/command/flags.js';
-import { checkMeant, checkRemoved, resetText } from '../../src/cli/recovery/reset.js';
+import { checkMeant, checkRemoved, resetText, STILL_MEMBER } from '../../src/cli/recovery/reset.js';
 import { confirmName } from '../../src/cli/terminal/confirm.js';
 import type { ClusterView } from '../../src/client/index.js';
 
@@ -22,7 +22,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
     id: memberFlag({ description: 'the node to reset; needed with --accept-risk if the directory was reset before' }),
     backup: Flags.boolean({ description: 'back up the directory first', default: true, allowNo: true }),
     'backup-dir': backupDirFlag,
-    'accept-risk': riskFlag({ description: 'accept this risk: still-member' }),
+    'accept-risk': riskFlag({ description: `accept this risk: ${STILL_MEMBER}`, completes: [STILL_MEMBER] }),
     confirm: confirmFlag,
   };
   static override kind = 'NodeReset';

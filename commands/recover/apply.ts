@@ -1,6 +1,6 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { confirmFlag, dataDirFlag, dirFlag, fileFlag } from '../../src/cli/command/flags.js';
+import { confirmFlag, dataDirFlag, dirFlag, fileArg, fileFlag } from '../../src/cli/command/flags.js';
 import { readSealed } from '../../src/cli/recovery/plan-command.js';
 import { recoveredText, stepText } from '../../src/cli/recovery/recover.js';
 import { confirmName } from '../../src/cli/terminal/confirm.js';
@@ -13,7 +13,7 @@ export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
     'raftctl recover apply rec.json --data-dir data/1 --confirm prod',
     'raftctl recover apply rec.json --data-dir data/2 --snapshot base.snap --confirm prod',
   ];
-  static override args = { plan: Args.string({ description: 'file from recover plan', required: true }) };
+  static override args = { plan: fileArg({ description: 'file from recover plan', required: true }) };
   static override flags = {
     'data-dir': dataDirFlag,
     snapshot: fileFlag({ description: 'the file written on the base; for all other nodes' }),
@@ -21,6 +21,7 @@ export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
     'state-machine': Flags.string({
       description: 'on the base: the custom state machine, if any',
       helpValue: 'MODULE',
+      completes: 'files',
     }),
     confirm: confirmFlag,
   };

@@ -1,9 +1,9 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
 import { shellWord } from '../../src/base/shell-word.js';
 import { localUser } from '../../src/cli/command/connection.js';
 import { ofFlag } from '../../src/cli/command/errors.js';
-import { memberFlag, memberSetFlag, riskFlag } from '../../src/cli/command/flags.js';
+import { fileArg, memberFlag, memberSetFlag, riskFlag } from '../../src/cli/command/flags.js';
 import { eachOnce, resolveNode } from '../../src/cli/command/node-names.js';
 import {
   checkQuorumLost,
@@ -19,7 +19,10 @@ import {
   readSealed,
 } from '../../src/cli/recovery/plan-command.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
-import { planRecovery, sealDocument } from '../../src/planning/recovery/index.js';
+import { Risk } from '../../src/clusters/recovery.js';
+import { NOT_LATEST_BASE, planRecovery, sealDocument, WRONG_CLOCK } from '../../src/planning/recovery/index.js';
+
+const ownRisks = [NOT_LATEST_BASE, RUNNING_NODE, UNIDENTIFIED_NODE, WRONG_CLOCK];
 
 export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   static override summary = 'step 2: plan the recovery from a lost quorum';
@@ -31,7 +34,7 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
     'raftctl recover plan n1.json n2.json --lost 3,4,5 --out rec.json --confirm prod --reason "fire in zone b"',
   ];
   static override args = {
-    files: Args.string({
+    files: fileArg({
       description: 'files from recover collect; for etcd, data directories or snapshots',
       multiple: true,
     }),
@@ -47,8 +50,8 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
     }),
     'data-dir': memberDirFlag,
     'accept-risk': riskFlag({
-      description:
-        'accept this risk: not-latest-base, running-node, unidentified-node, wrong-clock; for etcd, unreachable-node',
+      description: `accept this risk: ${ownRisks.join(', ')}; for etcd, ${Risk.unreachable}`,
+      completes: [...ownRisks, Risk.unreachable],
     }),
   };
   static override kind = 'RecoveryPlan';

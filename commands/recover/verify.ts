@@ -1,6 +1,6 @@
-import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { defaultContext, isClusterNamed } from '../../src/cli/command/connection.js';
+import { fileArg } from '../../src/cli/command/flags.js';
 import { probeAddresses, silenceWarning, unknownAddresses } from '../../src/cli/recovery/old-members.js';
 import { readSealed } from '../../src/cli/recovery/plan-command.js';
 import { checkRecovery, recoveryError } from '../../src/cli/recovery/recover.js';
@@ -15,7 +15,7 @@ export default class RecoverVerify extends ClusterCommand<typeof RecoverVerify> 
     'raftctl recover verify rec.json --endpoints 10.0.0.1:7400',
     "raftctl recover verify rec.json --json | jq '.data.checks[] | select(.ok | not)'",
   ];
-  static override args = { plan: Args.string({ description: 'file from recover plan', required: true }) };
+  static override args = { plan: fileArg({ description: 'file from recover plan', required: true }) };
   static override kind = 'RecoveryVerify';
 
   async execute() {

@@ -1,6 +1,6 @@
-import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { safeJson } from '../../src/cli/command/documents.js';
+import { fileArg } from '../../src/cli/command/flags.js';
 import { keyFileLines, toRecordLine } from '../../src/cli/snapshot/contents.js';
 import { requireLines } from '../../src/cli/status/events.js';
 import { LineWriter } from '../../src/cli/terminal/interrupted.js';
@@ -19,7 +19,7 @@ export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
     `raftctl snapshot decode prod.snap | jq -r 'select(.type == "member") | .address'`,
   ];
   static override args = {
-    file: Args.string({ description: 'snapshot file, or - for standard input', required: true }),
+    file: fileArg({ description: 'snapshot file, or - for standard input', required: true }),
   };
   static override kind = 'SnapshotRecord';
 

@@ -1,7 +1,8 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { RaftctlError } from '../../src/base/errors.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { safeJson } from '../../src/cli/command/documents.js';
+import { fileArg } from '../../src/cli/command/flags.js';
 import {
   collectDifferences,
   type Differences,
@@ -27,8 +28,8 @@ export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
     'raftctl snapshot diff monday.snap tuesday.snap -o ndjson | jq -r \'select(.change == "removed") | .name\'',
   ];
   static override args = {
-    before: Args.string({ description: 'the older snapshot file, or - for standard input', required: true }),
-    after: Args.string({ description: 'the newer snapshot file, or -', required: true }),
+    before: fileArg({ description: 'the older snapshot file, or - for standard input', required: true }),
+    after: fileArg({ description: 'the newer snapshot file, or -', required: true }),
   };
   static override flags = {
     'detailed-exitcode': Flags.boolean({ description: 'exit with 13 if there are differences' }),

@@ -1,6 +1,5 @@
-import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { overwriteFlag } from '../../src/cli/command/flags.js';
+import { fileArg, overwriteFlag } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite } from '../../src/cli/files/write-file.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
 import { saveSnapshotFile } from '../../src/cli/snapshot/save.js';
@@ -18,8 +17,8 @@ export default class SnapshotExport extends BaseCommand<typeof SnapshotExport> {
     'raftctl snapshot save - | raftctl snapshot export - etcd.db',
   ];
   static override args = {
-    snapshot: Args.string({ description: 'snapshot file, or - for standard input', required: true }),
-    file: Args.string({ description: 'file to write', required: true }),
+    snapshot: fileArg({ description: 'snapshot file, or - for standard input', required: true }),
+    file: fileArg({ description: 'file to write', required: true }),
   };
   static override flags = { overwrite: overwriteFlag };
   static override kind = 'SnapshotFile';

@@ -1,6 +1,5 @@
-import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { numberFlag } from '../../src/cli/command/flags.js';
+import { fileArg, numberFlag } from '../../src/cli/command/flags.js';
 import { inspectionOutput } from '../../src/cli/snapshot/report.js';
 import { progressBar } from '../../src/cli/terminal/progress-bar.js';
 import { describeSnapshot } from '../../src/clusters/snapshot-formats.js';
@@ -16,7 +15,7 @@ export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect>
     "raftctl snapshot inspect prod.snap --json | jq '.data.groups[] | select(.bytes > 1000000)'",
   ];
   static override args = {
-    file: Args.string({ description: 'snapshot file, or - for standard input', required: true }),
+    file: fileArg({ description: 'snapshot file, or - for standard input', required: true }),
   };
   static override flags = {
     depth: numberFlag({ description: 'group keys by their first N slash-separated parts', max: 16, default: 1 }),

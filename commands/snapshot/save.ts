@@ -1,9 +1,10 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
 import type { Output } from '../../src/cli/command/base-command.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import {
   dirFlag,
+  fileArg,
   memberFlag,
   numberFlag,
   overwriteFlag,
@@ -33,7 +34,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     "raftctl snapshot save - | ssh backup 'f=$(mktemp -p .) && cat >$f && raftctl snapshot verify $f && mv $f a.snap'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = { file: Args.string({ description: 'file to write, or - for stdout' }) };
+  static override args = { file: fileArg({ description: 'file to write, or - for stdout' }) };
   static override flags = {
     dir: dirFlag({ description: 'instead of FILE: add a backup to this folder', exclusive: ['overwrite'] }),
     keep: keepFlag('keep the newest N backups; with no --keep flag, all stay'),

@@ -1,7 +1,6 @@
-import { Args } from '@oclif/core';
 import { durationMsOf, parseDuration } from '../../src/base/amounts.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { flagType } from '../../src/cli/command/flags.js';
+import { fileArg, flagType } from '../../src/cli/command/flags.js';
 import { filesToVerify } from '../../src/cli/snapshot/backup-folder.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
 import { progressBar } from '../../src/cli/terminal/progress-bar.js';
@@ -22,7 +21,7 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
     'raftctl snapshot verify prod.snap --json',
   ];
   static override args = {
-    files: Args.string({
+    files: fileArg({
       description: 'snapshot files, folders, or - for standard input',
       required: true,
       multiple: true,

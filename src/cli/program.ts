@@ -33,7 +33,7 @@ export async function runProgram(root: string): Promise<never> {
 }
 
 /** These commands need the list of all commands. */
-const needManifest = ['help', 'completion', 'playground'];
+const needManifest = ['help', 'playground'];
 
 /**
  * Loads a command straight from its file if possible, and leaves help and unknown commands to oclif.
@@ -46,6 +46,11 @@ async function dispatch(root: string, argv: readonly string[]): Promise<unknown>
   const options = { root, pjson, devPlugins: false, userPlugins: false };
   const { commands, ...oclif } = pjson.oclif;
   const fileOf = (words: readonly string[]) => `${join(root, commands, ...words)}.cjs`;
+  // With this root and without `commands`, oclif finds no manifest and looks for no other command.
+  const alone = { ...options, root: join(root, commands), pjson: { ...pjson, oclif } };
+  if (argv[0] === '__members') return (await import('./completion/members.js')).Members.run(argv.slice(1), alone);
+  if (argv[0] === '__complete')
+    return (await import('./completion/answer.js')).printAnswer(process.argv.slice(2), root);
   // The name of a command has up to three words, and the longest match wins.
   const name = [3, 2, 1]
     .map((count) => argv.slice(0, count))
@@ -56,8 +61,7 @@ async function dispatch(root: string, argv: readonly string[]): Promise<unknown>
   }
   const { default: command } = createRequire(join(root, 'package.json'))(fileOf(name));
   command.id = name.join(':');
-  // With this root and without `commands`, oclif finds no manifest and looks for no other command.
-  return command.run(argv.slice(name.length), { ...options, root: join(root, commands), pjson: { ...pjson, oclif } });
+  return command.run(argv.slice(name.length), alone);
 }
 
 /** Calls `exit` if stdout cannot be written, as on a full disk. A closed pipe, as with `head`, is not a failure. */

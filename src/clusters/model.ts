@@ -43,6 +43,8 @@ export interface Cluster extends Disposable, Partial<Records> {
   observe(options?: LookOptions): Promise<Observation>;
   /** Yields an observation now and after each change. Without it, `observe` is polled. */
   watch?(signal: AbortSignal, options?: Pick<LookOptions, 'isFresh'>): AsyncGenerator<Observation | RaftctlError>;
+  /** The members, with far fewer calls than `observe` takes. It judges none, and so waits for none that is down. */
+  listNames?(): Promise<readonly NamedMember[]>;
   readonly advice: Advice;
   readonly leadership?: Leadership;
   readonly keys?: Keys;
@@ -55,8 +57,10 @@ export interface Cluster extends Disposable, Partial<Records> {
   readonly space?: Space | 'automatic';
 }
 
+export type NamedMember = Pick<Member, 'id' | 'name' | 'role'>;
+
 /** The name of an ability. */
-export type Ability = Exclude<keyof Cluster, 'observe' | 'watch' | 'advice' | symbol>;
+export type Ability = Exclude<keyof Cluster, 'observe' | 'watch' | 'listNames' | 'advice' | symbol>;
 
 export interface LookOptions {
   readonly signal?: AbortSignal | undefined;

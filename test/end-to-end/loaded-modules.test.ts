@@ -39,6 +39,13 @@ test.each(['version', '--version', 'help', 'status --help', 'completion bash'])(
   },
 );
 
+test.each(['raftctl member remove --accept-risk ', 'raftctl --context ', 'raftctl wait ', 'raftctl node start --'])(
+  'the completion of "%s" loads neither network modules nor LMDB',
+  async (line) => {
+    expect(await heavyParts('__complete', 'fish', line)).toEqual([]);
+  },
+);
+
 test('a cluster command loads the network modules, and an offline command loads LMDB', async () => {
   expect(await heavyParts('status', '-e', '127.0.0.1:1', '--timeout', '100ms')).toEqual(['HTTP/2', 'TLS']);
   expect(await heavyParts('offline', 'info', '--data-dir', home.path)).toContain('LMDB');

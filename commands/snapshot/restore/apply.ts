@@ -1,7 +1,13 @@
-import { Args } from '@oclif/core';
 import { BaseCommand } from '../../../src/cli/command/base-command.js';
 import { ofFlag } from '../../../src/cli/command/errors.js';
-import { backupDirFlag, confirmFlag, dataDirFlag, fileFlag, memberFlag } from '../../../src/cli/command/flags.js';
+import {
+  backupDirFlag,
+  confirmFlag,
+  dataDirFlag,
+  fileArg,
+  fileFlag,
+  memberFlag,
+} from '../../../src/cli/command/flags.js';
 import { resolveNode } from '../../../src/cli/command/node-names.js';
 import { readSealed } from '../../../src/cli/recovery/plan-command.js';
 import { restoreConfirmedBy, restoredText, restoreStepText } from '../../../src/cli/recovery/restore.js';
@@ -16,11 +22,11 @@ export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRes
     'raftctl snapshot restore apply restore.json --snapshot prod.snap --data-dir data/1 --confirm prod',
     'raftctl snapshot restore apply restore.json --snapshot prod.snap --data-dir new/3 --id 3 --confirm prod',
   ];
-  static override args = { plan: Args.string({ description: 'file from snapshot restore plan', required: true }) };
+  static override args = { plan: fileArg({ description: 'file from snapshot restore plan', required: true }) };
   static override flags = {
     'data-dir': dataDirFlag,
     snapshot: fileFlag({ description: 'the snapshot file of the plan', required: true }),
-    id: memberFlag({ description: 'id of this node; required if the directory is empty' }),
+    id: memberFlag({ description: 'id of this node; required if the directory is empty', completes: undefined }),
     'backup-dir': backupDirFlag,
     confirm: confirmFlag,
   };

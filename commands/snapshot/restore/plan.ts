@@ -1,7 +1,7 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { localUser } from '../../../src/cli/command/connection.js';
 import { ofFlag } from '../../../src/cli/command/errors.js';
-import { nameFlag, numberFlag, riskFlag, zonedAddressFlag } from '../../../src/cli/command/flags.js';
+import { fileArg, nameFlag, numberFlag, riskFlag, zonedAddressFlag } from '../../../src/cli/command/flags.js';
 import { resolvePlaces } from '../../../src/cli/command/node-names.js';
 import {
   checkOldMembers,
@@ -37,7 +37,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
     'raftctl snapshot restore plan prod.snap --same-cluster --out restore.json --reason "the site burned down"',
   ];
   static override baseFlags = planConnectionFlags;
-  static override args = { snapshot: Args.string({ description: 'snapshot file', required: true }) };
+  static override args = { snapshot: fileArg({ description: 'snapshot file', required: true }) };
   static override flags = {
     peer: zonedAddressFlag({
       aliases: ['node'],

@@ -29,10 +29,29 @@ import {
 } from './flag-values.js';
 import { resolveNode } from './node-names.js';
 
-/** Defines a type of flag by its placeholder in the help and its parser. */
-export function flagType<Value>(helpValue: string, parse: (text: string) => Value) {
+/** The options by which a flag or an argument declares its values. One that has oclif's `options` needs neither. */
+export type Completable = {
+  /**
+   * A source of values, or the words themselves. A word that ends with `=` is only the start of a value, and `{member}`
+   * in a word stands for any member. `subjects` are the commands and the topics of the help.
+   */
+  readonly completes?: 'members' | 'contexts' | 'commands' | 'subjects' | Paths | readonly string[] | undefined;
+  /** The characters between the items, if the value is a list. The default is oclif's `delimiter`. */
+  readonly separators?: string | undefined;
+};
+
+/** The shell completes these by itself. */
+export type Paths = 'files' | 'folders';
+
+/** Defines a type of flag by its placeholder in the help, its parser, and the values that the shell completes. */
+export function flagType<Value>(helpValue: string, parse: (text: string) => Value, values: Completable = {}) {
   // The cast is needed because TypeScript cannot resolve oclif's conditional result type for a type parameter.
-  return Flags.custom<Value>({ helpValue, parse: async (text) => parse(text) as never });
+  return Flags.custom<Value, Completable>({ helpValue, parse: async (text) => parse(text) as never, ...values });
+}
+
+/** Defines a type of argument by the values that the shell completes, and its check. */
+function argType(values: Completable, parse: (text: string) => string = String) {
+  return Args.custom<string, Completable>({ parse: async (text) => parse(text), ...values });
 }
 
 /** A type of flag with units and an optional range. The help shows the default in the largest unit that fits. */
@@ -55,28 +74,34 @@ export function inGroup<All extends Interfaces.FlagInput>(helpGroup: string, fla
 /** The id of a node that has no cluster to ask: a number, or its default name. */
 export const idFlag = flagType('ID', (text) => resolveNode(text, { members: [] }));
 /** Members stay text until the command resolves them against its cluster: see `node-names.ts`. */
-export const memberArg = Args.custom<string>({ parse: async (text) => parseMember(text) });
-export const memberFlag = flagType('ID', parseMember);
-export const memberSetFlag = flagType('ID,…|none', parseMemberSet);
-export const memberGroupsFlag = flagType('IDS/IDS', parseMemberGroups);
+export const memberArg = argType({ completes: 'members' }, parseMember);
+export const memberFlag = flagType('ID', parseMember, { completes: 'members' });
+export const memberSetFlag = flagType('ID,…|none', parseMemberSet, { completes: 'members', separators: ',' });
+export const memberGroupsFlag = flagType('IDS/IDS', parseMemberGroups, { completes: 'members', separators: ',/' });
 export const addressFlag = flagType('HOST:PORT', normalizeAddress);
 export const addressListFlag = flagType('HOST:PORT,…', parseAddressList);
 export const requestIdFlag = flagType('ID', parseRequestId);
 export const shareFlag = flagType('PERCENT', parseShare);
 /** A file that is written, or read several times. */
-export const fileFlag = flagType('FILE', (path) => {
-  if (path !== '-') return path;
-  throw usageError('this must be a file, and not standard input or output', 'for a file called -, write ./-');
-});
+export const fileFlag = flagType('FILE', parseFile, { completes: 'files' });
 /** A file that is read once, or `-` for standard input. */
-export const inputFlag = flagType('FILE|-', String);
-export const dirFlag = flagType('DIR', String);
+export const inputFlag = flagType('FILE|-', String, { completes: 'files' });
+export const dirFlag = flagType('DIR', String, { completes: 'folders' });
+export const contextArg = argType({ completes: 'contexts' });
+export const fileArg = argType({ completes: 'files' });
+/** Any text, with its own `completes`. */
+export const wordArg = argType({});
 export const nameFlag = flagType('NAME', String);
 export const zoneFlag = flagType('ZONE', parseZone);
 /** The value is in milliseconds. */
 export const durationFlag = amountType('DURATION', parseDuration, durationUnits);
 /** The value is in bytes. */
 export const sizeFlag = amountType('SIZE', parseSize, sizeUnits);
+
+function parseFile(path: string): string {
+  if (path !== '-') return path;
+  throw usageError('this must be a file, and not standard input or output', 'for a file called -, write ./-');
+}
 
 /** An integer. `min` defaults to 0. */
 export const numberFlag = Flags.custom<number, Partial<NumberRange>>({
@@ -93,7 +118,12 @@ export const zonedAddressFlag = Flags.custom<ZonedAddress>({
 });
 
 /** Comma-separated ids of risks; may be repeated. */
-export const riskFlag = Flags.custom({ helpValue: 'RISK', multiple: true, multipleNonGreedy: true, delimiter: ',' });
+export const riskFlag = Flags.custom<string, Completable>({
+  helpValue: 'RISK',
+  multiple: true,
+  multipleNonGreedy: true,
+  delimiter: ',',
+});
 
 export const outputFormats = ['table', 'wide', 'json', 'yaml', 'ndjson', 'name', 'quiet'] as const;
 
@@ -144,7 +174,11 @@ export const connectionFlags = inGroup('CONNECTION', {
     description: 'addresses of the cluster; one live node is enough',
     env: clusterVariables.endpoints,
   }),
-  context: nameFlag({ description: 'cluster from the configuration file', env: clusterVariables.context }),
+  context: nameFlag({
+    description: 'cluster from the configuration file',
+    env: clusterVariables.context,
+    completes: 'contexts',
+  }),
   kind: Flags.option({ options: kinds.map(({ name }) => name) })({
     description: 'product of the cluster, such as nomad',
     helpValue: 'KIND',
@@ -166,7 +200,11 @@ const { node: _, ...otherConnectionFlags } = connectionFlags;
 /** The common flags without `--node`, for commands that choose the nodes themselves. */
 export const wholeClusterFlags = { ...outputFlags, ...otherConnectionFlags };
 
-export const sortFlag = Flags.string({ description: 'a JSON field, or leader-last, lag, zone', helpValue: 'FIELD' });
+const sortKeys = ['leader-last', 'lag', 'zone'];
+export const sortFlag = flagType(
+  'FIELD',
+  String,
+)({ description: `a JSON field, or ${sortKeys.join(', ')}`, completes: sortKeys });
 export const dataDirFlag = dirFlag({ description: 'data directory of the node', required: true });
 export const backupDirFlag = dirFlag({ description: 'folder for the backup [default: the parent of --data-dir]' });
 export const confirmFlag = nameFlag({ description: 'name of the cluster, to skip the prompt' });

@@ -11,6 +11,7 @@ import { phaseText } from '../../diagnosis/status-data.js';
 import { parseId } from '../command/flag-values.js';
 import type { Follow } from '../status/observations.js';
 import { escapeControl } from '../terminal/style.js';
+import { fitSentence, usualWidth } from '../terminal/table.js';
 
 /** The state of a condition. It is `impossible` if waiting cannot help any more. */
 interface State {
@@ -88,29 +89,33 @@ export function conditionLine({ text, met, impossible, detail }: State & { text:
 
 /** @throws RaftctlError E_USAGE with the list of all conditions */
 export function parseCondition(text: string): { readonly text: string; readonly check: Check } {
-  for (const [pattern, create] of grammar) {
+  for (const [pattern, create] of Object.values(grammar)) {
     const match = pattern.exec(text);
     if (match !== null) return { text, check: create(...match.slice(1)) };
   }
-  const facts = [
-    'there are: leader, healthy, tolerance=N, config=stable, change=ID, version=X,',
-    '  node=ID:ready, node=ID:caught-up, node=ID:reachable, index>=N, index>=N@all',
-  ];
+  const facts = fitSentence(`there are: ${Object.keys(grammar).join(', ')}`, usualWidth - 2, '  ').split('\n');
   throw new RaftctlError('E_USAGE', `"${text}" is not a condition to wait for`, { facts });
 }
 
-const grammar: readonly [RegExp, (...parameters: string[]) => Check][] = [
-  [/^leader$/, () => hasLeader],
-  [/^healthy$/, () => isHealthy],
-  [/^config=stable$/, () => isStable],
-  [/^tolerance=(\d+)$/, (failures) => tolerates(Number(failures))],
-  [/^node=([^:]+):reachable$/, (node) => onMember(node, answersLeader)],
-  [/^node=([^:]+):ready$/, (node) => onMember(node, isReady)],
-  [/^node=([^:]+):caught-up$/, caughtUp],
-  [/^index>=(\d+)(@all|)$/, (index, all) => applied(Number(index), all !== '')],
-  [/^change=(\S+)$/, changeDone],
-  [/^version=(\S+)$/, runsVersion],
-];
+/** The conditions by their form. Capitals stand for a parameter. */
+const grammar: Readonly<Record<string, [RegExp, (...parameters: string[]) => Check]>> = {
+  leader: [/^leader$/, () => hasLeader],
+  healthy: [/^healthy$/, () => isHealthy],
+  'tolerance=N': [/^tolerance=(\d+)$/, (failures) => tolerates(Number(failures))],
+  'config=stable': [/^config=stable$/, () => isStable],
+  'change=ID': [/^change=(\S+)$/, changeDone],
+  'version=X': [/^version=(\S+)$/, runsVersion],
+  'node=ID:ready': [/^node=([^:]+):ready$/, (node) => onMember(node, isReady)],
+  'node=ID:caught-up': [/^node=([^:]+):caught-up$/, caughtUp],
+  'node=ID:reachable': [/^node=([^:]+):reachable$/, (node) => onMember(node, answersLeader)],
+  'index>=N': [/^index>=(\d+)$/, (index) => applied(Number(index), false)],
+  'index>=N@all': [/^index>=(\d+)@all$/, (index) => applied(Number(index), true)],
+};
+
+/** The conditions for the shell: each up to its parameter, unless that is a member. */
+export const conditionWords = Object.keys(grammar).map((form) =>
+  form.replace('node=ID', 'node={member}').replace(/[A-Z].*/, ''),
+);
 
 const noLeader: State = { met: false, detail: 'no leader' };
 const unknownMembers: State = { met: false, detail: unknownMembersText };

@@ -25,7 +25,7 @@ export const joinerFlag = flagType('[ID=]HOST:PORT', parseJoiner);
 
 /** Describe the new node of `member add` and `member replace`. */
 export const joinerFlags = {
-  id: memberFlag({ description: 'id of the new node' }),
+  id: memberFlag({ description: 'id of the new node', completes: undefined }),
   name: nameFlag({ description: 'name of the new node' }),
   zone: zoneFlag({ description: 'failure zone of the new node' }),
 };

@@ -27,6 +27,7 @@ const identity = {
   'state-machine': Flags.string({
     description: 'kv, register, or a JavaScript module whose default export is a state machine',
     helpValue: 'kv|register|MODULE',
+    completes: 'files',
     default: 'kv',
   }),
 };

@@ -10,7 +10,7 @@ import type { ResetFacts, ResetNode } from '../../offline/reset.js';
 import { type FencedNode, isRivalIncarnation } from '../../planning/recovery/index.js';
 import type { Answering } from './old-members.js';
 
-const STILL_MEMBER = 'still-member';
+export const STILL_MEMBER = 'still-member';
 
 /**
  * Refuses to reset a node that may still be a member: wiping a voter takes one vote from every quorum.

@@ -99,10 +99,7 @@ function parseEventTypes(text: string): typeof allEventTypes {
 }
 
 /** `--type`. */
-export const eventTypeFlag = flagType(
-  'TYPE,…',
-  parseEventTypes,
-)({
+export const eventTypeFlag = flagType('TYPE,…', parseEventTypes, { completes: allEventTypes, separators: ',' })({
   description: `only these types: ${allEventTypes.join(', ')}`,
 });
 

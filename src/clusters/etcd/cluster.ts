@@ -28,6 +28,14 @@ export function openCluster(options: EtcdOptions): Cluster {
   const recovery = async () => (await import('./recovery/recovery.js')).etcdRecovery(connection, ports);
   return {
     observe,
+    async listNames() {
+      const { members } = await connection.survey();
+      return members.map(({ id, name, isLearner }) => ({
+        id,
+        name: name || id,
+        role: isLearner ? 'learner' : 'voter',
+      }));
+    },
     advice,
     leadership: { transfer: (to, maxLag) => transferLeader(connection, to?.toString(), maxLag) },
     membership: etcdMembership(connection, observe),

@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.js';
+import { nameOrDefault } from '../../base/words.js';
 import type { Cluster, Target } from '../model.js';
 import { observing } from './observing.js';
 import { ownSnapshots } from './snapshots.js';
@@ -9,6 +10,11 @@ export function openCluster({ nodes }: Target): Cluster {
   assert(nodes !== undefined, 'the client of the nodes is missing');
   return {
     ...observing(nodes),
+    async listNames() {
+      const { members, confState } = await nodes.listMembers();
+      const roleOf = (id: number) => (confState?.learners.includes(id) ? 'learner' : 'voter');
+      return members.map(({ id, name }) => ({ id, name: nameOrDefault(id, name), role: roleOf(id) }));
+    },
     leadership: {
       transfer: (to, maxLag) => nodes.transferLeader(to === undefined ? to : Number(to), maxLag),
     },

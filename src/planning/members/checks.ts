@@ -48,6 +48,9 @@ const mandatory: ReadonlyMap<string, ErrorCode> = new Map<CheckId, ErrorCode>([
   ['feature-compat', 'E_REFUSED'],
 ]);
 
+/** The values of `--accept-risk`. */
+export const acceptableChecks = Object.keys(checks).filter((id) => !mandatory.has(id));
+
 export function runChecks(input: CheckInput): PlanCheck[] {
   return Object.entries(checks).map(([id, check]) => {
     const verdict = check(input);

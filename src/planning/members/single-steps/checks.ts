@@ -4,7 +4,7 @@ import { counted } from '../../../base/words.js';
 import { evenVotersWarning, STOPPED, tolerance } from '../tolerance.js';
 import type { Goal, GoalMember } from './goal.js';
 import { type SingleStep, type StepFacts, weakestOf } from './order.js';
-import { counts, type Roster, type RosterMember, type StepRules } from './roster.js';
+import { counts, productRisks, type Roster, type RosterMember, type StepRules } from './roster.js';
 
 export interface StepCheck {
   readonly id: string;
@@ -128,9 +128,12 @@ function* shapeChecks({ facts: { now, target }, goal }: Draft): Iterable<StepChe
 }
 
 /** The values of `--accept-risk`. `lag-unknown` is not a check, because it shows only after a learner has started. */
-export function risksOf({ risks, joinsItself }: StepRules): string[] {
+export function risksOf({ risks, joinsItself }: Pick<StepRules, 'risks' | 'joinsItself'>): string[] {
   return [...Object.keys(risks), 'successor-live', ...(joinsItself ? [] : ['leader-data', 'lag-unknown'])];
 }
+
+/** The risks of all products. */
+export const stepRisks = [...productRisks, ...risksOf({ risks: {}, joinsItself: false })];
 
 /** E_REFUSED if a check has failed and is not accepted as a risk. */
 export function stepRefusal(checks: readonly StepCheck[], accepted: readonly string[], rules: StepRules) {
@@ -138,7 +141,7 @@ export function stepRefusal(checks: readonly StepCheck[], accepted: readonly str
   const failed = checks.filter(({ id, status }) => status === 'fail' && !(accepted.includes(id) && risks.includes(id)));
   if (failed.length === 0) return undefined;
   const ids = failed.map(({ id }) => id);
-  const cases = ids.flatMap((id) => rules.risks[id] ?? []).join(' and ');
+  const cases = ids.flatMap((id) => Object.entries(rules.risks).find(([risk]) => risk === id)?.[1] ?? []).join(' and ');
   return new RaftctlError('E_REFUSED', `${counted(ids.length, 'check')} failed: ${ids.join(', ')}`, {
     facts: failed.map(({ message }) => message),
     hint: ids.every((id) => risks.includes(id))

@@ -51,7 +51,7 @@ export interface StepRules {
   /** Why the cluster would not take a new member now. */
   readonly joinObstacles?: readonly { readonly id: string; readonly message: string }[] | undefined;
   /** The checks of this product that `--accept-risk` may name, each with the case in which that helps. */
-  readonly risks: Readonly<Record<string, string>>;
+  readonly risks: Readonly<Partial<Record<(typeof productRisks)[number], string>>>;
   /** The address that peers dial, in the product's words: `peer URL`. */
   readonly addressName: string;
   readonly usualPeerPort: number;
@@ -61,3 +61,6 @@ export interface StepRules {
 export function counts({ follows, isStalled, role }: RosterMember): boolean {
   return follows && (role === 'learner' || !isStalled);
 }
+
+/** The checks that a product may allow as risks. */
+export const productRisks = ['voters-connected', 'learner-limit', 'downgrade'] as const;
