@@ -1,7 +1,5 @@
 import { Flags } from '@oclif/core';
 import { orError, RaftctlError, usageError } from '../../src/base/errors.js';
-import { memberWord } from '../../src/base/member-id.js';
-import { quotedWord, shellWord } from '../../src/base/shell-word.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { ofFlag } from '../../src/cli/command/errors.js';
 import {
@@ -12,10 +10,10 @@ import {
   riskFlag,
   wholeClusterFlags,
 } from '../../src/cli/command/flags.js';
-import { typedConnection } from '../../src/cli/command/hints.js';
 import { resolveMembers } from '../../src/cli/command/node-names.js';
 import { parseExec, type Step, stepsOf } from '../../src/cli/restart/exec.js';
 import { OUTAGE, planRestart, restartText } from '../../src/cli/restart/plan.js';
+import { resumeHint } from '../../src/cli/restart/resume.js';
 import { RestartRun } from '../../src/cli/restart/run.js';
 import { confirm } from '../../src/cli/terminal/confirm.js';
 import { beforeFatalSignal } from '../../src/cli/terminal/interrupted.js';
@@ -73,9 +71,10 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
     if (!yes) await confirm('Run these steps?');
 
     const log = (line: string) => this.quiet || process.stderr.write(`${escapeControl(line)}\n`);
-    const { endpoints } = await this.chosenCluster();
+    const typed = { tokens: this.raw, values: this.values, chosen: await this.chosenCluster() };
+    const { endpoints } = typed.chosen;
     const run = new RestartRun(plan.steps, seen, { ...rules, timeoutMs, endpoints, log });
-    const resume = () => `to continue: ${this.#commandFor(run.remaining, seen)}`;
+    const resume = () => resumeHint(idsOf(run.remaining), seen.members, typed);
     const removeHandler = beforeFatalSignal(() =>
       this.showAlways(`interrupted: a restart that has begun may still go on\nhint: ${resume()}`),
     );
@@ -89,17 +88,6 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
       text: failure ? '' : `restarted ${listOf(restarted)}${doubt}`,
       names: restarted.map(({ id }) => `member/${id}`),
     };
-  }
-
-  /** The typed command, for these members. The flags of the connection are added when a hint is printed. */
-  #commandFor(steps: readonly Step[], { members }: Observation): string {
-    const kept = this.raw.flatMap((token) => {
-      if (token.type !== 'flag' || ['exec', 'only'].includes(token.flag) || typedConnection([token]) !== '') return [];
-      if (typeof this.values[token.flag] === 'boolean') return `--${token.flag}`;
-      return [`--${token.flag}`, token.flag === 'reason' ? quotedWord(token.input) : shellWord(token.input)];
-    });
-    const only = steps.map(({ id }) => memberWord(id, members)).join(',');
-    return ['raftctl cluster restart --exec', quotedWord(this.flags.exec), '--only', only, ...kept].join(' ');
   }
 }
 

@@ -93,7 +93,7 @@ describeWith('nomad', 'Nomad', () =>
 /** The cases share one cluster, and run in order. */
 function story(open: () => Promise<Subject>): void {
   let cluster: Subject;
-  /** What the script does with a member. It fails if this rejects. */
+  /** The work of the script for a member. The script fails if this rejects. */
   let script: (name: string) => unknown;
   const restart = 'raftctl cluster restart --yes --json -e "$ENDPOINTS"';
   /** The quotes, the spaces and the nested command must survive in a hint. */
@@ -171,8 +171,11 @@ function story(open: () => Promise<Subject>): void {
   });
 
   test('a failure leaves one member down: a new run refuses, and the printed command continues', async () => {
+    // The only endpoint of our own nodes is n1. It is to fail, so it must not lead.
+    if ((await cluster.leader()) === cluster.names[0])
+      await shell('raftctl leader transfer --yes -e "$ENDPOINTS"').ended;
     const leader = await cluster.leader();
-    const [one = '', other = ''] = cluster.names.filter((name) => name !== leader).reverse();
+    const [one = '', other = ''] = cluster.names.filter((name) => name !== leader);
     const asked: string[] = [];
     script = async (name) => {
       asked.push(name);
@@ -186,11 +189,12 @@ function story(open: () => Promise<Subject>): void {
       data: { result: 'stopped', restarted: [], remaining: { length: 2 } },
     });
 
-    const refused = await shell(`${restart} ${exec}`).document();
+    const hint: string = failed.errors[0].hint.replace('to continue: ', '');
+    const refused = await shell(hint.replace(/ --only \S+/, '')).document();
     expect(refused).toMatchObject({ exitCode: 9, errors: [{ message: expect.stringContaining(one), changed: 'no' }] });
     expect(asked).toEqual([one]);
 
-    const resumed = await shell(failed.errors[0].hint.replace('to continue: ', '')).document();
+    const resumed = await shell(hint).document();
     expect(resumed, resumed.stderr).toMatchObject({ exitCode: 0, data: { restarted: { 1: { proven: true } } } });
     expect(asked).toEqual([one, one, other]);
   });
@@ -200,7 +204,7 @@ function story(open: () => Promise<Subject>): void {
     const { child, output, ended } = shell(`${restart} ${exec}`);
     await waitUntil(() => output.stderr.includes('has not restarted'));
     child.kill('SIGINT');
-    const hint = /\nhint: to continue: raftctl cluster restart --exec '.*' --only \w+,\w+,\w+ --yes --json -e \S+\n$/;
+    const hint = /\nhint: to continue: raftctl cluster restart .*--exec '.*' --only \w+,\w+,\w+ --yes --json/;
     expect(await ended).toMatchObject({ signal: 'SIGINT', stderr: expect.stringMatching(hint) });
   });
 }
