@@ -142,8 +142,10 @@ export function chartLines(state: TopState, nowMs: number, rows: number, { width
   const drawn = charts.flatMap((chart): Line[] => {
     const { name, about, unit, format } = chart;
     const values = valuesOf(chart, timeline.samples, axis);
-    const [peak, top] = [highest(values), topOf(values, chart.topMin)];
-    const value = orUnknown(present && chart.valueOf(present), (now) => format(now) + unit);
+    const newest = present && chart.valueOf(present);
+    // The mean of the last column may be below the present value.
+    const [peak, top] = [highest([...values, newest]), topOf([...values, newest], chart.topMin)];
+    const value = orUnknown(newest, (known) => format(known) + unit);
     const scale = peak === undefined ? '' : format(top).replace('.0', '');
     const bars = chartRows(values, top, isTall ? Math.min(rowsEach - 1, chartRowsMax) : 1, unicode);
     if (!isTall) {

@@ -67,6 +67,17 @@ function contract(start: () => Promise<Subject>, { isWhole = true, hasKeys = fal
     expect(await exitOf('what-if', '--down', `${one},${other}`)).toBe(5);
   });
 
+  test('top: the kind tells a write rate, a latency and a lag', async () => {
+    const figure = expect.any(Number);
+    // A snapshot between the two looks leaves the rate unknown.
+    await expect
+      .poll(async () => (await cluster.run(['top', '--json', '--interval', '1s'])).json, { timeout: 30_000 })
+      .toMatchObject({
+        errors: [],
+        data: { watched: { entriesPerSecond: figure, latency: { ms: figure }, lag: figure } },
+      });
+  });
+
   aboutAccess('TLS: doctor names each certificate that is about to expire, and nothing critical', async () => {
     const findings = await doctor();
     const expiring = findings.filter(({ what }) => /certificate.* expires in 4d/.test(what));
