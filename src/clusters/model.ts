@@ -43,8 +43,8 @@ export interface Cluster extends Disposable, Partial<Records> {
   observe(options?: LookOptions): Promise<Observation>;
   /** Yields an observation now and after each change. Without it, `observe` is polled. */
   watch?(signal: AbortSignal, options?: Pick<LookOptions, 'isFresh'>): AsyncGenerator<Observation | RaftctlError>;
-  /** The members, with far fewer calls than `observe` takes. It judges none, and so waits for none that is down. */
-  listNames?(): Promise<readonly NamedMember[]>;
+  /** The members, with far fewer calls than `observe` takes. It does not say which of them are live. */
+  listNames(): Promise<readonly NamedMember[]>;
   readonly advice: Advice;
   readonly leadership?: Leadership;
   readonly keys?: Keys;

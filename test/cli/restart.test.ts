@@ -66,6 +66,7 @@ class Fake implements Cluster {
   }
 
   observe = async () => this.seen;
+  listNames = async () => this.seen.members;
   [Symbol.dispose]() {}
 
   plan(only?: string, demands: Partial<Rules> = {}) {

@@ -6,7 +6,6 @@ export class Members extends ClusterCommand<typeof Members> {
   static override baseFlags = wholeClusterFlags;
 
   async execute() {
-    const cluster = await this.open();
-    return { data: (await cluster.listNames?.()) ?? (await cluster.observe()).members, text: '' };
+    return { data: await (await this.open()).listNames(), text: '' };
   }
 }

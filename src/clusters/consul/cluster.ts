@@ -1,6 +1,6 @@
 import { orError, RaftctlError } from '../../base/errors.js';
 import { agentAdvice } from '../hashicorp/advice.js';
-import { surveyAgents } from '../hashicorp/agents.js';
+import { listPeers, surveyAgents } from '../hashicorp/agents.js';
 import { Api } from '../hashicorp/api.js';
 import { fieldAt, textAt } from '../hashicorp/fields.js';
 import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
@@ -41,6 +41,7 @@ export function openCluster(target: Target): Cluster {
   const handover: Handover = { observe, request: (to) => requestTransfer(api, to), timeoutMs: target.timeoutMs };
   return {
     observe,
+    listNames: () => listPeers(api, dialect),
     advice: {
       ...agentAdvice,
       handOver: ({ version }) =>

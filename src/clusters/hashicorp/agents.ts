@@ -1,5 +1,5 @@
 /** Surveys the servers of Nomad or Consul, whose agents have nearly the same API. */
-import { orError, RaftctlError } from '../../base/errors.js';
+import { optional, orError, RaftctlError } from '../../base/errors.js';
 import type { LookOptions } from '../model.js';
 import type { Automation, Finding, NotChecked } from '../observation.js';
 import { timed } from '../timed.js';
@@ -35,13 +35,11 @@ const autopilotRoundMs = 3200;
 export async function surveyAgents(api: Api, dialect: Dialect, options: LookOptions): Promise<Survey> {
   const { signal, isThorough } = options;
   const { needs } = dialect;
-  const get: Get = async (url, path, needs, accepts = []) =>
-    (await api.ask(url, { path: `/v1/${path}`, needs, accepts, signal })).json;
-  const contacts = await api.contacts(signal);
-  const { witnesses, scope, denial, failures } = await askAgents(dialect, contacts, get);
-  const via = (witnesses[0]?.contact ?? contacts.find(({ isOwn }) => isOwn))?.url ?? '';
-  const { peers, claimed } =
-    witnesses.length > 0 ? ownConfiguration(witnesses) : await relayedConfiguration(via, dialect, get, denial);
+  const { get, contacts, witnesses, scope, denial, failures, via, peers, claimed } = await readPeers(
+    api,
+    dialect,
+    signal,
+  );
   const witnessOf = (id: string | undefined) => witnesses.find((witness) => witness.id === id);
 
   const silent = peers.filter(({ id }) => !witnessOf(id));
@@ -135,6 +133,26 @@ export async function surveyAgents(api: Api, dialect: Dialect, options: LookOpti
     reportedIndex: async (id) => countAt(autopilotOf(await readHealth()).get(id), 'LastIndex'),
     reportMs: autopilotRoundMs,
   });
+}
+
+/** The servers in the Raft configuration, with the names that gossip gives them. */
+export async function listPeers(api: Api, dialect: Dialect): Promise<Peer[]> {
+  const { get, witnesses, scope, via, peers } = await readPeers(api, dialect);
+  const members = await optional(get(via, 'agent/members', dialect.needs.gossip));
+  const gossip = gossipOf([...witnesses.map(({ member }) => member), ...entriesOf(members)], dialect, scope);
+  return peers.map((peer) => ({ ...peer, name: gossip.get(peer.id)?.name ?? dialect.shortName(peer.name, scope) }));
+}
+
+/** Asks the agents about themselves, and for the Raft configuration. */
+async function readPeers(api: Api, dialect: Dialect, signal?: AbortSignal) {
+  const get: Get = async (url, path, needs, accepts = []) =>
+    (await api.ask(url, { path: `/v1/${path}`, needs, accepts, signal })).json;
+  const contacts = await api.contacts(signal);
+  const { witnesses, scope, denial, failures } = await askAgents(dialect, contacts, get);
+  const via = (witnesses[0]?.contact ?? contacts.find(({ isOwn }) => isOwn))?.url ?? '';
+  const { peers, claimed } =
+    witnesses.length > 0 ? ownConfiguration(witnesses) : await relayedConfiguration(via, dialect, get, denial);
+  return { get, contacts, witnesses, scope, denial, failures, via, peers, claimed };
 }
 
 function autopilotOf(health: unknown): Map<string, unknown> {

@@ -1,5 +1,5 @@
 import { agentAdvice } from '../hashicorp/advice.js';
-import { surveyAgents } from '../hashicorp/agents.js';
+import { listPeers, surveyAgents } from '../hashicorp/agents.js';
 import { Api } from '../hashicorp/api.js';
 import { fieldAt, flagAt, textAt } from '../hashicorp/fields.js';
 import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
@@ -49,6 +49,7 @@ export function openCluster(target: Target): Cluster {
   };
   return {
     observe,
+    listNames: () => listPeers(api, dialect),
     advice: agentAdvice,
     leadership: {
       transfer: (to, maxLag) => moveLeadership(handover, to, maxLag),

@@ -9,7 +9,7 @@ import { vaultMembership } from './membership.js';
 import { vault } from './product.js';
 import { recoverySteps } from './recovery.js';
 import { vaultSnapshots } from './snapshots.js';
-import { type Memory, surveyVault } from './survey.js';
+import { listPeers, type Memory, surveyVault } from './survey.js';
 
 const advice: Advice = {
   ...agentAdvice,
@@ -37,6 +37,7 @@ export function openCluster(target: Target): Cluster {
   const handover = { observe, request, timeoutMs: target.timeoutMs };
   return {
     observe,
+    listNames: () => listPeers(api),
     advice,
     leadership: { stepDown: () => moveLeadership(handover) },
     membership: vaultMembership(api, handover),

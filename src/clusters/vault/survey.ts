@@ -41,10 +41,7 @@ export async function surveyVault(api: Api, memory: Memory, options: LookOptions
   const first = await api.contacts(signal);
   const named = first.flatMap(({ isOwn, identity }) => (isOwn && identity?.urls) || []);
   const known = [...first, ...(await api.meet(named, first, signal))];
-  const read = async (url: string, path: string) => {
-    const needs = `path "sys/${path}" { capabilities = ["read"] }`;
-    return fieldAt((await api.ask(url, { path: `/v1/sys/${path}`, needs, signal })).json, 'data');
-  };
+  const read = readerOf(api, signal);
   const { via, configuration } = await readConfiguration(known, read);
   const fromLeader = (path: string) => (via === undefined ? undefined : orError(read(via, path)));
   const [status, autopilot, settingsRead] = await Promise.all([
@@ -53,7 +50,7 @@ export async function surveyVault(api: Api, memory: Memory, options: LookOptions
     timed(() => fromLeader('storage/raft/autopilot/configuration')),
   ]);
   const settings = settingsRead.result;
-  const listed = listAt(configuration, 'config', 'servers').slice(0, serversMax);
+  const listed = serversIn(configuration);
   if (listed.length > 0) memory.peers = listed.map(peerOf);
   else refuseWithoutRaft(known);
   const advertised = learnUrls(nodesOf(status, memory), memory);
@@ -152,6 +149,21 @@ export async function surveyVault(api: Api, memory: Memory, options: LookOptions
     reportMs,
     reportsApplied: true,
   });
+}
+
+/** The servers in the Raft configuration. */
+export async function listPeers(api: Api): Promise<Peer[]> {
+  const { configuration } = await readConfiguration(await api.contacts(), readerOf(api));
+  return serversIn(configuration).map(peerOf);
+}
+
+const serversIn = (configuration: unknown) => listAt(configuration, 'config', 'servers').slice(0, serversMax);
+
+function readerOf(api: Api, signal?: AbortSignal) {
+  return async (url: string, path: string) => {
+    const needs = `path "sys/${path}" { capabilities = ["read"] }`;
+    return fieldAt((await api.ask(url, { path: `/v1/sys/${path}`, needs, signal })).json, 'data');
+  };
 }
 
 /** Asks the active server, or else the standbys, which forward the call. @throws RaftctlError E_PERMISSION */

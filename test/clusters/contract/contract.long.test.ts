@@ -126,6 +126,8 @@ function contract(start: () => Promise<Subject>, { isWhole = true, hasKeys = fal
     expect(data.health).toBe('degraded');
     expect(data.nodes.filter(({ reachable }) => !reachable).map(({ name }) => name)).toEqual([one]);
     await poll(async () => (await status()).data.quorum.tolerates === 0);
+    const completed = await cluster.run<{ name: string }[]>(['__members', '--json']);
+    expect(completed.data.map(({ name }) => name).sort()).toEqual(cluster.names);
     expect(await exitOf('node', 'ok-to-stop', other)).toBe(5);
     expect(await exitOf('cluster', 'health')).toBe(5);
     if (isWhole) expect(await exitOf('certs', 'check', '--within', '1d')).toBe(12);
