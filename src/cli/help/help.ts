@@ -6,17 +6,20 @@ import { aligned, type Row } from './layout.js';
 import { helpTopics } from './topics.js';
 import { leadingWords, unknownCommand } from './unknown-command.js';
 
-const firstPage = `raftctl: run and operate a Raft cluster. New here? raftctl playground
+const firstPage = `raftctl: operate a Raft cluster of its own nodes, etcd, Vault, Nomad or Consul
 
 Look      status   top   progress   doctor   what-if   history   wait
-Members   member list | change | add | replace | remove | change revert
-Nodes     node start | drain | undrain | ok-to-stop
-Cluster   cluster bootstrap   leader transfer
-Backup    snapshot save | restore
+Members   member list | change | add | replace | remove | export | apply
+Nodes     node start | drain | undrain | ok-to-stop   leader transfer
+Cluster   cluster bootstrap | health | restart | maintain
+Backup    snapshot save | verify | restore
 Data      kv get | put | list | watch | usage   register read | write   propose
-Access    certs create   auth whoami   audit list
+Access    certs create | check | renew   auth whoami   audit list
+Set up    context add | use | list   completion
 
-Choose a cluster:  -e HOST:PORT, or see raftctl help contexts
+New here:          raftctl playground
+Choose a cluster:  -e HOST:PORT, --context NAME, or its own tool's variables
+All your clusters: raftctl status --all-contexts
 Quorum lost:       raftctl recover -h
 One command:       raftctl COMMAND -h
 Every command:     raftctl help --all
