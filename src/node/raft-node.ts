@@ -14,9 +14,6 @@ import type { HeldState } from './ports.js';
 import { describeEntries, isServing, logStatus, termRuns } from './report.js';
 import { type Shortage, shortagesOf } from './short-disks.js';
 
-/** A leader that stops follows its successor for this long. Closing its connections would delay the writes that wait. */
-const lingerMs = 50;
-
 /**
  * One node of a cluster: `start` it, call it through `NodeApi`, and `stop` it. If its disk fails or its state machine
  * throws, it stops by itself and reports to `onFatal`.
@@ -50,20 +47,11 @@ export class RaftNode implements NodeApi {
     if (context.stopping) return;
     context.isShuttingDown = true;
     if (context.isLeader && context.quorum.isReachable) {
-      await this.handOverAndLinger(call).catch((error) =>
+      await handOver(context, call).catch((error) =>
         options.logger.info('stopping as leader', { reason: messageOf(error) }),
       );
     }
     context.halt();
-  }
-
-  private async handOverAndLinger(call: CallOptions | undefined): Promise<void> {
-    const { context, options } = this;
-    await handOver(context, call);
-    // The successor may be stopping too, and must not hand the leadership back.
-    this.parts.candidacy.enforce();
-    const untilMs = options.clock() + lingerMs;
-    await context.conditions.untilOrAborted(() => options.clock() >= untilMs, call?.signal);
   }
 
   /** Calls `listener` once, after a fatal error has stopped the node. */

@@ -184,12 +184,3 @@ describe('a lease', () => {
     expect(node(3).status().hardState?.vote).toBe(0);
   });
 });
-
-it('a leader that stops declines to lead again, and acknowledges the first write of its successor', async () => {
-  await settled();
-  cluster.network.lose(MessageType.APPEND, 3);
-  const stopped = node(1).stop();
-  await cluster.until(() => node(2).status().links[0]?.declinesLeadership || undefined);
-  await expect(put(cluster.at(2), 'key')).resolves.toHaveProperty('index');
-  await stopped;
-});
