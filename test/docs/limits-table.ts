@@ -1,6 +1,8 @@
 /** The table of docs/limits.md. Every number in it comes from the constant that enforces it. */
+
 import * as kv from '../../src/base/kv-limits.js';
 import { SESSION_RESULTS_MAX, TIMEOUT_MS_MAX } from '../../src/base/limits.js';
+import { MEMBERS_WAIT_MS } from '../../src/cli/completion/answer.js';
 import { documentBytesMax } from '../../src/cli/files/read-file.js';
 import * as yaml from '../../src/cli/files/yaml-file.js';
 import { payloadBytesMax } from '../../src/cli/kv/payload.js';
@@ -105,6 +107,7 @@ const topics: Record<string, Record<string, string>> = {
     'a snapshot of etcd': `records of ${size(RECORD_BYTES_MAX)}; up to ${count(COUNTED_KEYS_MAX)} keys are counted`,
     'an answer of Vault, Nomad or Consul': `${size(answerBytesMax)}, and ${serversMax} servers`,
     'a pause while Vault, Nomad or Consul sends a snapshot': `${time(DOWNLOAD_PAUSE_MS)}, or a longer \`--timeout\``,
+    'the wait of shell completion for the members': time(MEMBERS_WAIT_MS),
     'a timeout': `${TIMEOUT_MS_MAX / 86_400_000} days`,
   },
 };

@@ -9,11 +9,11 @@ import { answerText, shellNames } from './shells.js';
 import { splitLine } from './words.js';
 
 /** The longest wait for the members of a cluster. */
-const MEMBERS_WAIT_MS = 2000;
+export const MEMBERS_WAIT_MS = 2000;
 /** A silent endpoint can cost this twice: once to learn the kind of the cluster, and once to list its members. */
 const dialTimeoutMs = 600;
 
-/** Prints the candidates. After any failure there are none. @param argv with the flags of an alias, if it has any */
+/** Prints the candidates. A failure gives an empty list. @param argv with the flags of an alias, if it has any */
 export async function printAnswer(argv: readonly string[], root: string): Promise<void> {
   const entry = argv.indexOf('__complete');
   const [name, before = '', line = before, replaced = ''] = argv.slice(entry + 1);

@@ -35,7 +35,7 @@ complete -o nospace -F _raftctl raftctl`,
   },
 };
 
-/** It also works as the file `_raftctl` in a folder of `fpath`. */
+/** The script also works as the file `_raftctl` in a folder of `fpath`. */
 const zsh: Shell = {
   script: `#compdef raftctl
 _raftctl() {
