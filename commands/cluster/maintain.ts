@@ -67,13 +67,15 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     let compaction = planCompaction(facts, flags['no-compact'] ? 'all' : flags['keep-revisions']);
     if (!isFull && compaction.revision && !(await space.hasHistoryBefore(compaction.revision))) compaction = {};
     let seen = await this.observe();
-    // Without a compaction the plan is final, so it must count the pages that an earlier one has freed.
-    if (compaction.revision === undefined && !isShortOfRoom(seen, isFull)) {
+    // Without a compaction the plan is final, so it must count the pages that an earlier one has freed. That is a write.
+    const hasStaleSizes = flags['dry-run'];
+    if (!hasStaleSizes && compaction.revision === undefined && !isShortOfRoom(seen, isFull)) {
       const ids = servingMembers(seen).map(({ id }) => id);
       const result = await orError(space.refreshSizes(ids, flags['wait-timeout']));
       if (result instanceof RaftctlError) throw result.with({ changed: 'no' });
       seen = await this.observe();
     }
-    return { seen, plan: planMaintenance(seen, { compaction, isFull, defragmentsAll: flags['defragment-all'] }) };
+    const request = { compaction, isFull, defragmentsAll: flags['defragment-all'], hasStaleSizes };
+    return { seen, plan: planMaintenance(seen, request) };
   }
 }

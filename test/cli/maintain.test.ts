@@ -25,7 +25,7 @@ function observed(...databases: ReturnType<typeof sized>[]): Observation {
 }
 
 const [tight, sparse] = [sized(500, 490), sized(500, 100)];
-const usual = { compaction: {}, isFull: false, defragmentsAll: false };
+const usual = { compaction: {}, isFull: false, defragmentsAll: false, hasStaleSizes: false };
 const compacting = { ...usual, compaction: { revision: 9n } };
 
 /** Runs a compaction that leaves these databases, and returns the calls that change something. */

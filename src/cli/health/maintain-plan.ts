@@ -51,6 +51,8 @@ interface Request {
   readonly compaction: Compaction;
   readonly isFull: boolean;
   readonly defragmentsAll: boolean;
+  /** The sizes were not refreshed, so they may lack the pages that an earlier compaction has freed. */
+  readonly hasStaleSizes: boolean;
 }
 
 export interface MaintenancePlan {
@@ -66,7 +68,8 @@ export interface MaintenancePlan {
 }
 
 /** Plans the steps, with the leader last. */
-export function planMaintenance(seen: Observation, { compaction, isFull, defragmentsAll }: Request): MaintenancePlan {
+export function planMaintenance(seen: Observation, request: Request): MaintenancePlan {
+  const { compaction, isFull, defragmentsAll, hasStaleSizes } = request;
   const { revision, note, warning } = compaction;
   const voters = votersOf(seen);
   const serving = servingMembers(seen);
@@ -89,6 +92,8 @@ export function planMaintenance(seen: Observation, { compaction, isFull, defragm
   const spared = serving.filter((member) => !chosen.includes(member)).map(({ id }) => memberName(id, seen.members));
   if (spared.length > 0) {
     notes.push(`It would not pay to defragment ${spared.sort().join(', ')}. To do it anyway, add --defragment-all.`);
+    if (hasStaleSizes)
+      notes.push('The sizes of an idle member may be stale. A real run refreshes them, and may do more.');
   }
   const warnings = seen.members
     .filter((member) => !serving.includes(member))

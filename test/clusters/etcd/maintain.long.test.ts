@@ -42,11 +42,16 @@ describeWithEtcd('cluster maintain', () => {
       (await cluster.raftctl<Maintenance>([...maintain, '--yes', '--json', ...flags])).data;
     const actions = ({ steps }: Maintenance) => steps.map(({ action }) => action);
     const rewrite = () => cluster.shell('for _ in {1..20}; do printf %1000000s | etcdctl put filler; done');
+    const writes = async () => {
+      const metrics = await (await fetch(`${cluster.member(leader).clientUrl}/metrics`)).text();
+      return metrics.match(/^grpc_server_started_total.*"(Compact|LeaseGrant)".*/gm);
+    };
     const all = ['defragment', 'defragment', 'defragment'];
     const leader = await cluster.leader();
     for (const value of ['two', 'three']) await cluster.etcdctl(['put', 'key', value]);
     expect(actions(await run())).toEqual(['compact']);
     expect(await run()).toMatchObject({ result: 'unchanged', steps: [] });
+    expect((await cluster.raftctl([...maintain, '--dry-run'])).stdout).toContain('may be stale');
     expect(await cluster.raftctl([...maintain, '-q'])).toMatchObject({ exitCode: 0, stdout: '', stderr: '' });
     expect(await cluster.leader()).toBe(leader);
 
@@ -62,6 +67,10 @@ describeWithEtcd('cluster maintain', () => {
     expect(await run()).toMatchObject({ result: 'unchanged' });
     expect(await cluster.etcdctl(['get', 'key', '--rev=24'])).toContain('three');
     await cluster.etcdctl(['compact', '43']);
+    const before = await writes();
+    expect(before).not.toBeNull();
+    await run('--dry-run');
+    expect(await writes()).toEqual(before);
     expect(actions(await run())).toEqual(all);
     expect(actions(await run('--keep-revisions=0'))).toEqual(['compact']);
     expect(await cluster.etcdctl(['lease', 'list'])).toContain('found 0 leases');
