@@ -9,6 +9,8 @@ const widthMax = 120;
 const patterns: readonly (readonly [RegExp, string])[] = [
   // A node that stops may have entries in flight. The expected text of a constructed plan has this line.
   [/^ +\d+ entr.* never proven committed.*\n/gm, ''],
+  // On a busy machine, the nodes of a cluster without zones look distant.
+  [/^ +WRITE LATENCY .*\n +leader .*\n +beside the leader .*\n\n/gm, ''],
   [/\b\d{4}-\d\d-\d\dT[\d:]{8}(\.\d{3})?Z|\b\d{8}T\d{6}Z/g, '<iso-time>'],
   [/\b\d{4}-\d\d-\d\d \d\d:\d\d(:\d\dZ)?|\b\d\d:\d\d:\d\d\b/g, '<time>'],
   [/\b\d{4}-\d\d-\d\d\b/g, '<date>'],
