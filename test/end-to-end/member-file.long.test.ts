@@ -63,16 +63,21 @@ describe('a member file on our own nodes', () => {
     expect(await diff()).toBe(0);
   });
 
-  test('does not give a running voter an address at which it does not answer', async () => {
-    edit(byName(2), cluster.address(6));
-    const { exitCode, stdout } = await apply('--yes');
-    expect([exitCode, stdout]).toEqual([9, expect.stringContaining(`no node answers at ${cluster.address(6)}`)]);
-    edit(cluster.address(6), byName(2));
+  test('does not give a running member an address at which it does not answer', async () => {
+    const file = readFileSync(path(), 'utf8');
+    const learnerMoved = file.replace(cluster.address(5), cluster.address(6));
+    const promoted = `${learnerMoved.replace(']\nlearners: [', ', ')}learners: []\n`;
+    for (const text of [file.replace(byName(2), cluster.address(6)), learnerMoved, promoted]) {
+      writeFileSync(path('moved.yaml'), text);
+      const { exitCode, stdout } = await member('apply', '-f', path('moved.yaml'), '--yes');
+      expect([exitCode, stdout]).toEqual([9, expect.stringContaining(`no node answers at ${cluster.address(6)}`)]);
+    }
     expect(await diff()).toBe(0);
   });
 
   test('becomes a saved plan, with its new addresses', async () => {
     edit(byName(2), cluster.address(2));
+    edit(cluster.address(5), byName(5));
     edit('zone: a', "zone: ''");
     expect((await member('plan', '-f', path(), '--out', path('plan.json'))).exitCode).toBe(0);
     expect(await diff()).toBe(13);

@@ -1,4 +1,4 @@
-/** Turns a member file into one change of the leader, and the new addresses of voters that follow it. */
+/** Turns a member file into one change of the leader, and the new addresses of members that follow it. */
 import { RaftctlError, rethrowAfterChanges, usageError } from '../../../base/errors.js';
 import { isLinkAlive } from '../../../base/limits.js';
 import { shellWord } from '../../../base/shell-word.js';
@@ -23,13 +23,14 @@ export function declaredTarget({ differences, wanted, entries }: Comparison, cur
     const id = Number(word);
     const address = next.address ?? current.announced.find((node) => node.id === id)?.address;
     if (address === undefined) throw usageError(`node ${id} is new, and has no address`, 'give it one in the file');
-    const from = now?.set === 'voter' ? now.address! : address;
+    const from = now?.address ?? address;
     if (from !== address) moves.push({ id, from, to: address });
     const newValue = <Field extends 'name' | 'zone' | 'priority'>(field: Field) =>
       now?.[field] === next[field] ? undefined : entries.get(id)?.[field];
     const [name, zone, priority] = [newValue('name'), newValue('zone'), newValue('priority')];
     // The change waits for a learner that it names, so a failed promotion can be repeated.
-    if (now?.set === 'voter' && [name, zone, priority].every((value) => value === undefined)) continue;
+    const isEntering = now === null || (now.set === 'learner' && next.set === 'voter');
+    if (!isEntering && [name, zone, priority].every((value) => value === undefined)) continue;
     peers.push({ id, name: name ?? '', address: from, addedIndex: 0, zone, priority });
   }
   const setOf = (set: string) => ({
@@ -132,7 +133,7 @@ function moveRefusal(moves: readonly Move[], checks: readonly Check[]): RaftctlE
   const failed = checks.filter(({ status }) => status === 'fail');
   const move = moves.find((_, at) => checks[at] === failed[0]);
   if (move === undefined) return undefined;
-  return new RaftctlError('E_REFUSED', 'a running voter would get an address at which it does not answer', {
+  return new RaftctlError('E_REFUSED', 'a running member would get an address at which it does not answer', {
     facts: failed.map(({ message }) => message),
     hint: `correct the file, or set it anyway: raftctl member update ${move.id} --address ${shellWord(move.to)}`,
   });

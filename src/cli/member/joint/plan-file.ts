@@ -9,7 +9,7 @@ import { fetchChange } from './change-status.js';
 /** The content of a plan file for raftctl's own nodes. Only the plan of a member file has `moves`. */
 type JointPlanFile = ReturnType<typeof toPlanFile> & { readonly moves?: readonly Move[] };
 
-/** A new address of a voter. A change cannot set it, so the command does that afterwards. */
+/** A new address of a member. The command checks it, and sets it after the change. */
 export interface Move {
   readonly id: number;
   readonly from: string;
