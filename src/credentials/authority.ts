@@ -63,7 +63,7 @@ export class CertificateAuthority {
       extension(ids.keyUsage, usageBits(usage.certificateSigning | usage.revocationListSigning), 'critical'),
       extension(ids.subjectKeyIdentifier, der.octetString(keyIdentifier(publicKey))),
     ];
-    const cert = certify(request, publicKey, extensions, { name: request.name, key: privateKey });
+    const cert = certify(request, publicKey, extensions, { subject: commonName(request.name), key: privateKey });
     return new CertificateAuthority(request.name, cert, privateKey);
   }
 
@@ -93,16 +93,16 @@ export class CertificateAuthority {
       ...(identity === undefined ? [] : [der.taggedBytes(6, Buffer.from(formatIdentity(identity)))]),
       ...hosts.map(hostName),
     ];
-    const authorityKeyId = der.taggedBytes(0, keyIdentifier(new X509Certificate(this.cert).publicKey));
+    const { subject, keyId } = issuerOf(new X509Certificate(this.cert));
     const extensions = [
       extension(ids.basicConstraints, der.sequence(), 'critical'),
       extension(ids.keyUsage, usageBits(usage.digitalSignature), 'critical'),
       extension(ids.extendedKeyUsage, der.sequence(...purposes.map(der.objectId))),
       extension(ids.subjectKeyIdentifier, der.octetString(keyIdentifier(publicKey))),
-      extension(ids.authorityKeyIdentifier, der.sequence(authorityKeyId)),
+      ...(keyId ? [extension(ids.authorityKeyIdentifier, der.sequence(der.taggedBytes(0, keyId)))] : []),
       ...(names.length === 0 ? [] : [extension(ids.subjectAltName, der.sequence(...names))]),
     ];
-    const cert = certify(request, publicKey, extensions, { name: this.name, key: this.key });
+    const cert = certify(request, publicKey, extensions, { subject, key: this.key });
     return { cert, key: exportKey(privateKey) };
   }
 
@@ -116,25 +116,35 @@ export class CertificateAuthority {
     { notBefore, notAfter }: Pick<CertificateRequest, 'notBefore' | 'notAfter'>,
   ): string {
     const fields = der.partsOf(der.partsOf(certificate.raw)[0]!);
-    // Version 1 has no field for the version (RFC 5280 §4.1).
-    const serialAt = fields[0]?.[0] === 0xa0 ? 1 : 0;
+    const serialAt = serialPlace(fields);
     const [issuer, validity] = [fields[serialAt + 2]!, der.sequence(der.time(notBefore), der.time(notAfter))];
     return signed(fields.toSpliced(serialAt, 4, newSerial(), signatureAlgorithm, issuer, validity), this.key);
   }
 }
+
+/** A certificate must repeat the subject and the key identifier of its authority. Each tool computes another identifier. */
+function issuerOf({ raw }: X509Certificate): { subject: Buffer; keyId: Buffer | undefined } {
+  const fields = der.partsOf(der.partsOf(raw)[0]!);
+  const extensions = fields.at(-1)?.[0] === 0xa3 ? der.partsOf(der.contentOf(fields.at(-1)!)).map(der.partsOf) : [];
+  const value = extensions.find(([id]) => id?.equals(der.objectId(ids.subjectKeyIdentifier)))?.at(-1);
+  return { subject: fields[serialPlace(fields) + 4]!, keyId: value && der.contentOf(der.contentOf(value)) };
+}
+
+/** Version 1 has no field for the version before the serial number (RFC 5280 §4.1). */
+const serialPlace = (fields: readonly Buffer[]) => (fields[0]?.[0] === 0xa0 ? 1 : 0);
 
 /** Signs a certificate and returns it as PEM text. */
 function certify(
   { name, notBefore, notAfter }: CertificateRequest,
   publicKey: KeyObject,
   extensions: readonly Buffer[],
-  signer: { readonly name: string; readonly key: KeyObject },
+  signer: { readonly subject: Buffer; readonly key: KeyObject },
 ): string {
   const fields = [
     der.tagged(0, der.integer(Buffer.of(2))),
     newSerial(),
     signatureAlgorithm,
-    commonName(signer.name),
+    signer.subject,
     der.sequence(der.time(notBefore), der.time(notAfter)),
     commonName(name),
     publicKey.export({ type: 'spki', format: 'der' }),

@@ -49,7 +49,7 @@ export function time(date: Date): Buffer {
 /** The encoded values in a sequence that OpenSSL has parsed and encoded, such as `X509Certificate.raw`. */
 export function partsOf(encoded: Buffer): Buffer[] {
   const parts: Buffer[] = [];
-  let rest = encoded.subarray(sizesOf(encoded).head);
+  let rest = contentOf(encoded);
   while (rest.length > 0) {
     const { head, content } = sizesOf(rest);
     parts.push(rest.subarray(0, head + content));
@@ -57,6 +57,9 @@ export function partsOf(encoded: Buffer): Buffer[] {
   }
   return parts;
 }
+
+/** One encoded value without its tag and length. */
+export const contentOf = (encoded: Buffer) => encoded.subarray(sizesOf(encoded).head);
 
 /** The bytes of the tag and length, and of the content, of the first value. */
 function sizesOf(encoded: Buffer): { head: number; content: number } {

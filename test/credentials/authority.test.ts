@@ -1,7 +1,8 @@
+import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { identityIn } from '../../src/base/certificate-identity.js';
-import { CertificateAuthority } from '../../src/credentials/index.js';
+import { CertificateAuthority, isCertifiedBy } from '../../src/credentials/index.js';
 
 const from = new Date('2030-01-02T03:04:05Z');
 const until = new Date('2055-06-07T08:09:10Z');
@@ -46,6 +47,16 @@ describe('an authority', () => {
     expect(new X509Certificate(cert).checkIssued(new X509Certificate(authority.cert))).toBe(true);
     expect(() => CertificateAuthority.load({ cert: authority.cert, key })).toThrow('does not match the certificate');
     expect(() => CertificateAuthority.load({ cert, key })).toThrow('not a CA certificate');
+  });
+
+  test.each(['hash', 'none'])('of openssl with the key identifier %s signs certificates that verify', (keyId) => {
+    const key = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout -';
+    const extensions = `-addext subjectKeyIdentifier=${keyId} -addext authorityKeyIdentifier=none`;
+    const args = `req -x509 ${key} -subj /CN=ops,lab ${extensions}`.split(' ');
+    const pem = execFileSync('openssl', args, { encoding: 'utf8', stdio: 'pipe' });
+    const foreign = CertificateAuthority.load({ cert: pem, key: pem });
+    const { cert } = foreign.issue({ name: 'ops', notBefore: from, notAfter: until });
+    expect(isCertifiedBy([new X509Certificate(pem)], new X509Certificate(cert))).toBe(true);
   });
 
   test('gives each certificate a unique serial number', () => {
