@@ -9,6 +9,7 @@ import { expect, test, vi } from 'vitest';
 import MemberList from '../../commands/member/list.js';
 import { chooseCluster } from '../../src/cli/command/connection.js';
 import { createClient } from '../../src/client/index.js';
+import { newToken } from '../../src/credentials/index.js';
 import { MemberListResponse, StatusResponse } from '../../src/gen/etcdserverpb/etcd.js';
 import { afterThisTest } from '../clean-up.js';
 import { TestAuthority } from '../daemon/test-certificates.js';
@@ -155,6 +156,20 @@ test('the token, the timeouts and the limits are used, and a flag overrides them
   await listMembers(variables, '--dial-timeout', '10m');
   expect(timeoutMs()).toBeLessThanOrEqual(600_000);
   expect((await listMembers({ ETCDCTL_MAX_RECV_BYTES: '1' })).stderr).toContain('E_TOO_LARGE');
+});
+
+test.each([
+  ['a JWT', 'a.b.c', 'a.b.c'],
+  ['no token of raftctl', newToken(), undefined],
+])('a context of etcd sends %s', async (_, token, sent) => {
+  const { port, calls } = await startEtcd();
+  const folder = newFolder();
+  const RAFTCTL_CONFIG = join(folder, 'config.yaml');
+  const context = { kind: 'etcd', endpoints: [`127.0.0.1:${port}`], auth: { tokenFile: 'token' } };
+  writeFileSync(RAFTCTL_CONFIG, JSON.stringify({ contexts: { a: context } }), { mode: 0o600 });
+  writeFileSync(join(folder, 'token'), `${token}\n`, { mode: 0o600 });
+  expect((await listMembers({ RAFTCTL_CONFIG }, '--context', 'a')).stdout).toContain('only');
+  expect(calls.map((call) => call['token'] ?? call.authorization).find(Boolean)).toBe(sent);
 });
 
 test.each([

@@ -5,7 +5,6 @@ import { decodeText } from '../../input/read-input.js';
 import { type Access, type ChosenCluster, type Context, firstOf, hasTlsSettings } from '../choice.js';
 import { commonOptions, refusePlainText } from '../client-options.js';
 import { readOpenSecret, readPassword, readSecret, tokenPattern } from '../credential-files.js';
-import { parseToken } from '../variables.js';
 import { type EtcdOptions, isEtcd, isRaftctl } from './channel.js';
 import { etcdctlFiles, etcdOnlyLimits, readEtcdctlLimits, refuseSkippedCheck } from './variables.js';
 
@@ -50,10 +49,13 @@ export async function settle(access: Access): Promise<ChosenCluster> {
   return { ...chosen, kind: 'raftctl', asShared: { token, isPlain: !target.endpoints.some(isSecureUrl) } };
 }
 
-/** The context says that its cluster is etcd, so its token is a JWT. As in etcdctl, that replaces the login. */
+const jwtPattern = /^[\w-]+\.[\w-]+\.[\w-]+$/;
+
+/** As in etcdctl, a JWT replaces the login. Any other token may be for raftctl's own nodes, so etcd never gets it. */
 async function withSecretsOf(context: Context, { chosen, flags }: Access): Promise<ChosenCluster> {
   const { tokenFile, user: name, passwordFile, tls } = context;
-  const token = tokenFile && parseToken(decodeText(await readSecret(tokenFile), tokenFile));
+  const text = tokenFile && decodeText(await readSecret(tokenFile), tokenFile).trim();
+  const token = text && jwtPattern.test(text) ? text : undefined;
   const login = name && !token ? { name, password: passwordFile && (await readPassword(passwordFile)) } : undefined;
   const skipVerify = tls.skipVerify === true && flags.cacert === undefined;
   return {
