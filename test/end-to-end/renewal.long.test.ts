@@ -71,6 +71,11 @@ test('certificates that end soon fail the check, and not the health', async () =
   expect(await check(as('ops'), [2])).toEqual({ exitCode: 5, rows: allLasting(5), notChecked: [] });
   expect((await check([...as('ops'), '--within', '4d'])).exitCode).toBe(0);
   expect((await check([...as('ops'), '--within', '90d'])).exitCode).toBe(5);
+  const doctor = await cluster.run(['doctor', ...as('ops')], ids);
+  expect([doctor.exitCode, JSON.stringify(doctor.json)]).toEqual([
+    0,
+    expect.stringContaining('your client certificate'),
+  ]);
   expect(await exitOf('cluster', 'health')).toBe(0);
 });
 

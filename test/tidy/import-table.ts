@@ -88,13 +88,13 @@ export const areas: readonly Area[] = [
   { path: 'src/client', imports: 'base credentials gen proposals wire', packages: grpc },
   {
     path: 'src/clusters/raftctl',
-    imports: 'base client clusters/raftctl/diagnosis gen',
+    imports: 'base client clusters/port-probe.ts clusters/raftctl/diagnosis gen',
     types: 'clusters',
     packages: 'node:timers/promises',
   },
   {
     path: 'src/clusters',
-    imports: 'base base/poll.ts client credentials etcd-file gen input planning/members',
+    imports: 'base base/poll.ts client clusters/port-probe.ts credentials etcd-file gen input planning/members',
     types: 'clusters/raftctl',
     packages: `${grpc} modern-tar`,
   },
@@ -104,6 +104,7 @@ export const areas: readonly Area[] = [
       'base clusters daemon gen input kv/machine node offline/upgrade planning/members planning/recovery raft state-machine storage wire',
     packages: 'node:*',
   },
+  { path: 'src/clusters/port-probe.ts', imports: 'base', types: 'clusters', packages: 'node:*' },
   { path: 'src/clusters/kinds.ts', imports: 'clusters clusters/raftctl' },
   {
     path: 'src/clusters/snapshot-formats.ts',

@@ -67,9 +67,14 @@ export class ClientContext {
     if (this.root.#isClosed) throw closedError();
     const connection =
       this.#connections.get(address) ??
-      new Connection(address, { ...this.settings, ...this.root.#renewed }, this.directory, this.#guard);
+      new Connection(address, { ...this.settings, tls: this.tls }, this.directory, this.#guard);
     this.#connections.set(address, connection);
     return connection;
+  }
+
+  /** The credentials for new connections. */
+  get tls(): TlsOptions | undefined {
+    return this.root.#renewed?.tls ?? this.settings.tls;
   }
 
   /** Uses these credentials for all later connections. */

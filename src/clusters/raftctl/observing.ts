@@ -1,9 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { optional } from '../../base/errors.js';
+import { optional, RaftctlError } from '../../base/errors.js';
 import { MISSED_PING_MS } from '../../base/limits.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import type { Cluster } from '../model.js';
 import type { Observation } from '../observation.js';
+import { certificatesIn } from '../port-probe.js';
 import type { Records } from '../records.js';
 import type { RaftctlAdapter } from './adapter.js';
 import { nodesAdvice } from './diagnosis/advice.js';
@@ -19,12 +20,20 @@ const eventsMax = 200;
 
 /** The abilities of raftctl's own nodes that only read. */
 export function observing(client: RaftctlAdapter): Pick<Cluster, 'observe' | 'watch' | 'advice'> & Records {
+  const withCaller = (seen: Observation) => ({
+    ...seen,
+    certificates: certificatesIn(client.context.tls?.cert, 'client'),
+  });
   return {
     advice: nodesAdvice,
     async observe({ isThorough, isFresh } = {}) {
-      return isThorough ? examine(client) : toObservation(await (isFresh ? confirmedView(client) : client.view()));
+      if (isThorough) return withCaller(await examine(client));
+      return withCaller(toObservation(await (isFresh ? confirmedView(client) : client.view())));
     },
-    watch: (signal, { isFresh = false } = {}) => observationsOf(client.watch(signal, { fresh: isFresh })),
+    async *watch(signal, { isFresh = false } = {}) {
+      for await (const seen of observationsOf(client.watch(signal, { fresh: isFresh })))
+        yield seen instanceof RaftctlError ? seen : withCaller(seen);
+    },
     findLeader: () => client.leader(),
     listMembers: () => client.listMembers(),
     getChange: (id) => client.changes.get(id),
