@@ -29,7 +29,7 @@ export default class ContextAdd extends ContextCommand<typeof ContextAdd> {
     user: flagType('NAME', parseUser)({ description: 'user of etcd, or for HTTP basic authentication' }),
     'password-file': fileFlag({ description: 'file with the password of that user' }),
     overwrite: Flags.boolean({ description: 'replace a context of this name' }),
-    protected: Flags.boolean({ description: 'a membership change needs a --reason' }),
+    protected: Flags.boolean({ description: 'a member change or restart needs --reason' }),
     'cluster-id': nameFlag({ description: 'refuse any other cluster', helpValue: 'ID' }),
     'tls-server-name': serverName,
     insecure,
@@ -42,7 +42,8 @@ export default class ContextAdd extends ContextCommand<typeof ContextAdd> {
     if (!/^[A-Za-z0-9][\w.@-]{0,62}$/.test(name))
       throw usageError('a name has up to 63 letters, digits and the signs . _ @ -, and begins with a letter or digit');
     const warn = (code: string, message: string) => this.caution({ code, message });
-    const { fields, source } = await newContext({ name, typed, argv, env: process.env, warn });
+    const { contexts: known } = await this.known();
+    const { fields, source } = await newContext({ name, typed, argv, env: process.env, known, warn });
     const context = toContext(name, fields, file, (_, why) => {
       throw usageError(why);
     });

@@ -60,6 +60,12 @@ function raftctl(line: string) {
   return runCommand(commands.get(id)!, id, words);
 }
 
+/** Runs the hint of a refusal in a shell. A narrow terminal breaks its line only where the shell continues it. */
+function followHint(refused: Awaited<ReturnType<typeof raftctl>>) {
+  const script = `raftctl() { echo "$@"; }; ${fitSentence(documentOf(refused).errors[0]?.hint ?? '', 40, '  ')}`;
+  return raftctl(String(spawnSync('bash', ['-c', script], { env: { ...process.env } }).stdout).trim());
+}
+
 function write(path: string, content: string | Buffer): string {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, content, { mode: 0o600 });
@@ -119,14 +125,10 @@ describe('context add', () => {
     only(env);
     const refused = await raftctl('context add a -v --json');
     expect([refused.exitCode, existsSync(config)]).toEqual([2, false]);
-    const hint = documentOf(refused).errors[0]?.hint ?? '';
-    // A narrow terminal breaks the line only where the shell continues it.
-    const script = `raftctl() { echo "$@"; }; ${fitSentence(hint, 40, '  ')}`;
-    const typed = String(spawnSync('bash', ['-c', script], { env: { ...process.env } }).stdout).trim();
-    const added = await raftctl(typed);
+    const added = await followHint(refused);
     expect(added.exitCode).toBe(0);
     expect(readFileSync((await saved('a'))?.[field] ?? '', 'utf8')).toBe(`${secret}\n`);
-    expect(JSON.stringify([refused, typed, added, text()])).not.toContain(secret);
+    expect(JSON.stringify([refused, added, text()])).not.toContain(secret);
   });
 
   test.each([
@@ -180,6 +182,18 @@ describe('context add', () => {
       expect(server.seen()).toContain('region=eu');
     },
   );
+
+  test('gives the token of the last login to one cluster only', async () => {
+    write(join(home, '.vault-token'), secret);
+    only({ VAULT_ADDR: 'https://a:1' });
+    expect((await raftctl('context add a')).exitCode).toBe(0);
+    expect((await raftctl('context add also-a -e a:1,a:2')).exitCode).toBe(0);
+    only({ VAULT_ADDR: 'https://b:1' });
+    const refused = await raftctl('context add b --json');
+    expect([refused.exitCode, await saved('b')]).toEqual([2, undefined]);
+    expect((await followHint(refused)).exitCode).toBe(0);
+    expect((await saved('b'))?.tokenFile).toBe(join(home, '.raftctl-b.token'));
+  });
 
   test('replaces a context only if told to, and names the guards that it loses', async () => {
     await raftctl('context add a -e a:1 --protected');
@@ -323,6 +337,19 @@ test.each([
   const stderr = warning ? expect.stringContaining(warning) : '';
   expect(await raftctl('context use a')).toMatchObject({ exitCode: 0, stderr });
   expect(text()).toContain('currentContext: a');
+});
+
+test('a context that verifies no server does not get the token of a verified address', async () => {
+  const { ca, cert, key } = authority.issue('tls', undefined);
+  const tls = { cert: readFileSync(cert), key: readFileSync(key) };
+  const [prod, lab] = [await serve(tls), await serve(tls)];
+  write(config, `contexts: { lab: { kind: vault, endpoints: ["${lab.url}"], tls: { skipVerify: true } } }`);
+  only({ VAULT_ADDR: prod.url, VAULT_CACERT: ca, VAULT_TOKEN: secret });
+  expect((await raftctl('status --context lab')).stderr).toContain('context lab does not verify its servers');
+  expect(lab.seen()).not.toContain(secret);
+  only({ VAULT_TOKEN: secret });
+  await raftctl('status --context lab');
+  expect(lab.seen()).toContain(secret);
 });
 
 describe('--all-contexts', () => {

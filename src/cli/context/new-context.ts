@@ -5,7 +5,9 @@ import { isSecureUrl, normalizeAddress, socketPathOf, toSecureUrl } from '../../
 import { RaftctlError, reasonOf, refusePemAsPath, usageError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
 import {
+  addressesOf,
   type ClusterName,
+  type Context,
   type ContextSettings,
   type ExportedSettings,
   hasTlsSettings,
@@ -30,12 +32,15 @@ interface Request {
   /** The words after `context add`, for a hint. */
   readonly argv: readonly string[];
   readonly env: NodeJS.ProcessEnv;
+  /** The contexts that exist. */
+  readonly known: readonly Context[];
   warn(code: `W_${string}`, message: string): void;
 }
 
 type Exported = ExportedSettings & { readonly kind: string | undefined };
 
 const fileSettings = ['cacert', 'caFolder', 'cert', 'key', 'token-file', 'password-file'] as const;
+const nouns = { 'token-file': 'token', 'password-file': 'password', cacert: 'certificate' };
 
 /**
  * The fields of the context, as in the file, and the source of its endpoints. Flags override variables.
@@ -47,6 +52,7 @@ export async function newContext(request: Request) {
   refuseContents(contents, request);
   const settings = await withCheckedFiles({ ...exported, ...withoutBlanks(typed) }, warn);
   refuseContradictions(typed, kind, urls, settings);
+  refuseSharedToken(settings['token-file'], urls, request);
   if (leftOut.length > 0) warn('W_IGNORED', `not saved in the context: ${leftOut.join(', ')}`);
   const tls = {
     mode: typed.insecure ? 'off' : undefined,
@@ -111,20 +117,39 @@ function urlsInCluster(typed: readonly string[], exported: readonly string[]): s
 }
 
 /** The user writes the file, so that no secret is copied without their knowledge. */
-function refuseContents(contents: Exported['contents'], { name, typed, argv }: Request): void {
-  const open = contents.filter(({ flag }) => typed[flag] === undefined);
+function refuseContents(contents: Exported['contents'], request: Request): void {
+  const open = contents.filter(({ flag }) => request.typed[flag] === undefined);
   if (open.length === 0) return;
-  const nouns = { 'token-file': 'token', 'password-file': 'password', cacert: 'certificate' };
-  const fileOf = (flag: keyof typeof nouns) => `~/.raftctl-${name}.${nouns[flag]}`;
-  const saves = open.map(({ variable, flag, isAfterColon }) => {
-    return `printenv ${variable}${isAfterColon ? ' | cut -d: -f2-' : ''} >${fileOf(flag)}`;
+  const secrets = open.map(({ variable, flag, isAfterColon }) => {
+    return { flag, print: `printenv ${variable}${isAfterColon ? ' | cut -d: -f2-' : ''}` };
   });
-  const words = [...argv.map(shellWord), ...open.map(({ flag }) => `--${flag} ${fileOf(flag)}`)].join(' ');
   const variables = open.map(({ variable }) => variable).join(' and ');
   throw new RaftctlError('E_USAGE', `a context stores only paths, and ${variables} must first be saved to a file`, {
     facts: open.map(({ variable, flag }) => `${variable} holds the ${nouns[flag]} itself; to leave it out, unset it`),
-    hint: `(umask 077; ${saves.join('; ')}) && raftctl context add ${words}`,
+    hint: savingHint(secrets, request),
   });
+}
+
+/** Each login replaces `~/.vault-token`. With one file for two clusters, both would get the token of the last login. */
+function refuseSharedToken(file: string | undefined, urls: readonly string[], request: Request): void {
+  const { name, typed, known } = request;
+  if (file === undefined || typed['token-file'] !== undefined) return;
+  const isElsewhere = ({ endpoints }: Context) =>
+    !addressesOf(endpoints).some((one) => addressesOf(urls).includes(one));
+  const other = known.find((one) => one.name !== name && one.tokenFile === file && isElsewhere(one));
+  if (other === undefined) return;
+  throw new RaftctlError('E_USAGE', `${file} is the token file of context ${other.name}, which has other endpoints`, {
+    facts: [`both clusters would get the same token; if a login has replaced it, give ${other.name} its own file too`],
+    hint: savingHint([{ flag: 'token-file', print: `cat ${shellWord(file)}` }], request),
+  });
+}
+
+/** A command that saves each secret to a private file, and adds the context with these files. */
+function savingHint(secrets: readonly { flag: keyof typeof nouns; print: string }[], { name, argv }: Request): string {
+  const fileOf = (flag: keyof typeof nouns) => `~/.raftctl-${name}.${nouns[flag]}`;
+  const saves = secrets.map(({ flag, print }) => `${print} >${fileOf(flag)}`);
+  const words = [...argv.map(shellWord), ...secrets.map(({ flag }) => `--${flag} ${fileOf(flag)}`)];
+  return `(umask 077; ${saves.join('; ')}) && raftctl context add ${words.join(' ')}`;
 }
 
 /** Makes the paths absolute, and reads the files as a command would. Links stay, because a renewal may move them. */

@@ -206,13 +206,16 @@ function allowsPlainText({ flags, chosen, names, env }: Request, url: string): b
 }
 
 /** Why no secret of the environment may go to these endpoints, whichever cluster they are. */
-function objection(request: Request, { endpoints }: Target): [reason: string, hint: string] | undefined {
+function objection(request: Request, { endpoints, skipVerify }: Target): [reason: string, hint: string] | undefined {
   const { chosen, names, env } = request;
   if (chosen.context?.isChosenByFolder)
     return ['.raftctl.yaml has chosen the cluster', `add --context ${shellWord(chosen.context.name)}`];
   const plain = endpoints.filter((url) => !isSecureUrl(url));
-  if (plain[0] !== undefined && isSecureUrl(exportedUrl(names, env) ?? ''))
-    return [`${names.address} has TLS, and ${plain[0]} has not`, `if it is meant for them: unset ${names.address}`];
+  if (isSecureUrl(exportedUrl(names, env) ?? '')) {
+    const hint = `if it is meant for them: unset ${names.address}`;
+    if (plain[0] !== undefined) return [`${names.address} has TLS, and ${plain[0]} has not`, hint];
+    if (skipVerify && !skipsVerify(names, env)) return [`${chosen.source} does not verify its servers`, hint];
+  }
   const unchosen = plain.find((url) => !allowsPlainText(request, url));
   return unchosen === undefined ? undefined : [`${unchosen} has no TLS`, 'to send it anyway, write http://'];
 }
