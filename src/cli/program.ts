@@ -48,7 +48,10 @@ async function dispatch(root: string, argv: readonly string[]): Promise<unknown>
   const fileOf = (words: readonly string[]) => `${join(root, commands, ...words)}.cjs`;
   // With this root and without `commands`, oclif finds no manifest and looks for no other command.
   const alone = { ...options, root: join(root, commands), pjson: { ...pjson, oclif } };
-  if (argv[0] === '__members') return (await import('./completion/members.js')).Members.run(argv.slice(1), alone);
+  if (argv[0] === '__members' || argv[0] === '__risks') {
+    const { Members, Risks } = await import('./completion/cluster-values.js');
+    return argv[0] === '__members' ? Members.run(argv.slice(1), alone) : Risks.run(argv.slice(1), alone);
+  }
   if (argv[0] === '__complete')
     return (await import('./completion/answer.js')).printAnswer(process.argv.slice(2), root);
   // The name of a command has up to three words, and the longest match wins.

@@ -19,7 +19,7 @@ const nodes: NamedMember[] = [
 ];
 
 /** Completes at `|`, or else at the end. Returns the words, with `…` if no space follows, and the flags of each call. */
-async function tab(line: string, members = nodes) {
+async function tab(line: string, members = nodes, risks: string[] = []) {
   const asked: string[] = [];
   const sources: Sources = {
     table,
@@ -27,6 +27,10 @@ async function tab(line: string, members = nodes) {
     members(connection) {
       asked.push(connection.join(' '));
       return members;
+    },
+    risks(connection) {
+      asked.push(connection.join(' '));
+      return risks;
     },
   };
   const wordsOf = (text: string) => splitLine(text, { HOME: '/home/ops', PROD: 'a:1' }).words;
@@ -58,13 +62,6 @@ test.each([
   ['history --type leader,c', 'leader,config… leader,change…'],
   ['wait ', 'leader healthy tolerance=… config=stable change=… version=… node=… index>=…'],
   ['wait node=1:r', 'node=1:ready node=1:reachable'],
-  [
-    'member remove 1 --accept-risk even-voters,l',
-    ['learner-ready', 'leader-removed', 'learner-limit', 'leader-data', 'lag-unknown']
-      .map((id) => `even-voters,${id}…`)
-      .join(' '),
-  ],
-  ['member remove --accept-risk leader-st', ''],
   ['node reset --accept-risk ', 'still-member…'],
   ['node unfence --accept-risk ', 'unidentified-node…'],
   ['recover plan --accept-risk un', 'unidentified-node… unreachable-node…'],
@@ -101,6 +98,18 @@ test.each([
   ['member remove --reason --context=prod ', ''],
 ])('raftctl %s asks the cluster of "%s"', async (line, connection) => {
   expect((await tab(line)).asked).toEqual([connection]);
+});
+
+test('the risks of a member change are those of the cluster, or of all kinds if it is silent', async () => {
+  const line = '--context prod member remove 1 --accept-risk even-voters,l';
+  const listed = (...ids: string[]) => ids.map((id) => `even-voters,${id}…`).join(' ');
+  expect(await tab(line, nodes, ['leader-data', 'downgrade'])).toEqual({
+    offered: listed('leader-data'),
+    asked: ['--context=prod'],
+  });
+  expect((await tab(line)).offered).toBe(
+    listed('learner-ready', 'leader-removed', 'learner-limit', 'leader-data', 'lag-unknown'),
+  );
 });
 
 test('a name is offered only if it means one member, and cannot act as a flag, a list or a control sequence', async () => {

@@ -72,7 +72,8 @@ export function renewalHint(
   if (first.state === 'early') return 'check the clock of this machine, and of the one that made the certificate';
   const isOurs = ({ subject }: Row) => subject?.startsWith(`CN=${authorityName}`);
   if (certificates.some(isOurs)) {
-    return `on the machine that has ca-key.pem: raftctl certs renew --dir DIR${due.some(isOurs) ? ' --authority' : ''}`;
+    const renew = `raftctl certs renew --dir DIR${due.some(isOurs) ? ' --authority' : ''}`;
+    return `on the machine that has ca-key.pem: ${renew}; then copy the files to their holders, and wait ten seconds`;
   }
   const [use, holder] = [first.uses[0]!, first.holders[0]];
   const owner = cluster?.members.find(({ id }) => memberName(id, cluster.members) === holder);

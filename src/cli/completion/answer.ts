@@ -2,13 +2,12 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { NamedMember } from '../../clusters/model.js';
 import { configFiles, listContexts } from '../files/contexts.js';
 import { complete, type Sources } from './complete.js';
 import { answerText, shellNames } from './shells.js';
 import { splitLine } from './words.js';
 
-/** The longest wait for the members of a cluster. */
+/** The longest wait for the members or the risks of a cluster. */
 export const MEMBERS_WAIT_MS = 2000;
 /** A silent endpoint can cost this twice: once to learn the kind of the cluster, and once to list its members. */
 const dialTimeoutMs = 600;
@@ -22,7 +21,8 @@ export async function printAnswer(argv: readonly string[], root: string): Promis
   const sources: Sources = {
     table: new Map(JSON.parse(readFileSync(join(root, 'dist/bundle/completion.json'), 'utf8'))),
     contexts: async () => (await listContexts(configFiles(process.env, undefined))).contexts,
-    members: (connection) => askMembers(root, connection),
+    members: (connection) => askCluster(root, '__members', connection),
+    risks: (connection) => askCluster(root, '__risks', connection),
   };
   const answer = await complete(wordsOf(before), wordsOf(line), sources).catch(() => ({ offers: [] }));
   process.stdout.write(`${answerText(shell, answer, before.slice(0, before.length - replaced.length))}\n`);
@@ -32,9 +32,9 @@ export async function printAnswer(argv: readonly string[], root: string): Promis
  * Asks in a second process, because only a kill keeps the limit: Node does not exit during a lookup of a host name.
  * That process has no terminal, so it can neither prompt nor warn.
  */
-function askMembers(root: string, connection: readonly string[]): NamedMember[] {
+function askCluster<Value>(root: string, entry: string, connection: readonly string[]): Value[] {
   const timeouts = [`--timeout=${MEMBERS_WAIT_MS}ms`, `--dial-timeout=${dialTimeoutMs}ms`];
-  const args = [join(root, 'bin/raftctl.js'), '__members', '--json', ...timeouts, ...connection];
+  const args = [join(root, 'bin/raftctl.js'), entry, '--json', ...timeouts, ...connection];
   const { stdout } = spawnSync(process.execPath, args, {
     stdio: ['ignore', 'pipe', 'ignore'],
     encoding: 'utf8',

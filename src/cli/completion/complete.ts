@@ -8,6 +8,7 @@ import { type Candidate, commandsAfter, type Question, valuesOf } from './values
 export interface Sources extends Pick<Question, 'table' | 'contexts'> {
   /** @param connection the typed flags that choose the cluster and its credentials */
   members(connection: readonly string[]): ReturnType<Question['members']>;
+  risks(connection: readonly string[]): ReturnType<Question['risks']>;
 }
 
 /** A candidate for the whole word. No space follows an open one, because the value may go on. */
@@ -24,9 +25,10 @@ export async function complete(before: readonly string[], all: readonly string[]
   const { table } = sources;
   const typed = before.at(-1) ?? '';
   const { name, entry, values, args, awaited, areFlagsOver } = parseLine(before.slice(0, -1), table);
-  const members = () => sources.members(connectionOf(parseLine(all, table).values));
+  const connection = () => connectionOf(parseLine(all, table).values);
+  const known = { ...sources, members: () => sources.members(connection()), risks: () => sources.risks(connection()) };
   const ofValue = (input: Input | undefined, earlier: readonly string[] = [], value = typed) =>
-    completeValue(input, typed.slice(0, typed.length - value.length), { ...sources, members, typed: value, earlier });
+    completeValue(input, typed.slice(0, typed.length - value.length), { ...known, typed: value, earlier });
   const ofFlag = (flag: string, value?: string) =>
     ofValue(entry.flags[flag], entry.flags[flag]?.isRepeatable ? values.get(flag) : [], value);
   const among = (candidates: readonly Candidate[]) => ({

@@ -20,6 +20,8 @@ export interface Question {
   contexts(): Promise<readonly Pick<Context, 'name' | 'endpoints'>[]>;
   /** The members of the cluster that the command line chooses. Empty if it does not answer in time. */
   members(): readonly NamedMember[];
+  /** The risks of a member change on that cluster. Empty if it does not answer in time. */
+  risks(): readonly string[];
 }
 
 /** The candidates may include some that do not start with the typed text. */
@@ -31,6 +33,10 @@ export async function valuesOf(
   switch (source) {
     case 'members':
       return memberWords(question);
+    case 'risks': {
+      const risks = question.risks();
+      return listedWords(risks.length > 0 ? risks : await risksOfAllKinds(), question);
+    }
     case 'contexts':
       return (await question.contexts()).map(({ name, endpoints }) => ({
         word: name,
@@ -48,6 +54,12 @@ export async function valuesOf(
     default:
       return listedWords(source, question);
   }
+}
+
+async function risksOfAllKinds(): Promise<string[]> {
+  const { acceptableChecks } = await import('../../planning/members/checks.js');
+  const { stepRisks } = await import('../../planning/members/single-steps/checks.js');
+  return [...acceptableChecks, ...stepRisks];
 }
 
 /** The words that can follow these in the name of a command. */

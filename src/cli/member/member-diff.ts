@@ -54,6 +54,7 @@ export function compareMembers(cluster: ListedCluster, spec: MemberFile, members
   if (spec.clusterId !== undefined && !isSameText(spec.clusterId, cluster.clusterId)) {
     throw new RaftctlError('E_WRONG_CLUSTER', 'the file describes another cluster', {
       facts: [`described ${spec.clusterId}`, `this one  ${cluster.clusterId}`],
+      hint: 'choose that cluster with --context or -e',
     });
   }
   const { now, wanted, joiners, entries } = matchMembers(cluster.members, spec, membership.engine);
