@@ -78,7 +78,7 @@ export function checkAcceptedRisks(
   for (const id of ids) {
     const check = verdicts.find((verdict) => verdict.id === id);
     if (check === undefined) {
-      throw new RaftctlError('E_USAGE', `no check has the id ${id}`, { facts: Object.keys(checks) });
+      throw new RaftctlError('E_USAGE', `no check has the id ${id}`, { hint: `risks: ${acceptableChecks.join(', ')}` });
     }
     if (mandatory.has(id)) throw new RaftctlError('E_USAGE', `the check ${id} cannot be accepted as a risk`);
     if (check.status === CheckStatus.OK && !repeated.includes(id)) {

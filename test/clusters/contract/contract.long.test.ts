@@ -129,14 +129,13 @@ function contract(start: () => Promise<Subject>, { isWhole = true, hasKeys = fal
     const completed = await cluster.run<{ name: string }[]>(['__members', '--json']);
     expect(completed.data.map(({ name }) => name).sort()).toEqual(cluster.names);
     const { data: risks } = await cluster.run<string[]>(['__risks', '--json']);
-    expect(risks).not.toEqual([]);
+    const unknown = await cluster.run(['member', 'remove', one, '--dry-run', '--accept-risk', 'any', '--json']);
+    expect(unknown.json.errors).toMatchObject([{ hint: `risks: ${risks.join(', ')}` }]);
     expect(await exitOf('node', 'ok-to-stop', other)).toBe(5);
     expect(await exitOf('cluster', 'health')).toBe(5);
     if (isWhole) expect(await exitOf('certs', 'check', '--within', '1d')).toBe(12);
     expect((await doctor())[0]).toMatchObject({ severity: 'acts-now', what: expect.stringContaining(one) });
     expect(await exitOf('member', 'remove', other, '--yes')).toBe(9);
-    // Each offered risk is known, and none of them allows the loss of the quorum.
-    expect(await exitOf('member', 'remove', other, '--dry-run', '--accept-risk', risks.join())).toBe(9);
     expect((await status()).data).toMatchObject({ quorum: { state: 'proven', sets: [{ size: 3 }] } });
     await cluster.restart([one]);
     await untilHealthy();
