@@ -36,7 +36,7 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     const [cluster, space] = [await this.open(), await this.ability('space')];
     if (space === 'automatic') {
       await this.observe();
-      const text = 'nothing to do: these nodes compact their history themselves, and reuse free space';
+      const text = 'nothing to do: these nodes compact by themselves, and reuse free space';
       return { data: { result: 'unchanged', steps: [], members: [], notes: [] }, text };
     }
     const { seen, plan } = await this.#plan(space);
