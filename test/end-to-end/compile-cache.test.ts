@@ -36,6 +36,7 @@ test('the build leaves no compiled code, which another version of Node could not
   const files = readdirSync(join(dirname(binary), '../dist/bundle'), { recursive: true, encoding: 'utf8' });
   expect(files.filter((file) => /\.\w+$/.test(file) && !/\.cjs(\.map)?$/.test(file))).toEqual([
     'LICENSES.txt',
+    'completion.json',
     'schema.binpb',
   ]);
 });

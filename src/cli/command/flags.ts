@@ -33,21 +33,15 @@ import { resolveNode } from './node-names.js';
 export type Completable = {
   /**
    * A source of values, or the words themselves. A word that ends with `=` is only the start of a value, and `{member}`
-   * in a word stands for any member. `risks` are those of a member change. `subjects` are the commands and the topics of
-   * the help.
+   * in a word stands for any member. `subjects` are the commands and the topics of the help.
    */
-  readonly completes?:
-    | 'members'
-    | 'risks'
-    | 'contexts'
-    | 'commands'
-    | 'subjects'
-    | Paths
-    | readonly string[]
-    | undefined;
+  readonly completes?: 'members' | 'contexts' | 'commands' | 'subjects' | Risks | Paths | readonly string[] | undefined;
   /** The characters between the items, if the value is a list. The default is oclif's `delimiter`. */
   readonly separators?: string | undefined;
 };
+
+/** The cluster is asked for the risks of a member change. If it is silent, these of all kinds are offered. */
+type Risks = { readonly risks: readonly string[] };
 
 /** The shell completes these by itself. */
 export type Paths = 'files' | 'folders';

@@ -30,13 +30,13 @@ export async function valuesOf(
   question: Question,
 ): Promise<Candidate[]> {
   const { earlier, table } = question;
+  if (typeof source === 'object' && 'risks' in source) {
+    const risks = question.risks();
+    return listedWords(risks.length > 0 ? risks : source.risks, question);
+  }
   switch (source) {
     case 'members':
       return memberWords(question);
-    case 'risks': {
-      const risks = question.risks();
-      return listedWords(risks.length > 0 ? risks : await risksOfAllKinds(), question);
-    }
     case 'contexts':
       return (await question.contexts()).map(({ name, endpoints }) => ({
         word: name,
@@ -54,12 +54,6 @@ export async function valuesOf(
     default:
       return listedWords(source, question);
   }
-}
-
-async function risksOfAllKinds(): Promise<string[]> {
-  const { acceptableChecks } = await import('../../planning/members/checks.js');
-  const { stepRisks } = await import('../../planning/members/single-steps/checks.js');
-  return [...acceptableChecks, ...stepRisks];
 }
 
 /** The words that can follow these in the name of a command. */

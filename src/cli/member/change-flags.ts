@@ -1,5 +1,7 @@
 import { Flags, type Interfaces } from '@oclif/core';
 import { usageError } from '../../base/errors.js';
+import { acceptableChecks } from '../../planning/members/checks.js';
+import { stepRisks } from '../../planning/members/single-steps/checks.js';
 import { parsePromotion } from '../command/flag-values.js';
 import {
   connectionFlags,
@@ -25,9 +27,11 @@ export const waitFlags = inGroup('CHANGE', {
 /** For commands that end a change. Scripts give `--yes` to all member commands, and an abort must not fail on it. */
 export const needlessYesFlag = Flags.boolean({ char: 'y', description: 'has no effect: this command never asks' });
 
+const risks = [...acceptableChecks, ...stepRisks];
+
 /** Flags that become part of a plan. */
 export const planFlags = inGroup('CHANGE', {
-  'accept-risk': riskFlag({ description: 'id of a check that may fail', helpValue: 'CHECK', completes: 'risks' }),
+  'accept-risk': riskFlag({ description: 'id of a check that may fail', helpValue: 'CHECK', completes: { risks } }),
   'if-config-index': numberFlag({ description: 'refuse unless the configuration has this index', min: 1 }),
   'max-lag': numberFlag({ description: 'most entries that a learner may lag when it is promoted', min: 1 }),
   stall: durationFlag({

@@ -278,7 +278,9 @@ describeWithEtcd('changes of the members of etcd', () => {
     await member('export m.yaml');
     await member(`add new=${peerUrl} --yes`);
     await etcd.shell(`sed -i 's|^voters:|&\\n  - { name: new, address: "${peerUrl}" }|' m.yaml`);
-    expect((await member('diff -f m.yaml')).stdout).toContain(`--peer new=${peerUrl}`);
+    const { commands } = JSON.parse((await member('diff -f m.yaml --json')).stdout).data;
+    expect(commands).toEqual([expect.stringContaining(`--peer new=${peerUrl}`)]);
+    expect((await member('plan -f m.yaml')).stdout).toContain('promote new when');
   });
 
   it.concurrent('does not make a member with the alarm CORRUPT the leader', async (test) => {
