@@ -152,7 +152,7 @@ export const playbooks: readonly Playbook[] = [
       ['certs create --dir certs --node 1=localhost', 'refuses'],
       ['certs renew --dir certs --dry-run', 'no-trace'],
       ['auth token ci --role viewer --out ci.token', 'refuses'],
-      ['completion bash', 'same'],
+      ['completion bash', 'no-trace'],
       ['context add lab -e 10.0.0.1:7400', 'same'],
       ['context use lab', 'same'],
       ['context remove lab', 'refuses'],
