@@ -73,8 +73,10 @@ export async function stalledVoterDoesNotCount(servers: Servers): Promise<void> 
   await servers.write(leader);
   expect(await looks()).toEqual([[broken], [broken]]);
   expect(await status(servers)).toMatchObject({ health: 'degraded', quorum: { state: 'proven', tolerates: 0 } });
-  const stops = [sound, broken].map((name) => exitOf('node', 'ok-to-stop', name));
-  expect(await Promise.all([...stops, exitOf('member', 'remove', sound, '--yes')])).toEqual([5, 0, 9]);
+  const refusals = [exitOf('node', 'ok-to-stop', sound), exitOf('member', 'remove', sound, '--yes')];
+  expect(await Promise.all(refusals)).toEqual([5, 9]);
+  // A look that is too slow to prove the quorum also says no.
+  await poll(async () => (await exitOf('node', 'ok-to-stop', broken)) === 0);
   await servers.kill(sound);
   expect(await exitOf('status')).toBe(6);
   await Promise.all([broken, sound].map((name) => servers.restart(name)));
