@@ -67,7 +67,8 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     let compaction = planCompaction(facts, flags['no-compact'] ? 'all' : flags['keep-revisions']);
     if (!isFull && compaction.revision && !(await space.hasHistoryBefore(compaction.revision))) compaction = {};
     let seen = await this.observe();
-    // Without a compaction the plan is final, so it must count the pages that an earlier one has freed. That is a write.
+    // Without a compaction the plan is final, so it must count the pages that an earlier one has freed.
+    // The refresh of the sizes sends writes, so a dry run skips it.
     const hasStaleSizes = flags['dry-run'];
     if (!hasStaleSizes && compaction.revision === undefined && !isShortOfRoom(seen, isFull)) {
       const ids = servingMembers(seen).map(({ id }) => id);

@@ -159,7 +159,7 @@ describe('a short disk', () => {
     let fullRounds = 0;
     await remove(await fill(() => levelOf(follower) === SpaceLevel.FULL && ++fullRounds > 20));
     await put(leader, 'last', 'small');
-    // It may stay low: the file can have grown into the journal's share of this small reserve.
+    // The follower may stay low, if its database has grown into the journal's share of this small reserve.
     await until(() => levelOf(follower) !== SpaceLevel.FULL && cluster.at(follower).store.snapshots.stateBytes < MiB);
     expect(await get(cluster.at(follower), 'last', Consistency.LINEARIZABLE)).toBe('small');
   });

@@ -40,7 +40,7 @@ export type Completable = {
   readonly separators?: string | undefined;
 };
 
-/** The cluster is asked for the risks of a member change. If it is silent, these of all kinds are offered. */
+/** The cluster is asked for the risks of a member change. If it is silent, completion offers `risks`. */
 type Risks = { readonly risks: readonly string[] };
 
 /** The shell completes these by itself. */

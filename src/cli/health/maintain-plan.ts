@@ -91,7 +91,7 @@ export function planMaintenance(seen: Observation, request: Request): Maintenanc
   if (revision !== undefined) notes.push('The gain of the compaction is known only after it.');
   const spared = serving.filter((member) => !chosen.includes(member)).map(({ id }) => memberName(id, seen.members));
   if (spared.length > 0) {
-    notes.push(`It would not pay to defragment ${spared.sort().join(', ')}. --defragment-all forces it.`);
+    notes.push(`Defragmenting ${spared.sort().join(', ')} would not pay. --defragment-all forces it.`);
     if (hasStaleSizes)
       notes.push('The sizes of an idle member may be stale. A real run refreshes them, and may do more.');
   }

@@ -27,6 +27,7 @@ export const waitFlags = inGroup('CHANGE', {
 /** For commands that end a change. Scripts give `--yes` to all member commands, and an abort must not fail on it. */
 export const needlessYesFlag = Flags.boolean({ char: 'y', description: 'has no effect: this command never asks' });
 
+/** The risks of all kinds of cluster. */
 const risks = [...acceptableChecks, ...stepRisks];
 
 /** Flags that become part of a plan. */
