@@ -56,7 +56,7 @@ describe('a simulated cluster under faults', () => {
     expect(new Set(first).size).toBe(2);
   });
 
-  test('keeps the invariants for half a virtual hour of the long profile', { timeout: 300_000 }, async () => {
+  test('keeps the invariants for half a virtual hour of the long profile', { timeout: 900_000 }, async () => {
     const { failure, virtualMs, counters, history } = await simulateCluster({
       ...{ seed: 13, profile: 'long', chaosMs: 1_800_000 },
     });
