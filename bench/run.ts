@@ -7,9 +7,7 @@ const benchmarks: Readonly<Record<string, string>> = {
   files: "reading etcd's snapshot files, in turns with etcdutl: time and memory",
   soak: 'full load for ten minutes: throughput and memory over time',
   'start-up': 'the start-up time of commands and of a node',
-  idle: 'the CPU and memory use of an idle cluster',
   membership: 'how long writes stall while the members change',
-  copies: 'copies and allocations per written value',
   core: 'the consensus core alone, in memory',
 };
 

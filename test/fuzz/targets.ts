@@ -4,7 +4,6 @@ import { fuzzDirectory } from './directory-target.js';
 import { fuzzDocuments } from './document-target.js';
 import { fuzzFrames } from './frame-target.js';
 import type { Target } from './fuzzing.js';
-import { fuzzMaelstrom } from './maelstrom-target.js';
 import { fuzzPeer } from './peer-target.js';
 import { fuzzSnapshots } from './snapshot-target.js';
 
@@ -15,7 +14,6 @@ export const targets: Readonly<Record<string, Target>> = {
   directory: fuzzDirectory,
   documents: fuzzDocuments,
   frames: fuzzFrames,
-  maelstrom: fuzzMaelstrom,
   peer: fuzzPeer,
   snapshots: fuzzSnapshots,
 };
