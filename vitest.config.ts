@@ -42,6 +42,7 @@ export default defineConfig({
   test: {
     // Expected texts are written only on request, like transcripts. A missing one fails its test.
     update: process.env['REWRITE'] === '1' ? 'all' : 'none',
+    globalSetup: 'test/global-setup.ts',
     // The Raft core has no I/O, so its own tests and the transcripts can reach all of it.
     coverage: {
       provider: 'v8',

@@ -1,12 +1,15 @@
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { registerCleanUp } from './clean-up.js';
+import { seed } from './harness/environment.js';
 
 // Runs before each test file, even if files share a process.
 registerCleanUp();
 
-// These would choose the developer's own clusters, or send their tokens.
-for (const name of Object.keys(process.env))
-  if (/^(?:ETCDCTL|VAULT|BAO|NOMAD|CONSUL)_/.test(name)) delete process.env[name];
+// Outside production, oclif looks for TypeScript sources.
+process.env['NODE_ENV'] = 'production';
+
+fc.configureGlobal({ seed });
 
 // Expected texts do not depend on the ports that test servers get.
 const chosenPort = /(?<=127\.0\.0\.1:)\d{5}/g;

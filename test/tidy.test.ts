@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { errorCodes } from '../src/base/error-codes.js';
+import { checkout } from './harness/environment.js';
 import { forbiddenGlobals, privateInterfaces, wallClockReads } from './tidy/code-rules.js';
 import {
   deadLinks,
@@ -15,7 +16,7 @@ import {
 import { areas } from './tidy/import-table.js';
 import { importCycles, importViolations, loadedPackages } from './tidy/imports.js';
 import { productNames } from './tidy/product-names.js';
-import { checkout, filesBelow, isHandWritten, readSourceTree, type SourceTree } from './tidy/source-tree.js';
+import { filesBelow, isHandWritten, readSourceTree, type SourceTree } from './tidy/source-tree.js';
 
 /** Checks the project's rules on this checkout. The second suite shows that each rule finds a violation. */
 const tree = readSourceTree();

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { seed } from '../harness/environment.js';
 import { transpiledSources } from '../storage/child-process.js';
 import { examineBitRot, isBad } from './bit-rot.js';
 
 test('a node with damaged files never returns a wrong value', async () => {
-  const seed = Date.now() % 1_000_000;
   const examiner = join(transpiledSources(), 'test', 'bit-rot', 'examiner.js');
   const examined = await examineBitRot({ seed, damages: 60, examiner });
   expect(examined.filter(isBad), `again: npm run bitrot -- --seed ${seed} --damages 60`).toEqual([]);

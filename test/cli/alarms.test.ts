@@ -4,7 +4,6 @@ import Status from '../../commands/status.js';
 import { SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
-import { bareEnvironment } from './bare-environment.js';
 import { documentOf, runCommand } from './run-command.js';
 
 const GiB = 1024 ** 3;
@@ -13,7 +12,6 @@ let nodes: [FakeNode, FakeNode, FakeNode];
 let at: string[];
 
 beforeEach(async () => {
-  bareEnvironment();
   nodes = await startTrio();
   at = ['-e', nodes[0].address, '--timeout', '300ms'];
 });

@@ -13,7 +13,6 @@ const nobody = ['-e', '127.0.0.1:1', '--timeout', '500ms'];
 beforeEach(() => {
   for (const name of ['RAFTCTL_ENDPOINTS', 'RAFTCTL_CONTEXT', 'RAFTCTL_OUTPUT']) vi.stubEnv(name, undefined);
   vi.stubEnv('RAFTCTL_CONFIG', '/nowhere/config.yaml');
-  vi.stubEnv('NODE_ENV', 'production');
 });
 afterEach(() => vi.unstubAllEnvs());
 

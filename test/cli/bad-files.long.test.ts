@@ -38,7 +38,6 @@ afterAll(() => rmSync(folder, { recursive: true }));
 beforeEach(() => {
   for (const name of ['RAFTCTL_ENDPOINTS', 'RAFTCTL_CONTEXT', 'RAFTCTL_OUTPUT']) vi.stubEnv(name, undefined);
   vi.stubEnv('RAFTCTL_CONFIG', '/nowhere/config.yaml');
-  vi.stubEnv('NODE_ENV', 'production');
 });
 afterEach(() => vi.unstubAllEnvs());
 

@@ -3,7 +3,6 @@ import { syncBuiltinESMExports } from 'node:module';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import ClusterBootstrap from '../../commands/cluster/bootstrap.js';
 import { FakeNode } from '../client/fake-node.js';
-import { bareEnvironment } from './bare-environment.js';
 import { documentOf, runCommand } from './run-command.js';
 
 /** The node to bootstrap. It may be a wiped member of a cluster that it cannot reach. */
@@ -12,7 +11,6 @@ let empty: FakeNode;
 let other: FakeNode;
 
 beforeEach(async () => {
-  bareEnvironment();
   [empty, other] = [await FakeNode.start(1), await FakeNode.start(2)];
   empty.acceptBootstrap();
   vi.stubEnv('RAFTCTL_ENDPOINTS', `${empty.address},${other.address}`);

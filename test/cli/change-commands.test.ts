@@ -14,7 +14,6 @@ import {
   ListMembersResponse,
 } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, notLeader, startTrio, withoutLeader } from '../client/fake-node.js';
-import { bareEnvironment } from './bare-environment.js';
 import {
   answer,
   changeId,
@@ -33,7 +32,6 @@ let nodes: [FakeNode, FakeNode, FakeNode];
 let at: string[];
 
 beforeEach(async () => {
-  bareEnvironment();
   nodes = await startTrio();
   at = ['-e', nodes[0].address, '--timeout', '2s'];
 });

@@ -4,7 +4,6 @@ import { RaftctlError } from '../../src/base/errors.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { type ChangeMembersRequest, ChangeResult } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
-import { bareEnvironment } from './bare-environment.js';
 import { answer, changeId, doneRecord, record, storyOf, telling } from './change-fixture.js';
 import { runCommand } from './run-command.js';
 
@@ -12,7 +11,6 @@ let nodes: [FakeNode, FakeNode, FakeNode];
 let at: string[];
 
 beforeEach(async () => {
-  bareEnvironment();
   nodes = await startTrio();
   at = ['-e', nodes[0].address, '--timeout', '2s'];
 });

@@ -4,7 +4,6 @@ import MemberChangeWatch from '../../commands/member/change/watch.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { ChangePhase, ChangeResult } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, notLeader, startTrio, withoutLeader } from '../client/fake-node.js';
-import { bareEnvironment } from './bare-environment.js';
 import { answer, doneRecord, event, lost, record, stuckChange, telling } from './change-fixture.js';
 import { documentOf, runCommand } from './run-command.js';
 
@@ -12,7 +11,6 @@ let nodes: [FakeNode, FakeNode, FakeNode];
 let at: string[];
 
 beforeEach(async () => {
-  bareEnvironment();
   nodes = await startTrio();
   at = ['-e', nodes[0].address, '--timeout', '2s'];
 });

@@ -11,11 +11,9 @@ import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import { toHealthData } from '../../src/diagnosis/health.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { temporaryFolder } from '../offline/offline-fixture.js';
-import { bareEnvironment } from './bare-environment.js';
 import { documentOf, runCommand } from './run-command.js';
 import { oneDown, steady } from './views.js';
 
-beforeEach(() => bareEnvironment());
 afterEach(() => vi.unstubAllEnvs());
 
 describe('check disk', () => {

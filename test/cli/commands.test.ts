@@ -20,7 +20,6 @@ beforeEach(() => {
   for (const name of ['RAFTCTL_ENDPOINTS', 'RAFTCTL_CONTEXT', 'RAFTCTL_OUTPUT']) vi.stubEnv(name, undefined);
   vi.stubEnv('RAFTCTL_CONFIG', '/nowhere/config.yaml');
   // Outside production, oclif prints extra warnings for developers.
-  vi.stubEnv('NODE_ENV', 'production');
 });
 afterEach(() => vi.unstubAllEnvs());
 

@@ -165,6 +165,5 @@ test('a line is split into the words that were quoted or escaped for it', async 
       expect(splitLine(escaped.join(' '), env)).toEqual({ words, quote: '' });
       expect(splitLine(`${words.map(shellWord).join('  ')} ${quote}`, env)).toEqual({ words: [...words, ''], quote });
     }),
-    { seed: 1 },
   );
 });

@@ -5,7 +5,6 @@ import { RaftctlError } from '../../src/base/errors.js';
 import { canAsk, confirmName } from '../../src/cli/terminal/confirm.js';
 import { type ChangeMembersRequest, ChangePhase, CheckStatus } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
-import { bareEnvironment } from './bare-environment.js';
 import { event, plan, storyOf, telling } from './change-fixture.js';
 import { runCommand } from './run-command.js';
 
@@ -24,7 +23,6 @@ function sitAt(terminals: readonly (typeof streams)[number][], typed = ''): void
 }
 
 beforeEach(() => {
-  bareEnvironment();
   vi.stubEnv('CI', undefined);
 });
 afterEach(() => {

@@ -22,9 +22,8 @@ import { listContexts } from '../../src/cli/files/contexts.js';
 import { fitSentence } from '../../src/cli/terminal/table.js';
 import { afterThisTest } from '../clean-up.js';
 import { TestAuthority } from '../daemon/test-certificates.js';
-import { temporaryFolder } from '../end-to-end/binary.js';
+import { temporaryFolder } from '../harness/binary.js';
 import { allCommands } from './all-commands.js';
-import { bareEnvironment } from './bare-environment.js';
 import { documentOf, runCommand } from './run-command.js';
 
 const commands = await allCommands();
@@ -50,7 +49,6 @@ beforeEach(() => {
 /** Replaces all exported variables. */
 function only(env: Record<string, string>): void {
   vi.unstubAllEnvs();
-  bareEnvironment();
   for (const [name, value] of Object.entries({ HOME: home, RAFTCTL_CONFIG: config, ...env })) vi.stubEnv(name, value);
 }
 
@@ -278,7 +276,7 @@ contexts:
       await editConfig(config, async (document) => setContext(document, 'a', { auth: { tokenFile } }));
       expect(await saved('a')).toMatchObject({ tokenFile });
     });
-    await fc.assert(property, { seed: 1, numRuns: 50 });
+    await fc.assert(property, { numRuns: 50 });
   });
 
   test('keeps a symbolic link, and the mode of its target', async () => {

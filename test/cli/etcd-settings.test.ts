@@ -8,7 +8,7 @@ import MemberShow from '../../commands/member/show.js';
 import { chooseCluster } from '../../src/cli/command/connection.js';
 import { MemberListResponse, StatusResponse } from '../../src/gen/etcdserverpb/etcd.js';
 import { afterThisTest } from '../clean-up.js';
-import { temporaryFolder } from '../end-to-end/binary.js';
+import { temporaryFolder } from '../harness/binary.js';
 import { runCommand } from './run-command.js';
 
 const exported = {

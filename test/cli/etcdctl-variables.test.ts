@@ -13,7 +13,7 @@ import { newToken } from '../../src/credentials/index.js';
 import { MemberListResponse, StatusResponse } from '../../src/gen/etcdserverpb/etcd.js';
 import { afterThisTest } from '../clean-up.js';
 import { TestAuthority } from '../daemon/test-certificates.js';
-import { temporaryFolder } from '../end-to-end/binary.js';
+import { temporaryFolder } from '../harness/binary.js';
 import { runCommand } from './run-command.js';
 
 const authority = new TestAuthority();

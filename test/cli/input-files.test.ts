@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
-import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
 import { findContext } from '../../src/cli/files/contexts.js';
 import { toSavedPlan } from '../../src/cli/health/saved-plan.js';
 import { parseTxn } from '../../src/cli/kv/txn-input.js';
@@ -16,16 +16,14 @@ import { sealDocument } from '../../src/planning/recovery/index.js';
 import { collected } from '../planning/recovery/collected.js';
 import { snapshotFile } from '../storage/snapshot-bytes.js';
 import { allCommands } from './all-commands.js';
-import { bareEnvironment } from './bare-environment.js';
 import { runCommand } from './run-command.js';
 import { steady } from './views.js';
 
 const commands = await allCommands();
 const folder = mkdtempSync(join(tmpdir(), 'raftctl-input-'));
 const { stdin: ownStdin } = process;
-const seeded = { seed: 1, numRuns: 200 };
+const runs = { numRuns: 200 };
 
-beforeEach(() => void bareEnvironment());
 afterEach(() => {
   Object.defineProperty(process, 'stdin', { value: ownStdin, configurable: true });
   vi.unstubAllEnvs();
@@ -172,7 +170,7 @@ describe('a member file', () => {
         const text = await specText({ clusterId: '0'.repeat(32), voters, learners: [] });
         expect(await readSpec(fileWith(text))).toMatchObject({ clusterId: '0'.repeat(32), voters });
       }),
-      seeded,
+      runs,
     );
   });
 });
@@ -217,7 +215,7 @@ test('a listed key is unambiguous: a transaction reads the same bytes back', asy
     fc.property(fc.oneof(text, fc.uint8Array({ minLength: 1 })), (key) => {
       expect(parseTxn(`\nget "${storedText(key)}"`).success).toMatchObject([{ key: Buffer.from(key) }]);
     }),
-    seeded,
+    runs,
   );
 });
 

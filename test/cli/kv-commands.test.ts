@@ -1,28 +1,26 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { parseTxn } from '../../src/cli/kv/txn-input.js';
 import { keyNames, pairsTable } from '../../src/cli/kv/values.js';
 import { createClient } from '../../src/client/index.js';
 import { Kv } from '../../src/client/library/kv.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
-import { RunningDaemons } from '../daemon/running-daemons.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { unary } from '../server/control-server.js';
 import { allCommands } from './all-commands.js';
-import { bareEnvironment } from './bare-environment.js';
 import { runCommand } from './run-command.js';
 
 const commands = await allCommands();
-const running = new RunningDaemons();
+const running = new InProcessCluster();
 let node: Daemon;
 
 beforeAll(async () => {
-  node = await running.start(1);
-  await running.bootstrap([node]);
+  node = await running.startNode(1);
+  await running.bootstrapOverGrpc([node]);
 });
 afterAll(() => running.close());
-beforeEach(() => void bareEnvironment());
 afterEach(() => vi.unstubAllEnvs());
 
 function kv(verb: string, ...args: string[]) {

@@ -1,33 +1,31 @@
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { storedOutput } from '../../src/cli/kv/usage-report.js';
 import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { measureCluster } from '../../src/clusters/usage/measure.js';
 import { Tally } from '../../src/clusters/usage/tally.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
-import { RunningDaemons } from '../daemon/running-daemons.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { unary } from '../server/control-server.js';
 import { waitUntil } from '../wait-until.js';
 import { allCommands } from './all-commands.js';
-import { bareEnvironment } from './bare-environment.js';
 import { runCommand } from './run-command.js';
 
 const commands = await allCommands();
-const running = new RunningDaemons();
+const running = new InProcessCluster();
 let node: Daemon;
 let nodes: RaftctlAdapter;
 
 beforeAll(async () => {
-  node = await running.start(1);
-  await running.bootstrap([node]);
+  node = await running.startNode(1);
+  await running.bootstrapOverGrpc([node]);
   nodes = new RaftctlAdapter({ endpoints: [node.address], timeoutMs: 60_000 });
 });
 afterAll(async () => {
   nodes.close();
   await running.close();
 });
-beforeEach(() => void bareEnvironment());
 afterEach(() => vi.unstubAllEnvs());
 
 const run = (id: string, ...args: string[]) => runCommand(commands.get(id)!, id, args);

@@ -8,14 +8,12 @@ import KvPut from '../../commands/kv/put.js';
 import { documentText, RawJson } from '../../src/cli/command/documents.js';
 import { printable } from '../../src/cli/kv/values.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
-import { bareEnvironment } from './bare-environment.js';
 import { documentOf, runCommand } from './run-command.js';
 
 let nodes: [FakeNode, FakeNode, FakeNode];
 let at: string[];
 
 beforeEach(async () => {
-  bareEnvironment();
   nodes = await startTrio();
   at = ['-e', nodes[0].address];
 });

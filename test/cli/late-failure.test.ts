@@ -8,7 +8,6 @@ import { RaftctlError } from '../../src/base/errors.js';
 import { Changed, ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import { ChangePhase, ChangeRecord, GetChangeResponse, ListMembersResponse } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
-import { bareEnvironment } from './bare-environment.js';
 import { event, plan, record, telling } from './change-fixture.js';
 import { runCommand } from './run-command.js';
 
@@ -20,7 +19,6 @@ let nodes: [FakeNode, FakeNode, FakeNode];
 let at: string[];
 
 beforeEach(async () => {
-  bareEnvironment();
   nodes = await startTrio();
   nodes[0].on('listChanges', () => ({ changes: [change] }));
   nodes[0].on('getChange', () => GetChangeResponse.create({ change }));

@@ -13,10 +13,8 @@ import { StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { DeleteResponse, GetResponse, PutResponse } from '../../src/gen/raftctl/v1/kv.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { temporaryFolder } from '../offline/offline-fixture.js';
-import { bareEnvironment } from './bare-environment.js';
 import { documentOf, runCommand } from './run-command.js';
 
-beforeEach(() => bareEnvironment());
 afterEach(() => vi.unstubAllEnvs());
 
 describe('load on a cluster', () => {

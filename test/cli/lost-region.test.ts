@@ -14,7 +14,6 @@ import { DrainResponse } from '../../src/gen/raftctl/v1/node.js';
 import { ListSnapshotsResponse } from '../../src/gen/raftctl/v1/snapshot.js';
 import { afterThisTest } from '../clean-up.js';
 import { FakeNode, startTrio } from '../client/fake-node.js';
-import { bareEnvironment } from './bare-environment.js';
 import { documentOf, runCommand } from './run-command.js';
 
 let nodes: [FakeNode, FakeNode, FakeNode];
@@ -22,7 +21,6 @@ let at: string[];
 const never = () => new Promise<never>(() => {});
 
 beforeEach(async () => {
-  bareEnvironment();
   nodes = await startTrio();
   at = ['-e', nodes.map(({ address }) => address).join()];
   return () => {

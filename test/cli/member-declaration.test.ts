@@ -10,7 +10,7 @@ import type { StepMembership } from '../../src/clusters/membership.js';
 import { goalOf } from '../../src/planning/members/single-steps/goal.js';
 import { planSteps } from '../../src/planning/members/single-steps/plan.js';
 import type { Roster, RosterMember } from '../../src/planning/members/single-steps/roster.js';
-import { temporaryFolder } from '../end-to-end/binary.js';
+import { temporaryFolder } from '../harness/binary.js';
 
 const folder = temporaryFolder();
 afterAll(() => folder.remove());

@@ -11,7 +11,6 @@ import { readSpec } from '../../src/cli/member/member-file.js';
 import { parsePlanFile } from '../../src/cli/member/plan-file.js';
 import { type ChangeMembersRequest, ChangePhase, GetChangeResponse } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
-import { bareEnvironment } from './bare-environment.js';
 import { changeId, doneRecord, event, plan, storyOf, telling } from './change-fixture.js';
 import { documentOf, runCommand } from './run-command.js';
 
@@ -38,7 +37,6 @@ const listing = () => ({
 });
 
 beforeEach(async () => {
-  bareEnvironment();
   folder = mkdtempSync(join(tmpdir(), 'raftctl-test-'));
   nodes = await startTrio();
   nodes[0].on('listMembers', listing);

@@ -7,7 +7,6 @@ import WhatIf from '../../commands/what-if.js';
 import { resolveNode } from '../../src/cli/command/node-names.js';
 import { ChangePhase, ListMembersResponse } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
-import { bareEnvironment } from './bare-environment.js';
 import { event, plan, telling } from './change-fixture.js';
 import { runCommand } from './run-command.js';
 
@@ -34,7 +33,6 @@ describe('commands take names', () => {
     runCommand(command, 'command', [...line.split(' '), '-e', nodes[2].address]);
 
   beforeEach(async () => {
-    bareEnvironment();
     nodes = await startTrio();
     const members = nodes.map(({ address }, at) => ({ id: at + 1, name: `db${at + 1}`, address, addedIndex: 1 }));
     for (const node of nodes) {

@@ -1,11 +1,9 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import KvPut from '../../commands/kv/put.js';
 import { colorChoiceOf, guessOutputFlags, outputFormatOf } from '../../src/cli/command/documents.js';
 import { wantsColor } from '../../src/cli/terminal/style.js';
-import { bareEnvironment } from './bare-environment.js';
 import { runCommand } from './run-command.js';
 
-beforeEach(bareEnvironment);
 afterEach(() => vi.unstubAllEnvs());
 
 test.each([

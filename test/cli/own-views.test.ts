@@ -12,7 +12,6 @@ import { PeerProgress } from '../../src/gen/raftctl/v1/cluster.js';
 import { GetLogInfoResponse } from '../../src/gen/raftctl/v1/log.js';
 import { ChangePhase, ChangeRecord } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio, withoutLeader } from '../client/fake-node.js';
-import { bareEnvironment } from './bare-environment.js';
 import { documentOf, runCommand } from './run-command.js';
 import { joint, leaderless, oneDown, steady } from './views.js';
 
@@ -20,7 +19,6 @@ let nodes: [FakeNode, FakeNode, FakeNode];
 let at: string[];
 
 beforeEach(async () => {
-  bareEnvironment();
   nodes = await startTrio();
   at = ['-e', nodes[0].address, '--timeout', '300ms'];
 });

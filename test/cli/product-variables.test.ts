@@ -12,8 +12,8 @@ import Wait from '../../commands/wait.js';
 import { chooseCluster } from '../../src/cli/command/connection.js';
 import { afterThisTest } from '../clean-up.js';
 import { TestAuthority, testClusterId } from '../daemon/test-certificates.js';
-import { temporaryFolder } from '../end-to-end/binary.js';
-import { freePorts } from '../end-to-end/ports.js';
+import { temporaryFolder } from '../harness/binary.js';
+import { freePorts } from '../harness/ports.js';
 import { runCommand } from './run-command.js';
 
 type Product = 'vault' | 'nomad' | 'consul';

@@ -14,7 +14,6 @@ import {
   PromoteWhen,
 } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
-import { bareEnvironment } from './bare-environment.js';
 import { changeId, event, plan, record, telling } from './change-fixture.js';
 import { documentOf, runCommand } from './run-command.js';
 
@@ -23,7 +22,6 @@ let at: string[];
 const confState = { voters: [1, 2, 3], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 
 beforeEach(async () => {
-  bareEnvironment();
   nodes = await startTrio();
   const members = nodes.map(({ address }, place) => ({ id: place + 1, name: `n${place + 1}`, address, addedIndex: 1 }));
   nodes[0].on('listMembers', () => ({

@@ -1,22 +1,20 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import Propose from '../../commands/propose.js';
 import type { Daemon } from '../../src/daemon/index.js';
-import { RunningDaemons } from '../daemon/running-daemons.js';
-import { bareEnvironment } from './bare-environment.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { runCommand } from './run-command.js';
 
-const running = new RunningDaemons();
+const running = new InProcessCluster();
 let node: Daemon;
 
 beforeAll(async () => {
-  node = await running.start(1);
-  await running.bootstrap([node]);
+  node = await running.startNode(1);
+  await running.bootstrapOverGrpc([node]);
 });
 afterAll(() => running.close());
-beforeEach(() => void bareEnvironment());
 afterEach(() => {
   vi.unstubAllEnvs();
   vi.restoreAllMocks();

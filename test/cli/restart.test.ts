@@ -135,7 +135,7 @@ describe('the command of a member', () => {
         throw thrown;
       }
     };
-    const accepted = (await fc.sample(names, { seed: 1, numRuns: 600 })).flatMap(commandsOf);
+    const accepted = (await fc.sample(names, { numRuns: 600 })).flatMap(commandsOf);
     expect(accepted.length).toBeGreaterThan(10);
     const printed = execFileSync('sh', ['-c', accepted.map(({ command }) => command).join('\n')], { encoding: 'utf8' });
     expect(printed).toBe(accepted.map(({ name }) => `<${name}>`).join(''));

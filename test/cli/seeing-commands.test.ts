@@ -31,7 +31,6 @@ let at: string[];
 beforeEach(async () => {
   for (const name of ['RAFTCTL_CONTEXT', 'RAFTCTL_OUTPUT', 'RAFTCTL_ENDPOINTS']) vi.stubEnv(name, undefined);
   vi.stubEnv('RAFTCTL_CONFIG', '/nowhere/config.yaml');
-  vi.stubEnv('NODE_ENV', 'production');
   nodes = await startTrio();
   for (const node of nodes) node.status.log = { ...noLog, last: 9, lastTerm: 1, commit: 9, applied: 9 };
   e = ['-e', nodes[0].address];

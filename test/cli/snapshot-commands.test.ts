@@ -15,7 +15,6 @@ import { memberRecords } from '../../src/node/state/member-records.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { kvRecords } from '../kv/machine/kv-client.js';
 import { snapshotFile } from '../storage/store-fixture.js';
-import { bareEnvironment } from './bare-environment.js';
 import { documentOf, runCommand } from './run-command.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'raftctl-cli-'));
@@ -36,7 +35,6 @@ const tuesday = fileOf('tuesday.snap', { 'app/colour': 'red', 'app/shape': '1' }
 describe('snapshot save', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
   beforeEach(async () => {
-    bareEnvironment();
     nodes = await startTrio();
   });
   afterEach(() => {

@@ -1,18 +1,16 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { KeyPair, StoredLease } from '../../src/clusters/key-file.js';
 import { planEtcdSnapshot } from '../../src/etcd-file/snapshot-writer.js';
 import { etcdDatabase, etcdSnapshot, layoutOf, withHash } from '../clusters/etcd/snapshot/database.js';
 import { kvRecords } from '../kv/machine/kv-client.js';
 import { snapshotFile, temporaryFolder } from '../storage/store-fixture.js';
 import { allCommands } from './all-commands.js';
-import { bareEnvironment } from './bare-environment.js';
 import { runCommand } from './run-command.js';
 
 const commands = await allCommands();
-beforeEach(() => void bareEnvironment());
 
 const run = (verb: string, ...argv: string[]) =>
   runCommand(commands.get(`snapshot:${verb}`)!, `snapshot:${verb}`, argv);
@@ -158,7 +156,7 @@ describe('diff across formats', () => {
       const theirs = await etcdFile(Object.entries(after).map(([key, text], at) => pair(key, text, at + 2)));
       expect((await dataOf('diff', ownFile(Object.entries(before)), theirs)).differences).toMatchObject(expected);
     });
-    await fc.assert(property, { seed: 1, numRuns: 15 });
+    await fc.assert(property, { numRuns: 15 });
   });
 
   test('refuses another state machine', async () => {

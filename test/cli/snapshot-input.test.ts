@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { packTar } from 'modern-tar';
-import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, expect, test, vi } from 'vitest';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 import { readRestorable } from '../../src/offline/snapshot-files.js';
 import { installSnapshotFile, withStore } from '../../src/storage/offline/index.js';
@@ -14,14 +14,12 @@ import { entriesOf, tarOf } from '../clusters/hashicorp/archive-bytes.js';
 import { kvRecords } from '../kv/machine/kv-client.js';
 import { clusterSpec, snapshotFile } from '../storage/snapshot-bytes.js';
 import { allCommands } from './all-commands.js';
-import { bareEnvironment } from './bare-environment.js';
 import { runCommand } from './run-command.js';
 
 const commands = await allCommands();
 const folder = mkdtempSync(join(tmpdir(), 'raftctl-snapshot-input-'));
 const { stdin: ownStdin } = process;
 
-beforeEach(() => void bareEnvironment());
 afterEach(() => {
   Object.defineProperty(process, 'stdin', { value: ownStdin, configurable: true });
   vi.unstubAllEnvs();
@@ -140,7 +138,6 @@ test('a gzip file that is cut anywhere is damaged, and no record of it is printe
       expect(await run('decode', pipeIn(packed.subarray(0, length), size))).toMatchObject({ exitCode: 14, stdout: '' });
     }),
     {
-      seed: 1,
       numRuns: 50,
       examples: [
         [packed.length - 1, 1],

@@ -1,14 +1,12 @@
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { allCommands } from './all-commands.js';
-import { bareEnvironment } from './bare-environment.js';
 import { runCommand } from './run-command.js';
 
 const { stdin: ownStdin } = process;
 let stdin: Readable;
 
 beforeEach(() => {
-  bareEnvironment();
   // oclif caches stdin here.
   vi.stubGlobal('oclif', {});
   stdin = Readable.from(['3\n']);

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { type Client, type ClientOptions, createClient } from '../../src/client/library/index.js';
 import { CertificateAuthority } from '../../src/credentials/index.js';
 import { afterThisTest } from '../clean-up.js';
-import { RunningDaemons } from '../daemon/running-daemons.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 function open(options: ClientOptions): Client {
   const client = createClient(options);
@@ -13,9 +13,9 @@ function open(options: ClientOptions): Client {
 
 /** A real cluster of one node. */
 async function start(stateMachine = 'kv') {
-  const running = new RunningDaemons();
+  const running = new InProcessCluster();
   afterThisTest(() => running.close());
-  const { address } = await running.start(1, { stateMachine });
+  const { address } = await running.startNode(1, { stateMachine });
   const client = open({ endpoints: [address], timeoutMs: 60_000 });
   await client.bootstrap({ name: 'test', voters: [{ id: 1, address, zone: 'paris' }] });
   await client.leader();
@@ -79,7 +79,7 @@ test('a change is planned, waits for its promotion, and ends', async () => {
   const peers = await Promise.all(
     [2, 3].map(async (id) => ({
       id,
-      address: (await running.start(id, { join: [(await client.leader()).address] })).address,
+      address: (await running.startNode(id, { join: [(await client.leader()).address] })).address,
     })),
   );
   const voters = [1, 2, 3];

@@ -2,12 +2,12 @@ import { expect, test, vi } from 'vitest';
 import { type Client, createClient } from '../../src/client/library/index.js';
 import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { afterThisTest } from '../clean-up.js';
-import { RunningDaemons } from '../daemon/running-daemons.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 // A service keeps one client for months, while its cluster is restored, replaced and changed.
 
-function daemons(): RunningDaemons {
-  const running = new RunningDaemons();
+function daemons(): InProcessCluster {
+  const running = new InProcessCluster();
   afterThisTest(() => running.close());
   return running;
 }
@@ -21,14 +21,14 @@ function open(...endpoints: string[]): Client {
 /** A client that has written twice, and then a new cluster at the same address. */
 async function replaceCluster(oldId: string, newId: string): Promise<Client> {
   const [before, after] = [daemons(), daemons()];
-  const old = await before.start(1);
-  await before.bootstrap([old], undefined, oldId);
+  const old = await before.startNode(1);
+  await before.bootstrapOverGrpc([old], undefined, oldId);
   const client = open(old.address);
   for (const value of ['1', '2']) await client.kv.put('a', value);
   await old.stop();
-  const fresh = await after.start(1, { listen: old.address });
-  await after.bootstrap([fresh], undefined, newId);
-  await after.until(fresh, ({ leader }) => leader === 1);
+  const fresh = await after.startNode(1, { listen: old.address });
+  await after.bootstrapOverGrpc([fresh], undefined, newId);
+  await after.untilStatus(fresh, ({ leader }) => leader === 1);
   return client;
 }
 
@@ -44,7 +44,7 @@ test('a client does not write to another cluster that has taken the address of i
 });
 
 test('a run that another one with its id has overtaken applies nothing again', async () => {
-  const { address } = await daemons().start(1, { bootstrap: true });
+  const { address } = await daemons().startNode(1, { bootstrap: true });
   const [fast, slow] = [0, 1].map(() => createClient({ endpoints: [address], clientId: 'job' })) as [Client, Client];
   for (const client of [fast, slow]) afterThisTest(() => client.close());
   for (const client of [fast, slow]) await client.kv.put('a', '1');
@@ -56,9 +56,9 @@ test('a run that another one with its id has overtaken applies nothing again', a
 async function trio() {
   const running = daemons();
   // With a shorter election timeout, the round trips of a busy machine would fail the checks of a change.
-  const start = (id: number) => running.start(id, { config: { tickMs: 100 } });
+  const start = (id: number) => running.startNode(id, { config: { tickMs: 100 } });
   const nodes = await Promise.all([start(1), start(2), start(3)]);
-  await running.bootstrap(nodes);
+  await running.bootstrapOverGrpc(nodes);
   const admin = open(...nodes.map(({ address }) => address));
   await admin.kv.put('a', '1');
   return { running, nodes, admin };
@@ -77,7 +77,7 @@ test('a watch of events leaves a node that is removed', async () => {
 });
 
 test('renewals of a lease reset no stream, because a node closes a connection after 1000 resets', async () => {
-  const { address } = await daemons().start(1, { bootstrap: true });
+  const { address } = await daemons().startNode(1, { bootstrap: true });
   const retries: string[] = [];
   const wire = new RaftctlAdapter({
     endpoints: [address],
@@ -94,8 +94,8 @@ test('renewals of a lease reset no stream, because a node closes a connection af
 
 test('a client that only writes learns of a new member, and uses it after its endpoint is gone', async () => {
   const running = daemons();
-  const first = await running.start(1, { bootstrap: true });
-  const second = await running.start(2);
+  const first = await running.startNode(1, { bootstrap: true });
+  const second = await running.startNode(2);
   const [{ kv }, admin] = [open(first.address), open(first.address)];
   await kv.put('a', '1');
   await admin.changeMembers({ voters: [1, 2], peers: [{ id: 2, address: second.address }] });

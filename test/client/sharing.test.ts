@@ -13,8 +13,8 @@ import { type GetRequest, GetResponse, KvCommand, KvResult, PutResponse } from '
 import { Consistency, type ProposeStreamRequest, ProposeStreamResponse } from '../../src/gen/raftctl/v1/proposal.js';
 import { toStatus } from '../../src/server/calls/error-status.js';
 import { afterThisTest } from '../clean-up.js';
-import { RunningDaemons } from '../daemon/running-daemons.js';
 import { TestAuthority } from '../daemon/test-certificates.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { waitUntil } from '../wait-until.js';
 import { startTrio } from './fake-node.js';
 
@@ -31,10 +31,10 @@ function connect(options: ClientOptions) {
 
 describe('on a real node', () => {
   async function start(options?: Partial<DaemonOptions>) {
-    const running = new RunningDaemons();
-    const node = await running.start(1, options);
+    const running = new InProcessCluster();
+    const node = await running.startNode(1, options);
     afterThisTest(() => running.close());
-    await running.bootstrap([node]);
+    await running.bootstrapOverGrpc([node]);
     const endpoints = [node.address];
     const client = connect({ endpoints });
     await client.leader();
@@ -109,7 +109,7 @@ describe('on a real node', () => {
   });
 
   test('with TLS, a token has the same rights on the stream and on the second connection', async () => {
-    const running = new RunningDaemons();
+    const running = new InProcessCluster();
     afterThisTest(() => running.close());
     const authority = new TestAuthority();
     const clientTokens = join(running.folder, 'tokens');
@@ -117,7 +117,7 @@ describe('on a real node', () => {
     const lines = [tokenLine('operator', 'o', operator), tokenLine('viewer', 'v', viewer)];
     writeFileSync(clientTokens, `${lines.join('\n')}\n`, { mode: 0o600 });
     const tls = authority.issueNode(join(running.folder, 'tls'), 1);
-    const { address } = await running.start(1, { tls, clientTokens, bootstrap: true });
+    const { address } = await running.startNode(1, { tls, clientTokens, bootstrap: true });
     const callsOf = async (token: string) => {
       const { kv } = connect({ endpoints: [address], tls: { ca: authority.cert }, token });
       await kv.get('a');

@@ -3,12 +3,12 @@ import { Etcd3, EtcdLockFailedError } from 'etcd3';
 import { describe, expect, test } from 'vitest';
 import { createClient } from '../../src/client/library/index.js';
 import { afterThisTest } from '../clean-up.js';
-import { RunningDaemons } from '../daemon/running-daemons.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 /** Real nodes with both clients. That of etcd uses the last node. */
 async function start(ids = [1]) {
-  const running = new RunningDaemons();
-  const nodes = await Promise.all(ids.map((id) => running.start(id, ids.length > 1 ? { config: {} } : {})));
+  const running = new InProcessCluster();
+  const nodes = await Promise.all(ids.map((id) => running.startNode(id, ids.length > 1 ? { config: {} } : {})));
   const endpoints = nodes.map(({ address }) => address);
   const client = createClient({ endpoints, timeoutMs: 60_000 });
   const etcd = new Etcd3({ hosts: endpoints.slice(-1) });
@@ -17,7 +17,7 @@ async function start(ids = [1]) {
     etcd.close();
     return running.close();
   });
-  await running.bootstrap(nodes);
+  await running.bootstrapOverGrpc(nodes);
   if ((await client.leader()).id !== 1) await client.transferLeader(1);
   return { client, kv: client.kv, leases: client.leases, etcd, first: nodes[0]! };
 }

@@ -10,8 +10,8 @@ import { newToken, tokenLine } from '../../src/credentials/index.js';
 import { AuthServiceService, GetMemberIdsResponse } from '../../src/gen/raftctl/v1/auth.js';
 import { afterThisTest } from '../clean-up.js';
 import { runCommand } from '../cli/run-command.js';
-import { RunningDaemons } from '../daemon/running-daemons.js';
 import { TestAuthority, testClusterId } from '../daemon/test-certificates.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 const authority = new TestAuthority();
 const token = newToken();
@@ -198,12 +198,12 @@ test('if the endpoints have certificates of two clusters, neither gets the token
 });
 
 test('a real member tells, also if the token is the password of etcdctl', async () => {
-  const daemons = new RunningDaemons();
+  const daemons = new InProcessCluster();
   afterThisTest(() => daemons.close());
   const clientTokens = join(daemons.folder, 'tokens');
   writeFileSync(clientTokens, tokenLine('admin', 'ci', token), { mode: 0o600 });
   const tls = authority.issueNode(join(daemons.folder, 'tls'), 1);
-  const member = await daemons.start(1, { tls, clientTokens });
+  const member = await daemons.startNode(1, { tls, clientTokens });
   await connect(member).client.bootstrap({ name: 'test', voters: [{ id: 1, address: member.address }], learners: [] });
   const removed = await startNode(2);
   await connect(removed, member).client.kv.put('a', '1');

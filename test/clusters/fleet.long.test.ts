@@ -4,10 +4,11 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { afterThisTest } from '../clean-up.js';
-import { InProcessCluster } from '../end-to-end/in-process-cluster.js';
-import { freePorts } from '../end-to-end/ports.js';
-import { describeWithEtcd, startEtcd } from './etcd/cluster.js';
-import { describeWith, poll } from './hashicorp/servers.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
+import { freePorts } from '../harness/ports.js';
+import { describeWith } from './describe-with.js';
+import { startEtcd } from './etcd/cluster.js';
+import { poll } from './hashicorp/servers.js';
 import { startVault } from './vault/cluster.js';
 
 interface Fleet {
@@ -22,7 +23,7 @@ async function hang(onConnection: (socket: Socket) => void): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-describeWithEtcd('a fleet with etcd', () => {
+describeWith('etcd', 'a fleet with etcd', () => {
   describeWith('vault', 'and Vault', () => {
     test('is saved from variables, and shown at once with dead and hanging clusters', async () => {
       const [etcd, vault, own] = await Promise.all([

@@ -79,7 +79,7 @@ describe("a snapshot of raftctl's nodes", () => {
         return void (await expect(past).rejects.toMatchObject({ code: 'E_NO_REVISION' }));
       expect((await past).map(plain)).toEqual(states[revision]!.filter((pair) => pair.key >= start && pair.key < end));
     });
-    await fc.assert(property, { seed: 1, numRuns: 60 });
+    await fc.assert(property, { numRuns: 60 });
   });
 
   test.each([1, 4])('of format %i has its keys, and no history', async (format) => {

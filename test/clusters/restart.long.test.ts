@@ -1,4 +1,5 @@
 /** `cluster restart` on real servers. The restart script and a writer are the witnesses, and raftctl is not. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -7,12 +8,14 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { afterThisFile } from '../clean-up.js';
-import { binary, ending, killAtExit } from '../end-to-end/binary.js';
 import { PlainClient } from '../end-to-end/plain-client.js';
-import { ProcessCluster } from '../end-to-end/process-cluster.js';
+import { binary, ending, killAtExit } from '../harness/binary.js';
+import { cleanEnvironment } from '../harness/environment.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 import { waitUntil } from '../wait-until.js';
-import { describeWithEtcd, startEtcd } from './etcd/cluster.js';
-import { describeWith, type Server } from './hashicorp/servers.js';
+import { describeWith } from './describe-with.js';
+import { startEtcd } from './etcd/cluster.js';
+import type { Server } from './hashicorp/servers.js';
 import { NomadServers } from './nomad/cluster.js';
 
 interface Subject {
@@ -48,7 +51,7 @@ describe('raftctl', () =>
     };
   }));
 
-describeWithEtcd('etcd', () =>
+describeWith('etcd', 'etcd', () =>
   story(async () => {
     const etcd = await startEtcd({}, afterThisFile);
     return {
@@ -122,7 +125,7 @@ function story(open: () => Promise<Subject>): void {
   });
 
   function shell(line: string) {
-    const env = { PATH: process.env['PATH'], HOME: cluster.folder, ENDPOINTS: cluster.endpoints };
+    const env = { ...cleanEnvironment(cluster.folder), ENDPOINTS: cluster.endpoints };
     const raftctl = `raftctl() { exec '${process.execPath}' '${binary}' "$@"; }`;
     const child: ChildProcess = spawn('sh', ['-c', `${raftctl}\n${line}`], { cwd: cluster.folder, env });
     killAtExit(child);

@@ -1,13 +1,11 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ChannelCredentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { silentLogger } from '../../src/base/logger.js';
 import { DATA_FORMAT, features } from '../../src/base/peer-facts.js';
 import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
-import { type Daemon, startDaemon, type TlsFiles } from '../../src/daemon/index.js';
+import type { TlsFiles } from '../../src/daemon/index.js';
 import { nodeCertificate, readTlsFiles } from '../../src/daemon/tls-files.js';
 import {
   AnnounceRequest,
@@ -17,23 +15,21 @@ import {
   MemberServiceService,
 } from '../../src/gen/raftctl/v1/member.js';
 import { afterThisTest } from '../clean-up.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { ownConnection, unary } from '../server/control-server.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
+let cluster: InProcessCluster;
 let folder: string;
 let authority: TestAuthority;
 let files: TlsFiles;
-let daemon: Daemon | undefined;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'raftctl-certificates-'));
+  cluster = new InProcessCluster();
+  folder = cluster.folder;
   authority = new TestAuthority();
   files = authority.issueNode(join(folder, 'tls'), 1);
 });
-afterEach(async () => {
-  await daemon?.stop();
-  daemon = undefined;
-  rmSync(folder, { recursive: true });
-});
+afterEach(() => cluster.close());
 
 describe('the certificate of a node', () => {
   test('expires with its authority, if that expires first', async () => {
@@ -74,8 +70,7 @@ describe('the certificate of a node', () => {
   });
 
   test('is renewed if it names the address in the member list, even if it lacks the advertised one', async () => {
-    const options = { id: 1, dataDir: join(folder, 'n1'), listen: '127.0.0.1:0', tls: files, config: { tickMs: 20 } };
-    daemon = await startDaemon(options, silentLogger);
+    const daemon = await cluster.startNode(1, { tls: files });
     const address = daemon.address.replace('127.0.0.1', 'localhost');
     const admin = authority.certify({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'ops' });
     const tls = { ca: Buffer.from(authority.cert), cert: Buffer.from(admin.cert), key: Buffer.from(admin.key) };
@@ -92,7 +87,7 @@ describe('the certificate of a node', () => {
       const { cert, key } = authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 1 }, 1, [host]);
       writeFileSync(files.cert, cert);
       writeFileSync(files.key, key);
-      await daemon?.reloadCredentials();
+      await daemon.reloadCredentials();
       return (await adapter.view()).leader?.credentialsProblem;
     };
     expect(await problemWith('127.0.0.1')).toContain(`does not name ${address}`);
@@ -101,11 +96,7 @@ describe('the certificate of a node', () => {
 
   test('keeps a node out whose certificate is not for the address at which it would be dialled', async () => {
     const { ca } = await readTlsFiles(files, 1);
-    const config = { tickMs: 20 };
-    daemon = await startDaemon(
-      { id: 1, dataDir: join(folder, 'n1'), listen: '127.0.0.1:0', tls: files, config },
-      silentLogger,
-    );
+    const daemon = await cluster.startNode(1, { tls: files });
     const admin = authority.certify({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'ops' });
     const tls = { ca, cert: Buffer.from(admin.cert), key: Buffer.from(admin.key) };
     const adapter = new RaftctlAdapter({ endpoints: [daemon.address], tls });

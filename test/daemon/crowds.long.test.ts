@@ -12,8 +12,8 @@ import type { Daemon } from '../../src/daemon/index.js';
 import { ClusterServiceClient, ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
 import { HistoryServiceClient, HistoryServiceService } from '../../src/gen/raftctl/v1/history.js';
 import { defaultListenerLimits } from '../../src/server/connections/listener.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { unary } from '../server/control-server.js';
-import { RunningDaemons } from './running-daemons.js';
 import { SpeakingPeer } from './speaking-peer.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
@@ -23,21 +23,25 @@ const halfMessage = Buffer.from([0, 0, 0]);
 /** The first quarter of a message of 4 MiB. */
 const largeMessageStart = Buffer.concat([Buffer.from([0, 0, 0x40, 0, 0]), Buffer.alloc(1024 * 1024)]);
 
-let running: RunningDaemons;
+let running: InProcessCluster;
 let authority: TestAuthority;
 let daemon: Daemon;
 const ends: (() => void)[] = [];
 
 beforeEach(async () => {
-  running = new RunningDaemons();
+  running = new InProcessCluster();
   authority = new TestAuthority();
   const clientTokens = join(running.folder, 'tokens');
   writeFileSync(clientTokens, tokenLine('viewer', 'v', newToken()));
   chmodSync(clientTokens, 0o600);
   const tls = authority.issueNode(join(running.folder, 'tls'), 1);
-  daemon = await running.start(1, { tls, clientTokens, config: { tickMs: 20, electionTicks: 50, heartbeatTicks: 2 } });
-  await running.bootstrap([daemon], credentialsOf(clientOf('admin')), testClusterId);
-  await running.until(daemon, ({ leader }) => leader === 1, credentialsOf(clientOf('admin')));
+  daemon = await running.startNode(1, {
+    tls,
+    clientTokens,
+    config: { tickMs: 20, electionTicks: 50, heartbeatTicks: 2 },
+  });
+  await running.bootstrapOverGrpc([daemon], credentialsOf(clientOf('admin')), testClusterId);
+  await running.untilStatus(daemon, ({ leader }) => leader === 1, credentialsOf(clientOf('admin')));
 });
 afterEach(async () => {
   for (const end of ends.splice(0)) end();

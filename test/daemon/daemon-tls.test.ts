@@ -13,15 +13,15 @@ import { ClusterServiceClient } from '../../src/gen/raftctl/v1/cluster.js';
 import { Changed } from '../../src/gen/raftctl/v1/errors.js';
 import { KvServiceClient, KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
 import { ConnectRequest, PeerHello, PeerLane } from '../../src/gen/raftctl/v1/transport.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { failure, type RecordingLogger, unary } from '../server/control-server.js';
-import { RunningDaemons } from './running-daemons.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
-let running: RunningDaemons;
+let running: InProcessCluster;
 let folder: string;
 let logger: RecordingLogger;
 beforeEach(() => {
-  running = new RunningDaemons();
+  running = new InProcessCluster();
   ({ folder, logger } = running);
 });
 afterEach(async () => {
@@ -29,11 +29,11 @@ afterEach(async () => {
   expect(logger.errors).toEqual([]);
 });
 
-const start: RunningDaemons['start'] = (...given) => running.start(...given);
-const bootstrap: RunningDaemons['bootstrap'] = (...given) => running.bootstrap(...given);
-const until: RunningDaemons['until'] = (...given) => running.until(...given);
-const put: RunningDaemons['put'] = (...given) => running.put(...given);
-const clientOf: RunningDaemons['clientOf'] = (...given) => running.clientOf(...given);
+const start: InProcessCluster['startNode'] = (...given) => running.startNode(...given);
+const bootstrap: InProcessCluster['bootstrapOverGrpc'] = (...given) => running.bootstrapOverGrpc(...given);
+const until: InProcessCluster['untilStatus'] = (...given) => running.untilStatus(...given);
+const put: InProcessCluster['put'] = (...given) => running.put(...given);
+const clientOf: InProcessCluster['clientOf'] = (...given) => running.clientOf(...given);
 
 /** Leaders stay, however busy the machine is. */
 const calm = { tickMs: 20, electionTicks: 50, heartbeatTicks: 2 };

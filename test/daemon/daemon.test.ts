@@ -13,14 +13,14 @@ import { HistoryServiceClient } from '../../src/gen/raftctl/v1/history.js';
 import { KvServiceClient, KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
 import { MemberServiceClient, MemberServiceService } from '../../src/gen/raftctl/v1/member.js';
 import { CommandKind, ProposalServiceClient, ProposalServiceService } from '../../src/gen/raftctl/v1/proposal.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { failure, type RecordingLogger, unary } from '../server/control-server.js';
-import { RunningDaemons } from './running-daemons.js';
 
-let running: RunningDaemons;
+let running: InProcessCluster;
 let folder: string;
 let logger: RecordingLogger;
 beforeEach(() => {
-  running = new RunningDaemons();
+  running = new InProcessCluster();
   ({ folder, logger } = running);
 });
 afterEach(async () => {
@@ -28,11 +28,11 @@ afterEach(async () => {
   expect(logger.errors).toEqual([]);
 });
 
-const start: RunningDaemons['start'] = (...given) => running.start(...given);
-const bootstrap: RunningDaemons['bootstrap'] = (...given) => running.bootstrap(...given);
-const until: RunningDaemons['until'] = (...given) => running.until(...given);
-const put: RunningDaemons['put'] = (...given) => running.put(...given);
-const clientOf: RunningDaemons['clientOf'] = (...given) => running.clientOf(...given);
+const start: InProcessCluster['startNode'] = (...given) => running.startNode(...given);
+const bootstrap: InProcessCluster['bootstrapOverGrpc'] = (...given) => running.bootstrapOverGrpc(...given);
+const until: InProcessCluster['untilStatus'] = (...given) => running.untilStatus(...given);
+const put: InProcessCluster['put'] = (...given) => running.put(...given);
+const clientOf: InProcessCluster['clientOf'] = (...given) => running.clientOf(...given);
 
 const isLeading = ({ id, leader }: NodeStatus) => leader === id;
 
@@ -70,7 +70,7 @@ describe('a node', () => {
 
   test('keeps the id that its data directory has', async () => {
     await (await start(1)).stop();
-    await expect(start(2, { dataDir: join(folder, 'n1') })).rejects.toMatchObject({ code: 'E_IDENTITY' });
+    await expect(start(2, { dataDir: running.dataDir(1) })).rejects.toMatchObject({ code: 'E_IDENTITY' });
   });
 
   test('refuses a state machine that is not there before it opens anything', async () => {

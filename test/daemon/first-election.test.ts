@@ -8,14 +8,14 @@ import { applyRecovery, applyRestore, collectNode } from '../../src/offline/inde
 import { readRestorable, restoredSha256 } from '../../src/offline/snapshot-files.js';
 import { planRecovery, planRestore } from '../../src/planning/recovery/index.js';
 import { afterThisTest } from '../clean-up.js';
-import { RunningDaemons } from './running-daemons.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
-let daemons: RunningDaemons;
+let daemons: InProcessCluster;
 /** The latest process of each node, which may have stopped. */
 let nodes: Map<number, Daemon>;
 
 const node = (id: number) => nodes.get(id) as Daemon;
-const dataDirOf = (id: number) => join(daemons.folder, `n${id}`);
+const dataDirOf = (id: number) => daemons.dataDir(id);
 let plans = 0;
 /** Each plan has its own second, as with the commands. */
 const origin = () => ({ by: 'op', reason: '', createdAt: new Date(Date.now() + 1000 * plans++).toISOString() });
@@ -23,7 +23,7 @@ const stop = (...ids: number[]) => Promise.all(ids.map((id) => node(id).stop()))
 const write = (key: string, ...ids: number[]) => daemons.writeOnLeader(ids.map(node), key);
 
 async function start(...ids: number[]): Promise<void> {
-  for (const id of ids) nodes.set(id, await daemons.start(id, { listen: nodes.get(id)?.address ?? '127.0.0.1:0' }));
+  for (const id of ids) nodes.set(id, await daemons.startNode(id, { listen: nodes.get(id)?.address ?? '127.0.0.1:0' }));
 }
 
 function clientOf(id: number) {
@@ -63,7 +63,7 @@ async function recover(ids: readonly number[], lost: readonly number[], planId =
 
 // Node 1 and the lost node 4 were the voters, and 2 and 3 were learners. All have stopped.
 beforeEach(async () => {
-  [daemons, nodes] = [new RunningDaemons(), new Map()];
+  [daemons, nodes] = [new InProcessCluster(), new Map()];
   await start(1, 2, 3, 4);
   const placed = (ids: number[]) => ids.map((id) => ({ id, address: node(id).address }));
   await clientOf(1).client.bootstrap({ name: '', voters: placed([1, 4]), learners: placed([2, 3]) });
@@ -86,7 +86,7 @@ describe.each([
 
   async function startWithoutThird(): Promise<void> {
     await start(1, 2);
-    for (const id of [1, 2]) await daemons.until(node(id), ({ awaitedVoters }) => awaitedVoters.join() === '3');
+    for (const id of [1, 2]) await daemons.untilStatus(node(id), ({ awaitedVoters }) => awaitedVoters.join() === '3');
   }
 
   test('a majority waits for the last voter, and names it', async () => {
@@ -98,7 +98,7 @@ describe.each([
     await start(3);
     await write('new', 1, 2, 3);
     // Later elections need only a majority.
-    await daemons.until(node(2), ({ members }) => members.every(({ instance }) => instance));
+    await daemons.untilStatus(node(2), ({ members }) => members.every(({ instance }) => instance));
     await stop(1, 2, 3);
     await start(1, 2);
     await write('newer', 1, 2);
@@ -108,7 +108,7 @@ describe.each([
     // Node 3 meets the others one at a time, and stops before there is a leader.
     for (const id of [1, 2]) {
       await start(id, 3);
-      await daemons.until(node(id), ({ awaitedVoters }) => !awaitedVoters.includes(3));
+      await daemons.untilStatus(node(id), ({ awaitedVoters }) => !awaitedVoters.includes(3));
       await stop(id, 3);
     }
     await start(1, 2);
@@ -118,7 +118,7 @@ describe.each([
     await apply(2, true);
     await start(1, 2, 3);
     const isRefused = ({ id, error }: { id: number; error: string }) => id === 1 && error.includes('another data');
-    const status = await daemons.until(node(2), ({ links }) => links.some(isRefused));
+    const status = await daemons.untilStatus(node(2), ({ links }) => links.some(isRefused));
     expect(status.awaitedVoters).toContain(1);
     expect(await clientOf(1).client.kv.get('paid')).toMatchObject({ value: '1' });
   });

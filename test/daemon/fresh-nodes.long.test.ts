@@ -7,14 +7,14 @@ import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
 import { ChangeMembersRequest, MemberServiceClient } from '../../src/gen/raftctl/v1/member.js';
 import { afterThisTest } from '../clean-up.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { everything } from '../kv/machine/kv-requests.js';
 import { unary } from '../server/control-server.js';
 import { waitUntil } from '../wait-until.js';
-import { RunningDaemons } from './running-daemons.js';
 
-let daemons: RunningDaemons;
+let daemons: InProcessCluster;
 beforeEach(() => {
-  daemons = new RunningDaemons();
+  daemons = new InProcessCluster();
 });
 afterEach(() => daemons.close());
 
@@ -31,8 +31,8 @@ function bootstrap(first: Daemon, ...others: Daemon[]) {
 
 describe('a fresh node that has found a cluster is not bootstrapped, and sends clients elsewhere', () => {
   async function expectJoining(id: number, seed: Daemon, options: Partial<DaemonOptions> = { join: [seed.address] }) {
-    const fresh = await daemons.start(id, { dataDir: join(daemons.folder, 'fresh'), ...options });
-    await daemons.until(fresh, ({ foundClusterAt }) => foundClusterAt.includes(seed.address));
+    const fresh = await daemons.startNode(id, { dataDir: join(daemons.folder, 'fresh'), ...options });
+    await daemons.untilStatus(fresh, ({ foundClusterAt }) => foundClusterAt.includes(seed.address));
     const hint = `raftctl doctor --endpoints ${seed.address}`;
     await expect(clientOf(fresh).client.kv.get('a')).rejects.toMatchObject({ code: 'E_NOT_BOOTSTRAPPED', hint });
     const plan = { name: '', voters: [{ id, address: fresh.address }] };
@@ -45,39 +45,39 @@ describe('a fresh node that has found a cluster is not bootstrapped, and sends c
     ['while it waits to be added', 2],
     ['if it has the id of a member', 1],
   ])('%s', async (_, id) => {
-    const seed = await daemons.start(1);
+    const seed = await daemons.startNode(1);
     await bootstrap(seed);
     await daemons.writeOnLeader([seed], 'a');
     await expectJoining(id, seed);
   });
 
   test('if it was wiped, and a member dials it', async () => {
-    const [member, wiped] = await Promise.all([daemons.start(1), daemons.start(2)]);
+    const [member, wiped] = await Promise.all([daemons.startNode(1), daemons.startNode(2)]);
     await bootstrap(member, wiped);
     await wiped.stop();
     await expectJoining(2, member, { listen: wiped.address });
   });
 
   test('if that cluster has no leader', async () => {
-    const [seed, other] = await Promise.all([daemons.start(1), daemons.start(2)]);
+    const [seed, other] = await Promise.all([daemons.startNode(1), daemons.startNode(2)]);
     await bootstrap(seed, other);
     await other.stop();
-    await daemons.until(seed, ({ leader }) => leader === 0);
+    await daemons.untilStatus(seed, ({ leader }) => leader === 0);
     await expectJoining(3, seed);
   });
 });
 
 test('wiped members are not bootstrapped while a member that they remember is down', async () => {
-  const [intact, second, third] = await Promise.all([daemons.start(1), daemons.start(2), daemons.start(3)]);
+  const [intact, second, third] = await Promise.all([daemons.startNode(1), daemons.startNode(2), daemons.startNode(3)]);
   await bootstrap(intact, second, third);
   const wipe = async (id: number, daemon: Daemon) => {
     await daemon.stop();
-    return daemons.start(id, { dataDir: join(daemons.folder, `wiped-${id}`), listen: daemon.address });
+    return daemons.startNode(id, { dataDir: join(daemons.folder, `wiped-${id}`), listen: daemon.address });
   };
   // The wiped node never meets the intact one, and hears of it only from the second.
   await intact.stop();
   const wiped = await wipe(3, third);
-  await daemons.until(wiped, ({ foundClusterAt }) => foundClusterAt[0] === second.address);
+  await daemons.untilStatus(wiped, ({ foundClusterAt }) => foundClusterAt[0] === second.address);
   await wipe(2, second);
 
   const voters = [second, third].map(({ address }, at) => ({ id: at + 2, address }));
@@ -92,29 +92,31 @@ test('wiped members are not bootstrapped while a member that they remember is do
 });
 
 test('a node that asks to join one cluster refuses another, although both have a node 1', async () => {
-  const seed = await daemons.start(1);
-  const other = await daemons.start(1, { dataDir: join(daemons.folder, 'other') });
+  const seed = await daemons.startNode(1);
+  const other = await daemons.startNode(1, { dataDir: join(daemons.folder, 'other') });
   const [{ clusterId }] = await Promise.all([bootstrap(seed), bootstrap(other)]);
   await Promise.all([daemons.writeOnLeader([seed], 'a'), daemons.writeOnLeader([other], 'b')]);
-  const fresh = await daemons.start(2, { join: [seed.address] });
-  await daemons.until(fresh, ({ seedClusterId }) => seedClusterId === clusterId);
+  const fresh = await daemons.startNode(2, { join: [seed.address] });
+  await daemons.untilStatus(fresh, ({ seedClusterId }) => seedClusterId === clusterId);
 
   const peers = [{ id: 2, name: 'n2', address: fresh.address, addedIndex: 0 }];
   await expect(clientOf(other).checkJoiners(peers)).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
   const unchecked = ChangeMembersRequest.fromPartial({ peers, voters: { ids: [1] }, learners: { ids: [2] } });
   const events = daemons.clientOf(MemberServiceClient, other).changeMembers(unchecked);
   events.on('error', () => {}).resume();
-  await daemons.until(other, ({ links }) => links.some(({ error }) => error.includes('node 2 asks to join cluster')));
+  await daemons.untilStatus(other, ({ links }) =>
+    links.some(({ error }) => error.includes('node 2 asks to join cluster')),
+  );
 });
 
 test('a waiting node may be added right after its seed has formed a new cluster', async () => {
-  const old = await daemons.start(1);
+  const old = await daemons.startNode(1);
   await bootstrap(old);
   await daemons.writeOnLeader([old], 'a');
-  const fresh = await daemons.start(2, { join: [old.address] });
-  await daemons.until(fresh, ({ seedClusterId }) => seedClusterId !== undefined);
+  const fresh = await daemons.startNode(2, { join: [old.address] });
+  await daemons.untilStatus(fresh, ({ seedClusterId }) => seedClusterId !== undefined);
   await old.stop();
-  const seed = await daemons.start(1, { dataDir: join(daemons.folder, 'new'), listen: old.address });
+  const seed = await daemons.startNode(1, { dataDir: join(daemons.folder, 'new'), listen: old.address });
   await bootstrap(seed);
   await daemons.writeOnLeader([seed], 'b');
 
@@ -123,7 +125,7 @@ test('a waiting node may be added right after its seed has formed a new cluster'
 });
 
 test('a removed voter with an empty directory is refused before the change, even without --join', async () => {
-  const members = await Promise.all([daemons.start(1), daemons.start(2), daemons.start(3)]);
+  const members = await Promise.all([daemons.startNode(1), daemons.startNode(2), daemons.startNode(3)]);
   await bootstrap(...members);
   await daemons.writeOnLeader(members, 'a');
   const client = clientOf(members[0], members[1]);
@@ -134,15 +136,15 @@ test('a removed voter with an empty directory is refused before the change, even
   expect(await client.checkJoiners(peers)).toEqual([]);
 
   await members[2].stop();
-  await daemons.start(3, { dataDir: join(daemons.folder, 'empty'), listen: members[2].address });
+  await daemons.startNode(3, { dataDir: join(daemons.folder, 'empty'), listen: members[2].address });
   await expect(client.checkJoiners(peers)).rejects.toThrow('now has another data directory');
   expect(await client.checkJoiners(peers, ['id-reuse'])).toEqual([]);
 });
 
 test('a node whose seed is fresh too can be bootstrapped', async () => {
   const info = vi.spyOn(daemons.logger, 'info');
-  const seed = await daemons.start(1);
-  const other = await daemons.start(2, { join: [seed.address] });
+  const seed = await daemons.startNode(1);
+  const other = await daemons.startNode(2, { join: [seed.address] });
   await expect.poll(() => JSON.stringify(info.mock.calls)).toContain('belongs to no cluster yet');
   expect(await bootstrap(seed, other)).toMatchObject({ changed: true });
 });
@@ -150,28 +152,28 @@ test('a node whose seed is fresh too can be bootstrapped', async () => {
 describe('if the only seed is gone', () => {
   let members: [Daemon, Daemon, Daemon];
   beforeEach(async () => {
-    members = await Promise.all([daemons.start(1), daemons.start(2), daemons.start(3)]);
+    members = await Promise.all([daemons.startNode(1), daemons.startNode(2), daemons.startNode(3)]);
     await bootstrap(...members);
     await daemons.writeOnLeader(members, 'a');
   });
 
   test('a waiting node announces itself to the next leader, and names all members', async () => {
     const seed = await daemons.writeOnLeader(members, 'b');
-    const spare = await daemons.start(4, { join: [seed.address] });
-    const { foundClusterAt } = await daemons.until(spare, ({ seedClusterId }) => seedClusterId !== undefined);
+    const spare = await daemons.startNode(4, { join: [seed.address] });
+    const { foundClusterAt } = await daemons.untilStatus(spare, ({ seedClusterId }) => seedClusterId !== undefined);
     expect(foundClusterAt.toSorted()).toEqual(members.map(({ address }) => address).sort());
     await seed.stop();
 
     const client = clientOf(...members);
     await waitUntil(async () => (await client.listMembers()).announced.some(({ id }) => id === 4), { interval: 50 });
-    await daemons.until(spare, (status) => status.foundClusterAt[0] !== seed.address);
+    await daemons.untilStatus(spare, (status) => status.foundClusterAt[0] !== seed.address);
   });
 
   test('the members still reach a new learner', async () => {
     const [seed, ...others] = members;
     await seed.stop();
-    const fresh = await daemons.start(4, { join: [seed.address] });
-    await daemons.until(fresh, ({ joinError }) => joinError !== undefined);
+    const fresh = await daemons.startNode(4, { join: [seed.address] });
+    await daemons.untilStatus(fresh, ({ joinError }) => joinError !== undefined);
     await expect(clientOf(fresh).view()).rejects.toMatchObject({ hint: expect.stringContaining('--join') });
 
     const client = clientOf(...others);
@@ -179,15 +181,15 @@ describe('if the only seed is gone', () => {
     expect(await client.checkJoiners(peers)).toEqual([]);
     const request = ChangeMembersRequest.fromPartial({ requestId: 'add', peers, learners: { ids: [4] } });
     await Array.fromAsync(client.changeMembers(request));
-    await daemons.until(fresh, ({ members: known }) => known.length === 4);
+    await daemons.untilStatus(fresh, ({ members: known }) => known.length === 4);
   });
 });
 
 test('a wiped voter is neither added nor bootstrapped, and both errors say how to replace it', async () => {
-  const [first, second, third] = await Promise.all([daemons.start(1), daemons.start(2), daemons.start(3)]);
+  const [first, second, third] = await Promise.all([daemons.startNode(1), daemons.startNode(2), daemons.startNode(3)]);
   await bootstrap(first, second, third);
   await third.stop();
-  const { address } = await daemons.start(3, { dataDir: join(daemons.folder, 'wiped'), listen: third.address });
+  const { address } = await daemons.startNode(3, { dataDir: join(daemons.folder, 'wiped'), listen: third.address });
 
   const client = clientOf(first);
   await expect(resolveJoiner(client, { address }, await client.listMembers())).rejects.toMatchObject({
@@ -201,17 +203,17 @@ test('a wiped voter is neither added nor bootstrapped, and both errors say how t
 });
 
 test('a client tells a second bootstrap from the first, although both have one cluster id', async () => {
-  const [first, second, third] = await Promise.all([daemons.start(1), daemons.start(2), daemons.start(3)]);
+  const [first, second, third] = await Promise.all([daemons.startNode(1), daemons.startNode(2), daemons.startNode(3)]);
   const { clusterId } = await bootstrap(first, second, third);
   await Promise.all([first, second, third].map((daemon) => daemon.stop()));
-  const twin = await daemons.start(1, { dataDir: join(daemons.folder, 'wiped'), listen: first.address });
+  const twin = await daemons.startNode(1, { dataDir: join(daemons.folder, 'wiped'), listen: first.address });
   await clientOf(twin).client.bootstrap({ name: '', clusterId, voters: [{ id: 1, address: twin.address }] });
-  const intact = await daemons.start(2, { listen: second.address });
+  const intact = await daemons.startNode(2, { listen: second.address });
   await daemons.writeOnLeader([twin], 'a');
 
   const view = await clientOf(intact).view();
   expect(view).toMatchObject({ ledBy: undefined, strangers: [{ id: 1, clusterId }] });
-  await daemons.start(3, { listen: third.address });
+  await daemons.startNode(3, { listen: third.address });
   await clientOf(intact).client.kv.put('b', '1');
   const peers = [{ id: 1, name: '', address: twin.address, addedIndex: 0 }];
   await expect(clientOf(intact).checkJoiners(peers)).rejects.toThrow('another cluster with the same id');
@@ -219,7 +221,7 @@ test('a client tells a second bootstrap from the first, although both have one c
 });
 
 test('the library refuses an address at which another node answers, and changes nothing', async () => {
-  const [own, foreign] = await Promise.all([daemons.start(1), daemons.start(2)]);
+  const [own, foreign] = await Promise.all([daemons.startNode(1), daemons.startNode(2)]);
   const { address } = foreign;
   await bootstrap(own);
   await clientOf(foreign).client.bootstrap({ name: '', voters: [{ id: 2, address }] });

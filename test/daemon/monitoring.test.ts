@@ -9,17 +9,17 @@ import type { Daemon } from '../../src/daemon/index.js';
 import { CallMetrics } from '../../src/daemon/monitoring/call-metrics.js';
 import { KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
 import { afterThisTest } from '../clean-up.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { dashboardQueries, rules } from '../monitoring/prometheus.js';
-import { RunningDaemons } from './running-daemons.js';
 
-let running: RunningDaemons;
+let running: InProcessCluster;
 beforeEach(() => {
-  running = new RunningDaemons();
+  running = new InProcessCluster();
 });
 afterEach(() => running.close());
 
 const start = (id: number, config = {}) =>
-  running.start(id, { metrics: '127.0.0.1:0', config: { tickMs: 20, ...config } });
+  running.startNode(id, { metrics: '127.0.0.1:0', config: { tickMs: 20, ...config } });
 
 async function get({ metricsAddress }: Daemon, path: string): Promise<[number, string]> {
   const response = await fetch(`http://${metricsAddress}${path}`);
@@ -42,8 +42,8 @@ function clientOf({ address }: Daemon) {
 
 async function soleLeader(config = {}): Promise<Daemon> {
   const node = await start(1, config);
-  await running.bootstrap([node]);
-  await running.until(node, ({ leader }) => leader === 1);
+  await running.bootstrapOverGrpc([node]);
+  await running.untilStatus(node, ({ leader }) => leader === 1);
   return node;
 }
 
@@ -51,7 +51,7 @@ test('a node is live without a cluster or a leader, but not ready', async () => 
   const [node, peer] = await Promise.all([start(1), start(2)]);
   expect(await get(node, '/livez')).toEqual([200, 'ok\n']);
   expect(await get(node, '/readyz')).toEqual([503, 'not ready: it belongs to no cluster yet\n']);
-  await running.bootstrap([node, peer]);
+  await running.bootstrapOverGrpc([node, peer]);
   await expect.poll(() => get(node, '/readyz?verbose')).toEqual([200, 'ok\n']);
   await peer.stop();
   await expect.poll(() => get(node, '/readyz')).toEqual([503, 'not ready: it knows no leader\n']);
@@ -105,10 +105,13 @@ test('a refused write counts once as a call, and once as a proposal', async () =
 
 test('an election is one leader change, although the node knows no leader meanwhile', async () => {
   const [node, peer] = await Promise.all([start(1), start(2)]);
-  await running.bootstrap([node, peer]);
-  const before = await running.until(node, ({ leader }) => leader !== 0);
+  await running.bootstrapOverGrpc([node, peer]);
+  const before = await running.untilStatus(node, ({ leader }) => leader !== 0);
   await clientOf(node).transferLeader(3 - before.leader);
-  await running.until(node, ({ leader, hardState }) => leader !== 0 && hardState?.term !== before.hardState?.term);
+  await running.untilStatus(
+    node,
+    ({ leader, hardState }) => leader !== 0 && hardState?.term !== before.hardState?.term,
+  );
   // The first leader has term 2. A stall of the machine can cause further elections.
   const { term = 0, leader_changes_total: changes } = await scrape(node);
   expect(changes).toBeGreaterThan(0);

@@ -21,12 +21,12 @@ import {
   MemberServiceClient,
   MemberServiceService,
 } from '../../src/gen/raftctl/v1/member.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { failure, unary } from '../server/control-server.js';
-import { RunningDaemons } from './running-daemons.js';
 import { SpeakingPeer } from './speaking-peer.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
-let running: RunningDaemons;
+let running: InProcessCluster;
 let authority: TestAuthority;
 let admin: ChannelCredentials;
 const nodes = new Map<number, Daemon>();
@@ -35,7 +35,7 @@ const nodes = new Map<number, Daemon>();
 const calm = { tickMs: 20, electionTicks: 50, heartbeatTicks: 2 };
 
 beforeEach(() => {
-  running = new RunningDaemons();
+  running = new InProcessCluster();
   authority = new TestAuthority();
   admin = credentialsOf({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'a' });
 });
@@ -55,7 +55,7 @@ const nodeCredentials = (nodeId: number) => credentialsOf({ kind: 'node', cluste
 async function start(id: number, options: Partial<DaemonOptions> = {}): Promise<Daemon> {
   const listen = nodes.get(id)?.address ?? '127.0.0.1:0';
   const tls = authority.issueNode(join(running.folder, `tls-${id}`), id);
-  const daemon = await running.start(id, { listen, tls, config: calm, ...options });
+  const daemon = await running.startNode(id, { listen, tls, config: calm, ...options });
   nodes.set(id, daemon);
   return daemon;
 }
@@ -68,12 +68,12 @@ function nodeAt(id: number): Daemon {
 
 async function cluster(...ids: number[]): Promise<void> {
   const daemons = await Promise.all(ids.map((id) => start(id)));
-  await running.bootstrap(daemons, admin, testClusterId);
+  await running.bootstrapOverGrpc(daemons, admin, testClusterId);
 }
 
 /** The leader as node `asked` sees it. */
 async function leaderOf(asked: number): Promise<Daemon> {
-  const { leader } = await running.until(nodeAt(asked), (state) => state.leader !== 0, admin);
+  const { leader } = await running.untilStatus(nodeAt(asked), (state) => state.leader !== 0, admin);
   return nodeAt(leader);
 }
 
@@ -92,7 +92,7 @@ async function change(asked: number, ids: number[]): Promise<void> {
   events.on('error', () => {}).resume();
   const isDone = ({ voters = [], votersOutgoing = [] }: Partial<ConfState> = {}) =>
     votersOutgoing.length === 0 && voters.toSorted().join() === ids.toSorted().join();
-  await running.until(nodeAt(asked), ({ confState }) => isDone(confState), admin);
+  await running.untilStatus(nodeAt(asked), ({ confState }) => isDone(confState), admin);
 }
 
 test('a fresh node receives a snapshot far above the size limit for strangers', async () => {
@@ -117,7 +117,7 @@ describe('a node that was down while the members changed', () => {
     await nodeAt(2).stop();
     await running.writeOnLeader([...nodes.values()], 'after', admin);
     const back = await start(3);
-    await running.until(back, ({ members }) => members.map(({ id }) => id).join() === '1,3,4,5', admin);
+    await running.untilStatus(back, ({ members }) => members.map(({ id }) => id).join() === '1,3,4,5', admin);
     // Its vote is needed now.
     await nodeAt(1).stop();
     await running.writeOnLeader([...nodes.values()], 'more', admin);
@@ -133,7 +133,7 @@ describe('a node that was down while the members changed', () => {
     // Without node 3 there is no leader.
     await Promise.all([1, 2, 5].map((id) => nodeAt(id).stop()));
     const back = await start(3, { join: [nodeAt(4).address] });
-    await running.until(back, ({ members }) => members.map(({ id }) => id).join() === '3,4,5', admin);
+    await running.untilStatus(back, ({ members }) => members.map(({ id }) => id).join() === '3,4,5', admin);
   });
 });
 
@@ -156,7 +156,7 @@ describe('a fresh node', () => {
     const reason = /node 9 is not a member as far as node 3 knows|node 3 has not reached its cluster yet/;
     await expect(stranger.accepted()).rejects.toThrow(reason);
     await change(1, [1, 2, 3]);
-    const state = await running.until(fresh, ({ leader }) => leader !== 0, admin);
+    const state = await running.untilStatus(fresh, ({ leader }) => leader !== 0, admin);
     expect(state).toMatchObject({ clusterId: testClusterId, incarnation: 1 });
     expect(state.hardState?.term).toBeLessThan(100);
     stranger.close();

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { runCommand } from '../cli/run-command.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { waitUntil } from '../wait-until.js';
-import { RunningDaemons } from './running-daemons.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
 // Commands read their TLS files every millisecond here, instead of every ten seconds.
@@ -15,7 +15,7 @@ vi.mock('../../src/clusters/credential-files.js', async (original) => {
   return { ...real, watchTlsFiles };
 });
 
-const running = new RunningDaemons();
+const running = new InProcessCluster();
 afterEach(() => running.close());
 
 test.each([
@@ -23,7 +23,7 @@ test.each([
   ['several clients, like bench', true],
 ])('a running command with %s connects with its renewed certificate', async (_, hasSeveral) => {
   const [authority, former] = [new TestAuthority(), new TestAuthority()];
-  const { address } = await running.start(1, { tls: authority.issueNode(join(running.folder, 'tls'), 1) });
+  const { address } = await running.startNode(1, { tls: authority.issueNode(join(running.folder, 'tls'), 1) });
   const viewer = { kind: 'client', clusterId: testClusterId, role: 'viewer', name: 'v' } as const;
   const { cert, key } = former.issue(join(running.folder, 'old'), viewer);
   const renewed = authority.issue(join(running.folder, 'new'), viewer);

@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -10,13 +10,14 @@ import type { Daemon } from '../../src/daemon/index.js';
 import { nodeCertificate } from '../../src/daemon/tls-files.js';
 import { ClusterServiceClient } from '../../src/gen/raftctl/v1/cluster.js';
 import { CommandKind, ProposalServiceClient } from '../../src/gen/raftctl/v1/proposal.js';
-import { RunningDaemons } from './running-daemons.js';
+import { hasPrograms } from '../harness/environment.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
-let running: RunningDaemons;
+let running: InProcessCluster;
 let authority: TestAuthority;
 beforeEach(() => {
-  running = new RunningDaemons();
+  running = new InProcessCluster();
   authority = new TestAuthority();
 });
 afterEach(() => running.close());
@@ -58,7 +59,7 @@ test.each([
   const others = tokenLine('admin', 'ops', newToken());
   writeFileSync(clientTokens, `${others}\n${tokenLine('operator', 'v', token)}\n`, { mode: 0o600 });
   const tls = authority.issueNode(join(running.folder, 'tls'), 1);
-  const daemon = await running.start(1, { tls, clientTokens, credentialsPollMs: 20 });
+  const daemon = await running.startNode(1, { tls, clientTokens, credentialsPollMs: 20 });
   const shown = new Metadata();
   shown.set('authorization', `Bearer ${token}`);
   const { ended } = await open(daemon, ChannelCredentials.createSsl(Buffer.from(authority.cert)), shown);
@@ -71,7 +72,7 @@ test.each([
 
 test('a connection is cut when its certificate ends', async () => {
   const tls = authority.issueNode(join(running.folder, 'tls'), 1);
-  const daemon = await running.start(1, { tls, credentialsPollMs: 20 });
+  const daemon = await running.startNode(1, { tls, credentialsPollMs: 20 });
   const threeSeconds = 3 / 86_400;
   const { ended } = await watchStatus(daemon, viewer(threeSeconds));
   expect((await ended).code).not.toBe(status.OK);
@@ -81,7 +82,7 @@ test('a connection is cut when its authority is replaced, and others stay', asyn
   const tls = authority.issueNode(join(running.folder, 'tls'), 1);
   const next = new TestAuthority();
   writeFileSync(tls.ca, authority.cert + next.cert);
-  const daemon = await running.start(1, { tls, credentialsPollMs: 20 });
+  const daemon = await running.startNode(1, { tls, credentialsPollMs: 20 });
   const { ended } = await watchStatus(daemon, viewer());
   const { cert, key } = next.certify({ kind: 'client', clusterId: testClusterId, role: 'viewer', name: 'w' });
   const ofNext = ChannelCredentials.createSsl(Buffer.from(authority.cert), Buffer.from(key), Buffer.from(cert));
@@ -97,7 +98,7 @@ test.each([1, 2])('node %i is cut off when its authority is removed, whichever n
   const start = (id: number) => {
     const tls = (id === old ? authority : next).issueNode(join(running.folder, `tls${id}`), id);
     writeFileSync(tls.ca, authority.cert + next.cert);
-    return running.start(id, { tls, credentialsPollMs: 20 });
+    return running.startNode(id, { tls, credentialsPollMs: 20 });
   };
   const nodes = [await start(1), await start(2)];
   const { cert, key } = next.certify({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'ops' });
@@ -106,13 +107,13 @@ test.each([1, 2])('node %i is cut off when its authority is removed, whichever n
     Buffer.from(key),
     Buffer.from(cert),
   );
-  await running.bootstrap(nodes, admin, testClusterId);
+  await running.bootstrapOverGrpc(nodes, admin, testClusterId);
   await running.writeOnLeader(nodes, 'key', admin);
   writeFileSync(join(running.folder, `tls${3 - old}`, 'ca.pem'), next.cert);
-  await running.until(nodes[2 - old]!, ({ links }) => links.every(({ connected }) => !connected), admin);
+  await running.untilStatus(nodes[2 - old]!, ({ links }) => links.every(({ connected }) => !connected), admin);
 });
 
-test.skipIf(spawnSync('openssl', ['version']).status !== 0)(
+test.runIf(hasPrograms('openssl'))(
   'a connection with an intermediate authority survives the checks, and its chain decides its expiry',
   async () => {
     const { folder } = running;
@@ -130,7 +131,7 @@ test.skipIf(spawnSync('openssl', ['version']).status !== 0)(
     const pem = (...names: string[]) => Buffer.concat(names.map((name) => readFileSync(join(folder, name))));
     const tls = authority.issueNode(join(folder, 'tls'), 1);
     writeFileSync(tls.ca, authority.cert + pem('root.pem'));
-    const daemon = await running.start(1, { tls });
+    const daemon = await running.startNode(1, { tls });
     const chained = ChannelCredentials.createSsl(
       Buffer.from(authority.cert),
       pem('leaf.key'),

@@ -3,7 +3,7 @@ import { ChannelCredentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Daemon } from '../../src/daemon/index.js';
 import { KvServiceClient } from '../../src/gen/raftctl/v1/kv.js';
-import { RunningDaemons } from './running-daemons.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 /** Reads from all nodes in turn, with only the transparent retries of gRPC. */
 class PlainReaders {
@@ -51,24 +51,24 @@ class PlainReaders {
 /** A long election timeout, so that a slow disk causes no election. */
 const config = { tickMs: 20, electionTicks: 50, heartbeatTicks: 2 };
 
-let running: RunningDaemons;
+let running: InProcessCluster;
 beforeEach(() => {
-  running = new RunningDaemons();
+  running = new InProcessCluster();
 });
 afterEach(() => running.close());
 
 test('no call of a plain gRPC client fails while each node is restarted', async () => {
-  const nodes = await Promise.all([1, 2, 3].map((id) => running.start(id, { config })));
-  await running.bootstrap(nodes);
+  const nodes = await Promise.all([1, 2, 3].map((id) => running.startNode(id, { config })));
+  await running.bootstrapOverGrpc(nodes);
   const addresses = nodes.map(({ address }) => address);
-  const isLed = (daemon: Daemon) => running.until(daemon, ({ leader }) => leader !== 0);
+  const isLed = (daemon: Daemon) => running.untilStatus(daemon, ({ leader }) => leader !== 0);
   await Promise.all(nodes.map(isLed));
   const readers = new PlainReaders(addresses, 8);
   await readers.untilAnsweredBy(...addresses);
   for (const [at, daemon] of nodes.entries()) {
     await daemon.stop();
     await readers.untilAnsweredBy(...addresses.filter((address) => address !== daemon.address));
-    await isLed(await running.start(at + 1, { listen: daemon.address, config }));
+    await isLed(await running.startNode(at + 1, { listen: daemon.address, config }));
     await readers.untilAnsweredBy(...addresses);
   }
   await readers.stop();
@@ -76,9 +76,9 @@ test('no call of a plain gRPC client fails while each node is restarted', async 
 });
 
 test('a call that is already in the socket of an idle follower is answered before it stops', async () => {
-  const nodes = await Promise.all([1, 2, 3].map((id) => running.start(id, { config })));
-  await running.bootstrap(nodes);
-  const statuses = await Promise.all(nodes.map((node) => running.until(node, ({ leader }) => leader !== 0)));
+  const nodes = await Promise.all([1, 2, 3].map((id) => running.startNode(id, { config })));
+  await running.bootstrapOverGrpc(nodes);
+  const statuses = await Promise.all(nodes.map((node) => running.untilStatus(node, ({ leader }) => leader !== 0)));
   const follower = nodes[statuses.findIndex(({ id, leader }) => id !== leader)]!;
   const client = new KvServiceClient(follower.address, ChannelCredentials.createInsecure());
   const read = () => new Promise((resolve) => client.get({ key: 'key', consistency: 0 }, resolve));

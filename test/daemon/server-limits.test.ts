@@ -11,9 +11,9 @@ import { defaultListenerLimits, Listener } from '../../src/server/connections/li
 import { strangerStreamsMax, streamsPerConnectionMax } from '../../src/server/connections/receive-window.js';
 import { FlowWindow } from '../../src/transport/index.js';
 import { windowLimits } from '../../src/transport/transport-config.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { unary } from '../server/control-server.js';
 import { waitUntil } from '../wait-until.js';
-import { RunningDaemons } from './running-daemons.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
 /** Opens a socket that says nothing of its own; errors are ends. */
@@ -28,18 +28,18 @@ async function dial(address: string): Promise<Socket> {
 
 test('both ends of the connection for appends fit their windows to the line', async () => {
   const fitToLine = vi.spyOn(FlowWindow.prototype, 'fitToLine');
-  const running = new RunningDaemons();
+  const running = new InProcessCluster();
   onTestFinished(() => running.close().finally(() => fitToLine.mockRestore()));
-  await running.bootstrap([await running.start(1), await running.start(2)]);
+  await running.bootstrapOverGrpc([await running.startNode(1), await running.startNode(2)]);
   await waitUntil(() => new Set(fitToLine.mock.contexts).size >= 2);
 });
 
 describe('a node with hostile callers', () => {
-  let running: RunningDaemons;
+  let running: InProcessCluster;
   let daemon: Daemon;
   beforeEach(async () => {
-    running = new RunningDaemons();
-    daemon = await running.start(1);
+    running = new InProcessCluster();
+    daemon = await running.startNode(1);
   });
   afterEach(() => running.close());
 

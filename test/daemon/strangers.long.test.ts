@@ -8,12 +8,12 @@ import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { KvServiceClient, KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
 import { ChangeMembersRequest, type Member, MemberServiceClient } from '../../src/gen/raftctl/v1/member.js';
 import { afterThisTest } from '../clean-up.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { unary } from '../server/control-server.js';
-import { RunningDaemons } from './running-daemons.js';
 import { offerSnapshot, SpeakingPeer } from './speaking-peer.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
-let running: RunningDaemons;
+let running: InProcessCluster;
 let authority: TestAuthority;
 let nodes: Daemon[];
 let admin: ChannelCredentials;
@@ -25,11 +25,11 @@ const calm = { tickMs: 20, electionTicks: 50, heartbeatTicks: 2 };
 const later = 2 ** 52;
 
 beforeEach(async () => {
-  running = new RunningDaemons();
+  running = new InProcessCluster();
   authority = new TestAuthority();
   admin = credentialsOf({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'a' });
   nodes = await Promise.all([1, 2, 3].map((id) => startNode(id)));
-  await running.bootstrap(nodes, admin, testClusterId);
+  await running.bootstrapOverGrpc(nodes, admin, testClusterId);
   await running.writeOnLeader(nodes, 'k', admin);
 });
 afterEach(async () => {
@@ -45,7 +45,11 @@ function credentialsOf(identity: CertificateIdentity): ChannelCredentials {
 const nodeCredentials = (nodeId: number) => credentialsOf({ kind: 'node', clusterId: testClusterId, nodeId });
 
 function startNode(id: number, listen = '127.0.0.1:0'): Promise<Daemon> {
-  return running.start(id, { listen, tls: authority.issueNode(join(running.folder, `tls-${id}`), id), config: calm });
+  return running.startNode(id, {
+    listen,
+    tls: authority.issueNode(join(running.folder, `tls-${id}`), id),
+    config: calm,
+  });
 }
 
 /** Restarts a node at the same address. */
@@ -86,7 +90,7 @@ async function change(ids: number[]): Promise<void> {
     .on('error', () => {})
     .resume();
   for (const id of ids) {
-    await running.until(nodeAt(id), ({ members }) => members.length === ids.length, admin);
+    await running.untilStatus(nodeAt(id), ({ members }) => members.length === ids.length, admin);
   }
 }
 
@@ -113,7 +117,7 @@ describe('a fresh node without --join', () => {
       .changeMembers(request)
       .on('error', () => {})
       .resume();
-    await running.until(nodeAt(4), ({ members }) => members.length === 3, admin);
+    await running.untilStatus(nodeAt(4), ({ members }) => members.length === 3, admin);
   });
 
   test('joins a single member on the word of the admin who adds it', async () => {
@@ -123,7 +127,7 @@ describe('a fresh node without --join', () => {
     const client = createClient({ endpoints: [nodeAt(1).address], tls: { ca: authority.cert, cert, key } });
     afterThisTest(() => client.close());
     await client.changeMembers({ learners: [4], peers: [{ id: 4, address: nodeAt(4).address }] });
-    await running.until(nodeAt(4), ({ members }) => members.length === 2, admin);
+    await running.untilStatus(nodeAt(4), ({ members }) => members.length === 2, admin);
   });
 });
 
@@ -144,13 +148,13 @@ describe('a valid certificate of a node that is not a member', () => {
         code: status.PERMISSION_DENIED,
       });
     }
-    const { hardState } = await running.until(nodeAt(1), ({ leader }) => leader !== 0, admin);
+    const { hardState } = await running.untilStatus(nodeAt(1), ({ leader }) => leader !== 0, admin);
     expect(hardState?.term).toBeLessThan(100);
     expect(await read('k')).toBe('1');
   });
 
   test('is not heard after the removal of its node, nor after restarts', async () => {
-    const { instance } = await running.until(nodeAt(3), () => true, admin);
+    const { instance } = await running.untilStatus(nodeAt(3), () => true, admin);
     await change([1, 2]);
     await nodeAt(3).stop();
     const said = { instance };
@@ -163,7 +167,7 @@ describe('a valid certificate of a node that is not a member', () => {
 describe('a valid certificate of a member', () => {
   test('is refused without its data directory, whatever configuration it claims', async () => {
     const isKnown = ({ id, instance }: Member) => id === 3 && instance !== undefined;
-    await running.until(nodeAt(1), ({ members }) => members.some(isKnown), admin);
+    await running.untilStatus(nodeAt(1), ({ members }) => members.some(isKnown), admin);
     await nodeAt(3).stop();
     for (const instance of ['a'.repeat(32), undefined]) {
       expect(await speak(1, 3, { instance }).ended).toMatchObject({
@@ -174,7 +178,7 @@ describe('a valid certificate of a member', () => {
   });
 
   test('does not end elections by a term that none can reach', async () => {
-    const { instance } = await running.until(nodeAt(3), () => true, admin);
+    const { instance } = await running.untilStatus(nodeAt(3), () => true, admin);
     await nodeAt(3).stop();
     for (const to of [1, 2]) {
       const peer = speak(to, 3, { instance, committed: { index: 1, term: later } });
@@ -185,7 +189,7 @@ describe('a valid certificate of a member', () => {
     }
     await leaderOf();
     await Promise.all([1, 2].map(restart));
-    const { hardState } = await running.until(nodeAt(1), ({ leader }) => leader !== 0, admin);
+    const { hardState } = await running.untilStatus(nodeAt(1), ({ leader }) => leader !== 0, admin);
     expect(hardState?.term).toBeLessThan(100);
     await leaderOf();
   });

@@ -1,19 +1,19 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { startDaemon } from '../../src/daemon/index.js';
 import { openTraceFile } from '../../src/daemon/log.js';
 import { type TraceEvent, traceLine } from '../../src/raft/index.js';
-import { RecordingLogger } from '../server/control-server.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
+import type { RecordingLogger } from '../server/control-server.js';
 
+let cluster: InProcessCluster;
 let folder: string;
 let logger: RecordingLogger;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'raftctl-trace-'));
-  logger = new RecordingLogger();
+  cluster = new InProcessCluster();
+  ({ folder, logger } = cluster);
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => cluster.close());
 
 function event(log: number): TraceEvent {
   const state = { term: 1, vote: '1', commit: log };
@@ -61,14 +61,14 @@ test('a disk that does not keep up ends the trace with what it has, and the log 
 
 test('a file that cannot be opened is refused before the node serves', async () => {
   writeFileSync(join(folder, 'file'), '');
-  const options = { id: 1, dataDir: join(folder, 'data'), listen: '127.0.0.1:0', trace: join(folder, 'file', 'trace') };
-  await expect(startDaemon(options, logger)).rejects.toMatchObject({ code: 'E_USAGE' });
+  await expect(cluster.startNode(1, { trace: join(folder, 'file', 'trace') })).rejects.toMatchObject({
+    code: 'E_USAGE',
+  });
 });
 
 test('a node that is told to trace begins with the state that it starts from', async () => {
   const file = join(folder, 'node.ndjson');
-  const options = { id: 7, dataDir: join(folder, 'data'), listen: '127.0.0.1:0', trace: file };
-  const daemon = await startDaemon(options, logger);
+  const daemon = await cluster.startNode(7, { trace: file });
   await daemon.stop();
   expect(JSON.parse(linesOf(file)[0] ?? '')).toEqual({
     tag: 'trace',

@@ -11,7 +11,7 @@ import { isCertifiedBy } from '../../src/credentials/index.js';
 import { readTlsFiles } from '../../src/daemon/tls-files.js';
 import { HealthService } from '../../src/gen/grpc/health/v1/health.js';
 import { afterThisTest } from '../clean-up.js';
-import { RunningDaemons } from './running-daemons.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { testClusterId } from './test-certificates.js';
 
 let folder: string;
@@ -54,9 +54,9 @@ function connect(address: string, ca: string | undefined, name: string, chain = 
 }
 
 test('an intermediate authority without its root is enough for nodes and their clients, and its sibling is not trusted', async () => {
-  const daemons = new RunningDaemons();
+  const daemons = new InProcessCluster();
   afterThisTest(() => daemons.close());
-  const nodes = await Promise.all([1, 2].map((id) => daemons.start(id, { tls: filesOf(`n${id}`, 'ours') })));
+  const nodes = await Promise.all([1, 2].map((id) => daemons.startNode(id, { tls: filesOf(`n${id}`, 'ours') })));
   const voters = nodes.map(({ address }, at) => ({ id: at + 1, address }));
   const { address } = nodes[0]!;
   const adapter = connect(address, 'ours', 'ops');

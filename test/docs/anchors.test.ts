@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { checkout } from '../tidy/source-tree.js';
+import { checkout } from '../harness/environment.js';
 import { fencedBlock } from './shell-examples.js';
 
 const proseOf = (page: string) => readFileSync(join(checkout, page), 'utf8').replace(fencedBlock, '');

@@ -6,7 +6,7 @@ import { createClient } from '../../src/client/library/index.js';
 import { Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { afterThisTest } from '../clean-up.js';
 import { FakeNode } from '../client/fake-node.js';
-import { RunningDaemons } from '../daemon/running-daemons.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 const page = readFileSync('docs/client.md', 'utf8');
 
@@ -18,11 +18,11 @@ function run(program: string, address: string) {
 }
 
 async function startCluster() {
-  const running = new RunningDaemons();
+  const running = new InProcessCluster();
   afterThisTest(() => running.close());
-  const start = (id: number) => running.start(id, { config: {} });
+  const start = (id: number) => running.startNode(id, { config: {} });
   const nodes = await Promise.all([start(1), start(2), start(3)]);
-  await running.bootstrap(nodes);
+  await running.bootstrapOverGrpc(nodes);
   return nodes;
 }
 

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { checkout } from '../tidy/source-tree.js';
+import { checkout } from '../harness/environment.js';
 import { fencedBlock } from './shell-examples.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'raftctl-steps-'));

@@ -1,9 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { describeWithEtcd } from '../clusters/etcd/cluster.js';
-import { describeWith } from '../clusters/hashicorp/servers.js';
-import { checkout } from '../tidy/source-tree.js';
+import { describeWith } from '../clusters/describe-with.js';
+import { checkout } from '../harness/environment.js';
 import { settings } from './settings.js';
 import { examplesIn, stepsOf } from './shell-examples.js';
 import { typeSteps } from './site.js';
@@ -21,7 +20,7 @@ function testExamples(some: readonly string[]): void {
 const needing = (program?: string) => pages.filter((page) => settings[page]?.needs === program);
 
 testExamples(needing());
-describeWithEtcd('on etcd', () => testExamples(needing('etcd')));
+describeWith('etcd', 'on etcd', () => testExamples(needing('etcd')));
 for (const program of ['vault', 'nomad', 'consul'] as const) {
   describeWith(program, `on ${program}`, () => testExamples(needing(program)));
 }

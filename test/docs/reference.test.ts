@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Interfaces } from '@oclif/core';
 import { expect, test } from 'vitest';
-import { checkout } from '../tidy/source-tree.js';
+import { checkout } from '../harness/environment.js';
 import { limitsTable } from './limits-table.js';
 
 const read = (path: string) => readFileSync(join(checkout, path), 'utf8');

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { binary } from '../end-to-end/binary.js';
+import { binary } from '../harness/binary.js';
 
 /** The setting of a page’s examples. Shell code runs in the page's shell, and can use the functions of its .sh files. */
 export interface Setting {

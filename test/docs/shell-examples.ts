@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { binary } from '../end-to-end/binary.js';
+import { binary } from '../harness/binary.js';
 import { type Setting, settings } from './settings.js';
 
 /** A shell command, and the exit code that it must have. */

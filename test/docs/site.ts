@@ -3,7 +3,8 @@ import { randomInt } from 'node:crypto';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { binary, ending, temporaryFolder } from '../end-to-end/binary.js';
+import { binary, ending, temporaryFolder } from '../harness/binary.js';
+import { cleanEnvironment } from '../harness/environment.js';
 import type { Step } from './shell-examples.js';
 
 /** Ends a session that hangs, early enough for its test to show the output. */
@@ -47,7 +48,7 @@ export async function typeSteps(steps: readonly Step[]): Promise<string> {
   const path = [site.path, dirname(process.execPath), process.env['PATH']].join(':');
   const child = spawn('script', ['-qc', 'exec bash ../steps.sh', '/dev/null'], {
     cwd: home,
-    env: { PATH: path, HOME: home, SITE: site.path, TERM: 'xterm', LANG: 'C.UTF-8' },
+    env: { ...cleanEnvironment(home), PATH: path, SITE: site.path, TERM: 'xterm', LANG: 'C.UTF-8' },
     timeout: sessionMsMax,
   });
   let [shown, answered] = ['', 0];

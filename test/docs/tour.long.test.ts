@@ -1,19 +1,18 @@
 import { spawn } from 'node:child_process';
-import { dirname } from 'node:path';
 import { expect, test } from 'vitest';
 import { afterThisTest } from '../clean-up.js';
-import { binary, ending, temporaryFolder } from '../end-to-end/binary.js';
-import { freePorts } from '../end-to-end/ports.js';
-import { runShell } from '../end-to-end/shell.js';
 import { onTerminal } from '../end-to-end/terminal.js';
+import { ending, temporaryFolder } from '../harness/binary.js';
+import { checkout, cleanEnvironment } from '../harness/environment.js';
+import { freePorts } from '../harness/ports.js';
+import { runShell } from '../harness/shell.js';
 
 test('each screen of the tour fits 80 by 24, and each suggested command does something', async () => {
   const folder = temporaryFolder();
   afterThisTest(folder.remove);
   const [port = 0] = await freePorts(5);
-  const checkout = dirname(dirname(binary));
   const start = `stty cols 80 rows 24; exec node bin/raftctl.js playground --dir ${folder.path} --port ${port - 1}`;
-  const env = { PATH: process.env['PATH'], NO_COLOR: '1' };
+  const env = { ...cleanEnvironment(folder.path), NO_COLOR: '1' };
   const terminal = spawn('script', ['-qec', start, '/dev/null'], { cwd: checkout, env });
   afterThisTest(() => terminal.kill());
   const prompt = 'Press Enter to continue. ';

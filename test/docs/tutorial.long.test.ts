@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 import * as fileStorage from '../../src/library/file-storage/index.js';
 import * as storageTests from '../../src/library/storage-tests/index.js';
 import * as core from '../../src/raft/index.js';
-import { checkout } from '../tidy/source-tree.js';
+import { checkout } from '../harness/environment.js';
 
 /** The code blocks of the tutorial form one program. It must compile strictly, and its assertions must hold. */
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ProcessCluster } from '../harness/process-cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
-import { ProcessCluster } from './process-cluster.js';
 
 const ids = [1, 2, 3];
 let cluster: ProcessCluster;

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ProcessCluster } from './process-cluster.js';
-import { raftctl } from './raftctl.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
+import { raftctl } from '../harness/raftctl.js';
 
 interface Verified {
   readonly index: number;

@@ -1,12 +1,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { binary } from './binary.js';
-import type { MemberList } from './documents.js';
-import { InProcessCluster } from './in-process-cluster.js';
-import { freePorts, listen } from './ports.js';
-import { ProcessCluster } from './process-cluster.js';
-import { raftctl } from './raftctl.js';
+import { binary } from '../harness/binary.js';
+import type { MemberList } from '../harness/documents.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
+import { freePorts, listen } from '../harness/ports.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
+import { raftctl } from '../harness/raftctl.js';
 
 describe('bad input is refused: a clear error, the right exit code, nothing changed', () => {
   let cluster: InProcessCluster;
@@ -88,7 +88,7 @@ describe('a node that cannot start reports why and exits', () => {
     ['with an address in use', 1, () => cluster.dataDir(3), 10, 'E_ADDRESS_IN_USE'],
     ['with a file for a data directory', 2, () => binary, 2, 'E_USAGE'],
   ])('%s', async (_, id, dataDir, exitCode, code) => {
-    const node = cluster.launch(id, dataDir());
+    const node = cluster.launch(id, [], { dataDir: dataDir() });
     expect(await node.ended).toEqual({ exitCode, signal: null });
     expect(node.stderr).toMatch(/^error: /m);
     expect(node.stderr).toContain(`code: ${code} (exit ${exitCode})`);
@@ -98,7 +98,7 @@ describe('a node that cannot start reports why and exits', () => {
 
   test('with the data directory of another node', async () => {
     await cluster.node(1).stop();
-    const node = cluster.launch(2, cluster.dataDir(1));
+    const node = cluster.launch(2, [], { dataDir: cluster.dataDir(1) });
     expect(await node.ended).toEqual({ exitCode: 14, signal: null });
     expect(node.stderr).toContain('code: E_IDENTITY (exit 14)');
     await cluster.startNode(1);

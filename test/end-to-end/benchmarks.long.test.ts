@@ -1,11 +1,12 @@
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { temporaryFolder } from './binary.js';
-import { freePorts, listen } from './ports.js';
+import { temporaryFolder } from '../harness/binary.js';
+import { hasPrograms } from '../harness/environment.js';
+import { freePorts, listen } from '../harness/ports.js';
 
 /** Smoke tests of the benchmarks that cover most of the shared code. They are too short to measure anything. */
 
@@ -33,10 +34,8 @@ test.each([
   120_000,
 );
 
-const hasPrograms = spawnSync('sh', ['-c', 'command -v go && command -v etcd && command -v etcdctl']).status === 0;
-
 // The timeout leaves time for the first build of the Go driver.
-describe.skipIf(!hasPrograms)('wide', { timeout: 600_000 }, () => {
+describe.runIf(hasPrograms('go', 'etcd', 'etcdctl'))('wide', { timeout: 600_000 }, () => {
   const wide = (port: number, only: string, ...more: string[]) => {
     const tiny = ['--keys', '1000', '--rounds', '1', '--seconds', '1', '--warm-up', '0.5', '--port', String(port)];
     return run(process.execPath, [

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import type { Bootstrap, ClusterStatus, KvValue, MemberList, Proposal } from './documents.js';
-import { InProcessCluster } from './in-process-cluster.js';
-import { raftctl } from './raftctl.js';
+import type { Bootstrap, ClusterStatus, KvValue, MemberList, Proposal } from '../harness/documents.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
+import { raftctl } from '../harness/raftctl.js';
 
 describe('a new cluster', () => {
   let cluster: InProcessCluster;

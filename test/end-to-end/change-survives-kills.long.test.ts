@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { ProcessCluster } from '../harness/process-cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs, PlainClient } from './plain-client.js';
-import { ProcessCluster } from './process-cluster.js';
 import { StreamingCommand } from './streaming-command.js';
 
 /** The process to kill: the command, the leader, or a voter with a given part in the change. */

@@ -2,8 +2,8 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { CheckNetData } from '../../src/cli/measure/net-check.js';
-import { ending, startBinary } from './binary.js';
-import { InProcessCluster } from './in-process-cluster.js';
+import { ending, startBinary } from '../harness/binary.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { onTerminal } from './terminal.js';
 
 interface Judged {

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { KvValue } from './documents.js';
-import { ProcessCluster } from './process-cluster.js';
+import type { KvValue } from '../harness/documents.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 
 let cluster: ProcessCluster;
 beforeAll(async () => {

@@ -3,8 +3,8 @@ import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, onTestFinished, test } from 'vitest';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
-import { binary, ending, startBinary, temporaryFolder } from './binary.js';
-import { runShell } from './shell.js';
+import { binary, ending, startBinary, temporaryFolder } from '../harness/binary.js';
+import { runShell } from '../harness/shell.js';
 
 const folder = temporaryFolder();
 afterAll(() => folder.remove());

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { binary, temporaryFolder } from './binary.js';
+import { binary, temporaryFolder } from '../harness/binary.js';
 
 const folder = temporaryFolder();
 afterAll(() => folder.remove());

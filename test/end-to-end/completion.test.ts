@@ -1,13 +1,15 @@
 /** Real shells, with real presses of TAB. */
+
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { binary, ending, killAtExit, temporaryFolder } from './binary.js';
-import { InProcessCluster } from './in-process-cluster.js';
-import { raftctl } from './raftctl.js';
+import { binary, ending, killAtExit, temporaryFolder } from '../harness/binary.js';
+import { cleanEnvironment, hasPrograms } from '../harness/environment.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
+import { raftctl } from '../harness/raftctl.js';
 
 const folder = temporaryFolder();
 afterAll(() => folder.remove());
@@ -44,22 +46,29 @@ const shells = {
 };
 
 for (const [name, { start, setUp }] of Object.entries(shells)) {
-  const isMissing = spawnSync('sh', ['-c', `command -v ${name}`]).status !== 0 && !process.env['REQUIRE_PROGRAMS'];
-  test.skipIf(isMissing)(`${name} completes commands, flags, values and files, and odd names stay text`, async () => {
-    writeFileSync(join(home, 'typed'), '');
-    const env = { PATH: `${home}/bin:${process.env['PATH']}`, HOME: home, XDG_CONFIG_HOME: home, TERM: 'dumb' };
-    const terminal = spawn('script', ['-qec', start, '/dev/null'], {
-      cwd: home,
-      env,
-      stdio: ['pipe', 'ignore', 'ignore'],
-    });
-    killAtExit(terminal);
-    onTestFinished(() => void terminal.kill());
-    terminal.stdin.write([setUp, ...presses.map(([keys]) => `raftctl ${keys}`), 'exit\n'].join('\n'));
-    await ending(terminal);
-    expect(readFileSync(join(home, 'typed'), 'utf8').trimEnd().split('\n')).toEqual(presses.map(([, args]) => args));
-    expect(readdirSync(home)).not.toContain('ran');
-  });
+  test.runIf(hasPrograms(name))(
+    `${name} completes commands, flags, values and files, and odd names stay text`,
+    async () => {
+      writeFileSync(join(home, 'typed'), '');
+      const env = {
+        ...cleanEnvironment(home),
+        PATH: `${home}/bin:${process.env['PATH']}`,
+        XDG_CONFIG_HOME: home,
+        TERM: 'dumb',
+      };
+      const terminal = spawn('script', ['-qec', start, '/dev/null'], {
+        cwd: home,
+        env,
+        stdio: ['pipe', 'ignore', 'ignore'],
+      });
+      killAtExit(terminal);
+      onTestFinished(() => void terminal.kill());
+      terminal.stdin.write([setUp, ...presses.map(([keys]) => `raftctl ${keys}`), 'exit\n'].join('\n'));
+      await ending(terminal);
+      expect(readFileSync(join(home, 'typed'), 'utf8').trimEnd().split('\n')).toEqual(presses.map(([, args]) => args));
+      expect(readdirSync(home)).not.toContain('ran');
+    },
+  );
 }
 
 test('members come from the cluster of the command line, also while one is down', async () => {

@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { KvValue } from './documents.js';
-import { ProcessCluster } from './process-cluster.js';
-import { runShell } from './shell.js';
+import type { KvValue } from '../harness/documents.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
+import { runShell } from '../harness/shell.js';
 
 /** A command in a PID namespace of its own sees no process of the node, like a command in another container. */
 const otherContainer = 'unshare --pid --fork --mount-proc';

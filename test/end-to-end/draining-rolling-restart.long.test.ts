@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { ClusterStatus } from './documents.js';
+import type { ClusterStatus } from '../harness/documents.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 import { Load } from './load.js';
-import { ProcessCluster } from './process-cluster.js';
 
 describe('a rolling restart by hand, with drains', () => {
   let cluster: ProcessCluster;

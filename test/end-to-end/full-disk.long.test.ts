@@ -6,9 +6,9 @@ import { silentLogger } from '../../src/base/logger.js';
 import { openEnvironment, WriteBatch } from '../../src/storage/database/environment.js';
 import { readOffline } from '../../src/storage/offline/reading.js';
 import { openStore } from '../../src/storage/open-store.js';
-import { ending, startBinary, temporaryFolder } from './binary.js';
-import { freePorts } from './ports.js';
-import { raftctl } from './raftctl.js';
+import { ending, startBinary, temporaryFolder } from '../harness/binary.js';
+import { freePorts } from '../harness/ports.js';
+import { raftctl } from '../harness/raftctl.js';
 
 const folder = temporaryFolder();
 afterAll(() => folder.remove());

@@ -7,8 +7,8 @@ import { helpText } from '../../src/cli/help/help.js';
 import { unknownCommand } from '../../src/cli/help/unknown-command.js';
 import { allCommands } from '../cli/all-commands.js';
 import { runCommand } from '../cli/run-command.js';
-import { checkout } from '../tidy/source-tree.js';
-import { binary, temporaryFolder } from './binary.js';
+import { binary, temporaryFolder } from '../harness/binary.js';
+import { checkout } from '../harness/environment.js';
 
 const config = await Config.load(checkout);
 const help = (subject: string, isFull = false) => helpText(config, subject.split(/[ :]/), isFull);

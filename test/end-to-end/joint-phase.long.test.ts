@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { ClusterStatus, Progress } from './documents.js';
-import { ProcessCluster } from './process-cluster.js';
+import type { ClusterStatus, Progress } from '../harness/documents.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 
 describe('the joint phase of a change', () => {
   let cluster: ProcessCluster;

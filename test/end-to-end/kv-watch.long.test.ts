@@ -2,15 +2,15 @@ import { expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
 import { createClient } from '../../src/client/library/index.js';
 import { afterThisTest } from '../clean-up.js';
+import { startBinary, temporaryFolder } from '../harness/binary.js';
 import { canTellOwners } from '../torture/socket-owner.js';
 import { TorturedCluster } from '../torture/tortured-cluster.js';
-import { startBinary, temporaryFolder } from './binary.js';
 
 test.skipIf(!canTellOwners)(
   'kv watch prints each change once while its node is cut off, frozen and killed',
   async () => {
     const folder = temporaryFolder().path;
-    const cluster = await TorturedCluster.start({
+    const cluster = await TorturedCluster.open({
       ids: [1, 2, 3],
       machine: 'kv',
       flags: [],
@@ -18,7 +18,7 @@ test.skipIf(!canTellOwners)(
       random: seededRandom(1),
     });
     afterThisTest(() => cluster.close(false));
-    const { endpoints, links } = cluster;
+    const { addresses: endpoints, links } = cluster;
     const client = createClient({ endpoints, timeoutMs: 60_000, dialTimeoutMs: 10_000 });
     afterThisTest(() => client.close());
     const watch = startBinary(['kv', 'watch', 'ships/', '-e', endpoints.join(',')], folder);
@@ -50,15 +50,15 @@ test.skipIf(!canTellOwners)(
     await cluster.succeed(['wait', 'healthy']);
 
     const frozen = watchedNode();
-    cluster.freeze(frozen);
+    cluster.node(frozen).freeze();
     await expectChanges();
-    cluster.thaw(frozen);
+    cluster.node(frozen).thaw();
     await cluster.succeed(['wait', 'healthy']);
 
-    await cluster.kill([watchedNode()]);
+    await cluster.kill(watchedNode());
     await expectChanges();
 
-    await cluster.kill(cluster.ids);
+    await cluster.kill(...cluster.ids);
     await Promise.all(cluster.ids.map((id) => cluster.startNode(id)));
     await cluster.succeed(['wait', 'leader']);
     await expectChanges();

@@ -5,8 +5,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { KVService, TxnRequest } from '../../src/gen/etcdserverpb/etcd.js';
 import { GetRequest, KvServiceClient, KvServiceService, PutRequest } from '../../src/gen/raftctl/v1/kv.js';
 import { framed } from '../fuzz/wire-client.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 import { ownConnection, unary } from '../server/control-server.js';
-import { ProcessCluster } from './process-cluster.js';
 
 const { get, put } = KvServiceService;
 /** More calls than a connection carries at once. */

@@ -2,14 +2,14 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
 import { createClient } from '../../src/client/index.js';
 import { afterThisTest } from '../clean-up.js';
+import type { ClusterStatus } from '../harness/documents.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 import { checkHistory } from '../linearizability/check-history.js';
 import { Workload } from '../linearizability/workload.js';
 import { Clients } from '../torture/clients.js';
 import { waitUntil } from '../wait-until.js';
-import type { ClusterStatus } from './documents.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
-import { ProcessCluster } from './process-cluster.js';
 
 let cluster: ProcessCluster;
 let load: Load;

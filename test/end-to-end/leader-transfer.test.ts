@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { ClusterStatus, Transfer } from './documents.js';
-import { InProcessCluster } from './in-process-cluster.js';
+import type { ClusterStatus, Transfer } from '../harness/documents.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 describe('leader transfer', () => {
   let cluster: InProcessCluster;

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { ending, startBinary, temporaryFolder } from './binary.js';
+import { ending, startBinary, temporaryFolder } from '../harness/binary.js';
 
 const home = temporaryFolder();
 afterAll(() => home.remove());

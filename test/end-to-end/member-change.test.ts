@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { ClusterStatus, KvValue, MemberList } from './documents.js';
-import { InProcessCluster } from './in-process-cluster.js';
+import type { ClusterStatus, KvValue, MemberList } from '../harness/documents.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
 

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { InProcessCluster } from './in-process-cluster.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 describe('a member file on our own nodes', () => {
   let cluster: InProcessCluster;

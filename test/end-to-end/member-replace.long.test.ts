@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { ClusterStatus } from './documents.js';
-import { ProcessCluster } from './process-cluster.js';
+import type { ClusterStatus } from '../harness/documents.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 
 let cluster: ProcessCluster;
 const alive = [1, 2];
@@ -34,7 +34,7 @@ test.each([
   const hint = `raftctl member change status -e ${cluster.endpoints(alive)}`;
   expect(unstable.json.errors).toMatchObject([{ code: 'E_PENDING', hint }]);
 
-  await cluster.startNode(4, [], address);
+  await cluster.startNode(4, [], { address });
   expect((await replace()).exitCode).toBe(0);
   expect((await replace()).exitCode).toBe(0);
   const { config } = await cluster.succeed<ClusterStatus>(['status'], alive);

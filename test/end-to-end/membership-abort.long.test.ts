@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ending, startBinary } from './binary.js';
-import type { ClusterStatus } from './documents.js';
+import { ending, startBinary } from '../harness/binary.js';
+import type { ClusterStatus } from '../harness/documents.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
-import { ProcessCluster } from './process-cluster.js';
 
 interface ChangeStatus {
   readonly id: string;

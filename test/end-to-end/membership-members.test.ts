@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { ClusterStatus, MemberList } from './documents.js';
-import { InProcessCluster } from './in-process-cluster.js';
+import type { ClusterStatus, MemberList } from '../harness/documents.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 describe('commands for single members', () => {
   let cluster: InProcessCluster;

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { ClusterStatus } from './documents.js';
-import { InProcessCluster } from './in-process-cluster.js';
+import type { ClusterStatus } from '../harness/documents.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 interface Change {
   readonly id: string;

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { ClusterStatus } from './documents.js';
-import { InProcessCluster } from './in-process-cluster.js';
+import type { ClusterStatus } from '../harness/documents.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 /** The fields of a change that these tests use. */
 interface Change {

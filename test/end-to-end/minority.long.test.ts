@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { ClusterStatus, KvValue } from './documents.js';
-import { InProcessCluster } from './in-process-cluster.js';
+import type { ClusterStatus, KvValue } from '../harness/documents.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 describe('a node without a quorum', () => {
   let cluster: InProcessCluster;

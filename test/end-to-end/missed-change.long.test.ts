@@ -1,8 +1,8 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ProcessCluster } from './process-cluster.js';
-import { raftctl } from './raftctl.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
+import { raftctl } from '../harness/raftctl.js';
 
 describe('node 4 is added while node 3 is down, and after an outage only node 3 runs', () => {
   let cluster: ProcessCluster;

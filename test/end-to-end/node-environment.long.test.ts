@@ -4,9 +4,9 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { parseAddress } from '../../src/base/address.js';
-import { binary, ending, startBinary, temporaryFolder } from './binary.js';
-import { freePorts } from './ports.js';
-import { raftctl } from './raftctl.js';
+import { binary, ending, startBinary, temporaryFolder } from '../harness/binary.js';
+import { freePorts } from '../harness/ports.js';
+import { raftctl } from '../harness/raftctl.js';
 
 const folder = temporaryFolder();
 afterAll(() => folder.remove());

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import type { KvValue } from './documents.js';
-import { ProcessCluster } from './process-cluster.js';
+import type { KvValue } from '../harness/documents.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 
 interface Health {
   readonly checks: readonly { readonly id: string; readonly message: string; readonly nodes: readonly number[] }[];

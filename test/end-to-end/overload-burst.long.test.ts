@@ -4,8 +4,8 @@ import { OrderProcess } from '../../bench/order-process.js';
 import type { CrowdReport } from '../../bench/overload/crowd.js';
 import type { FloodReport } from '../../bench/overload/flood.js';
 import type { OverloadOrder } from '../../bench/overload/generator.js';
-import type { ClusterStatus } from './documents.js';
-import { ProcessCluster } from './process-cluster.js';
+import type { ClusterStatus } from '../harness/documents.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 
 const MIB = 1024 ** 2;
 /** Memory limit for the program, the requests, and uncollected garbage. */

@@ -1,9 +1,9 @@
 import type { Metadata } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
-import type { ClusterStatus } from './documents.js';
+import type { ClusterStatus } from '../harness/documents.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 import { type KvPair, PlainClient } from './plain-client.js';
-import { ProcessCluster } from './process-cluster.js';
 
 const MIB = 1024 ** 2;
 /** One connection's burst exceeds `callsMax`, so calls are refused even if the client is slower than the node. */

@@ -1,7 +1,7 @@
 import { status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { ClusterStatus } from './documents.js';
-import { InProcessCluster } from './in-process-cluster.js';
+import type { ClusterStatus } from '../harness/documents.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { type KvPair, PlainClient } from './plain-client.js';
 
 describe('a gRPC client built only from proto/', () => {

@@ -1,9 +1,9 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { temporaryFolder } from './binary.js';
-import { freePorts } from './ports.js';
-import { raftctl } from './raftctl.js';
+import { temporaryFolder } from '../harness/binary.js';
+import { freePorts } from '../harness/ports.js';
+import { raftctl } from '../harness/raftctl.js';
 
 const folder = temporaryFolder();
 const dir = join(folder.path, 'playground');

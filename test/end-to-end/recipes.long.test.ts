@@ -5,9 +5,9 @@ import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { helpTopics } from '../../src/cli/help/topics.js';
-import { checkout } from '../tidy/source-tree.js';
-import { binary } from './binary.js';
-import { InProcessCluster } from './in-process-cluster.js';
+import { binary } from '../harness/binary.js';
+import { checkout, cleanEnvironment } from '../harness/environment.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 interface ShellResult {
   readonly stdout: string;
@@ -70,8 +70,8 @@ describe('recipes for scripts', () => {
     const child = spawn('sh', ['-c', script], {
       cwd: cluster.folder,
       env: {
+        ...cleanEnvironment(cluster.folder),
         PATH: [join(cluster.folder, 'bin'), process.env['PATH'] ?? ''].join(delimiter),
-        HOME: cluster.folder,
         XDG_CONFIG_HOME: cluster.folder,
         RAFTCTL_ENDPOINTS: cluster.endpoints([1, 2, 3]),
         ...env,

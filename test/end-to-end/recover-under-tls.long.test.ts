@@ -4,8 +4,8 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { silentLogger } from '../../src/base/logger.js';
 import { newToken, tokenLine } from '../../src/credentials/token.js';
 import { openStore } from '../../src/storage/index.js';
-import { InProcessCluster } from './in-process-cluster.js';
-import { raftctl } from './raftctl.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
+import { raftctl } from '../harness/raftctl.js';
 
 describe('node 3 is stopped, and the others go on under TLS', () => {
   const ids = [1, 2, 3];

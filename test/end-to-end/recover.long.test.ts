@@ -1,10 +1,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { RecoveryPlan } from '../../src/planning/recovery/index.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
+import { raftctl } from '../harness/raftctl.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
-import { ProcessCluster } from './process-cluster.js';
-import { raftctl } from './raftctl.js';
 
 const [survivors, lost] = [
   [1, 2],
@@ -87,6 +87,6 @@ test('after three of five nodes are lost, recovery keeps every acknowledged writ
   // The node knows that it is fenced, so the reset needs no cluster. Its id cannot be reused.
   await cluster.kill(3);
   await offline('node', 'reset', '--data-dir', cluster.dataDir(3), ...confirmed).then(({ data }) => data);
-  const again = cluster.launch(3, cluster.dataDir(3));
+  const again = cluster.launch(3);
   expect(await again.ended).toEqual({ exitCode: 14, signal: null });
 }, 120_000);

@@ -8,9 +8,9 @@ import { readAuthority } from '../../src/cli/access/authority-folder.js';
 import type { CheckData } from '../../src/cli/access/certificate-check.js';
 import { createClient } from '../../src/client/index.js';
 import { probePort } from '../../src/clusters/port-probe.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
+import { raftctl } from '../harness/raftctl.js';
 import { waitUntil } from '../wait-until.js';
-import { InProcessCluster } from './in-process-cluster.js';
-import { raftctl } from './raftctl.js';
 
 const dayMs = 86_400_000;
 const ids = [1, 2, 3];

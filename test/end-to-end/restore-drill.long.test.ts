@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ProcessCluster } from './process-cluster.js';
-import { raftctl } from './raftctl.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
+import { raftctl } from '../harness/raftctl.js';
 
 const ids = [1, 2, 3];
 let production: ProcessCluster;

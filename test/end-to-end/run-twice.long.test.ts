@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { afterThisTest } from '../clean-up.js';
 import { allCommands } from '../cli/all-commands.js';
 import type { CommandRun } from '../cli/run-command.js';
-import { describeWithEtcd, startEtcd } from '../clusters/etcd/cluster.js';
+import { describeWith } from '../clusters/describe-with.js';
+import { startEtcd } from '../clusters/etcd/cluster.js';
 import { ExampleShell, endless } from '../help/example-shell.js';
 import { situationOf } from '../help/situations.js';
 import { etcdPlaybook, playbooks, type Row, readOnly } from './playbooks.js';
@@ -69,7 +70,7 @@ test.for(playbooks)('each command is safe to run twice: $name', { timeout: timeo
   for (const row of rows) await runTwice(run, state, row, endless.test(`raftctl ${row[0]}`) ? leaveRunning : run);
 });
 
-describeWithEtcd('on etcd', () => {
+describeWith('etcd', 'on etcd', () => {
   test('each command is safe to run twice', { timeout: timeoutMs }, async () => {
     const etcd = await startEtcd();
     const run: Run = (script) => etcd.shell(script);

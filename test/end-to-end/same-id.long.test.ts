@@ -5,7 +5,7 @@ import type { MemberListData } from '../../src/cli/status/member-list.js';
 import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
 import { afterThisTest } from '../clean-up.js';
-import { InProcessCluster } from './in-process-cluster.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 // A node is its id and its data directory. The place of node 5 is for the node that only has the id of a member.
 

@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import type { ClusterStatus } from './documents.js';
-import { InProcessCluster } from './in-process-cluster.js';
-import { raftctl } from './raftctl.js';
+import type { ClusterStatus } from '../harness/documents.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
+import { raftctl } from '../harness/raftctl.js';
 
 interface AuditList {
   readonly records: readonly {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { ClusterStatus, SnapshotList } from '../harness/documents.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { waitUntil } from '../wait-until.js';
-import type { ClusterStatus, SnapshotList } from './documents.js';
-import { InProcessCluster } from './in-process-cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
 

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { ClusterStatus } from './documents.js';
-import { InProcessCluster } from './in-process-cluster.js';
+import type { ClusterStatus } from '../harness/documents.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { onTerminal } from './terminal.js';
 
 /** With `REWRITE=1`, the output of this run replaces the examples in this page. */

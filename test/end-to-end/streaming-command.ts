@@ -1,4 +1,4 @@
-import { type Ending, ending, startBinary } from './binary.js';
+import { type Ending, ending, startBinary } from '../harness/binary.js';
 
 /** The fields of an `-o ndjson` line that tests use. */
 export interface StreamEvent {

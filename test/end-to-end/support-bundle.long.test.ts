@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { unpackTar } from 'modern-tar';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { newToken, tokenHash, tokenLine } from '../../src/credentials/token.js';
-import { InProcessCluster } from './in-process-cluster.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 describe('doctor --out', () => {
   const tokens = { admin: newToken(), operator: newToken(), viewer: newToken(), stranger: newToken() };

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
-import { binary, ending } from './binary.js';
+import { binary, ending } from '../harness/binary.js';
+import { cleanEnvironment } from '../harness/environment.js';
 
 /** Keys to press when the output since the last keys matches `once`. */
 export interface Typing {
@@ -19,8 +20,7 @@ export async function onTerminal(
   const child = spawn('script', ['-qec', `stty cols 80 rows 40; exec ${command}`, '/dev/null'], {
     cwd: home,
     env: {
-      PATH: process.env['PATH'],
-      HOME: home,
+      ...cleanEnvironment(home),
       XDG_CONFIG_HOME: home,
       NO_COLOR: '1',
       TERM: 'xterm',

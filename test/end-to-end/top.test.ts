@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { InProcessCluster } from './in-process-cluster.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { onTerminal } from './terminal.js';
 
 describe('top on a real terminal', () => {

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { ClusterStatus, Configuration, ErrorDocument } from './documents.js';
+import type { ClusterStatus, Configuration, ErrorDocument } from '../harness/documents.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
-import { ProcessCluster } from './process-cluster.js';
 
 interface ChangeStatus {
   readonly id: string;

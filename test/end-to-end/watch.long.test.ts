@@ -1,8 +1,8 @@
 import type { ChildProcess } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ending, startBinary } from './binary.js';
-import type { ClusterStatus } from './documents.js';
-import { ProcessCluster } from './process-cluster.js';
+import { ending, startBinary } from '../harness/binary.js';
+import type { ClusterStatus } from '../harness/documents.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 
 interface Event {
   readonly seq: number;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
 import { header, PageType } from '../../src/etcd-file/bolt-layout.js';
-import { temporaryFolder } from '../end-to-end/binary.js';
+import { temporaryFolder } from '../harness/binary.js';
 import { comparable, readStore, writeEtcdFile, written } from './stores.js';
 
 const folder = temporaryFolder();

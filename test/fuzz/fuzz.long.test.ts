@@ -1,6 +1,7 @@
 import { status } from '@grpc/grpc-js';
 import { expect, test } from 'vitest';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
+import { seed } from '../harness/environment.js';
 import { classify } from './classify.js';
 import { replayOf } from './command.js';
 import { Budget, FuzzFailure } from './fuzzing.js';
@@ -11,7 +12,6 @@ const detailOf = (code: string) => ErrorDetail.fromPartial({ code });
 
 /** A short run of each target with a fixed seed. `npm run fuzz` runs longer, with other seeds. */
 const seconds = 1;
-const seed = 1;
 
 test.each(Object.entries(targets))(
   'the target %s survives hostile input and returns only known errors',

@@ -1,17 +1,13 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { ChannelCredentials, type ServiceError } from '@grpc/grpc-js';
-import type { LogFields, Logger } from '../../src/base/logger.js';
+import type { ServiceError } from '@grpc/grpc-js';
 import { retry } from '../../src/base/poll.js';
-import { type Daemon, startDaemon } from '../../src/daemon/index.js';
-import { ClusterServiceClient, ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
+import type { Daemon } from '../../src/daemon/index.js';
 import { KvServiceClient, KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
 import { NodeServiceClient, NodeServiceService } from '../../src/gen/raftctl/v1/node.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import { SnapshotServiceClient, SnapshotServiceService } from '../../src/gen/raftctl/v1/snapshot.js';
 import { collectGarbage } from '../collect-garbage.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { detailOf, unary } from '../server/control-server.js';
 
 /** Allowed memory growth since the first check. */
@@ -24,44 +20,47 @@ export class RunningNode {
   readonly clusterId = randomBytes(16).toString('hex');
   /** A valid snapshot file of this node. */
   snapshot: Buffer = Buffer.alloc(0);
-  readonly #folder = mkdtempSync(join(tmpdir(), 'raftctl-fuzz-'));
-  /** Logged errors and uncaught exceptions. Each fails the run. */
+  /** Uncaught exceptions. Each fails the run, and so does a logged error. */
   readonly #defects: string[] = [];
-  #daemon: Daemon | undefined;
-  #kv: KvServiceClient | undefined;
-  #settings: NodeServiceClient | undefined;
+  readonly #kv: KvServiceClient;
+  readonly #settings: NodeServiceClient;
   #heapBytes: number | undefined;
   #writes = 0;
   readonly #onDefect = (thrown: unknown) => {
     this.#defects.push(thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown));
   };
 
+  private constructor(
+    private readonly cluster: InProcessCluster,
+    private readonly daemon: Daemon,
+  ) {
+    process.on('unhandledRejection', this.#onDefect);
+    process.on('uncaughtException', this.#onDefect);
+    daemon.failed.catch(this.#onDefect);
+    this.#kv = cluster.clientOf(KvServiceClient, daemon);
+    this.#settings = cluster.clientOf(NodeServiceClient, daemon);
+  }
+
   static async start(): Promise<RunningNode> {
-    const node = new RunningNode();
-    process.on('unhandledRejection', node.#onDefect);
-    process.on('uncaughtException', node.#onDefect);
-    const dataDir = join(node.#folder, 'n1');
-    node.#daemon = await startDaemon({ id: 1, dataDir, listen: '127.0.0.1:0', config: { tickMs: 20 } }, node.#logger());
-    node.#daemon.failed.catch(node.#onDefect);
-    const cluster = new ClusterServiceClient(node.address, ChannelCredentials.createInsecure());
-    const member = { id: 1, name: 'n1', address: node.address, addedIndex: 0 };
-    const spec = { clusterId: node.clusterId, name: 'fuzz', members: [member], voters: [1], learners: [] };
-    await unary(cluster, ClusterServiceService.bootstrap, { spec, nodeId: 1 });
-    cluster.close();
-    node.#kv = new KvServiceClient(node.address, ChannelCredentials.createInsecure());
-    node.#settings = new NodeServiceClient(node.address, ChannelCredentials.createInsecure());
+    const cluster = new InProcessCluster();
+    // Inputs often make the node step down, so it has a short election timeout.
+    const daemon = await cluster.startNode(1, { config: { tickMs: 20 } });
+    const node = new RunningNode(cluster, daemon);
+    await cluster.bootstrapOverGrpc([daemon], undefined, node.clusterId);
     await node.expectServing();
-    node.snapshot = await snapshotOf(node.address);
+    node.snapshot = await snapshotOf(cluster.clientOf(SnapshotServiceClient, daemon));
     return node;
   }
 
   get address(): string {
-    return this.#daemon?.address ?? '';
+    return this.daemon.address;
   }
 
   /** The first defect, if any. */
   get defect(): string | undefined {
-    return this.#defects[0];
+    const [logged] = this.cluster.logger.errors;
+    if (logged === undefined) return this.#defects[0];
+    return `${logged.message} ${String(logged.fields['stack'] ?? JSON.stringify(logged.fields))}`;
   }
 
   /**
@@ -70,7 +69,6 @@ export class RunningNode {
    */
   async expectServing(): Promise<void> {
     const [kv, settings] = [this.#kv, this.#settings];
-    if (kv === undefined || settings === undefined) throw new Error('it has not been started');
     const key = 'fuzz';
     const value = String(++this.#writes);
     await withRetries(() => unary(settings, NodeServiceService.undrain, { nodeId: 1 }));
@@ -83,14 +81,13 @@ export class RunningNode {
 
   /** Returns the value of a key, or undefined. */
   async get(key: string): Promise<string | undefined> {
-    const kv = this.#kv;
-    if (kv === undefined) throw new Error('it has not been started');
-    const { pair } = await unary(kv, KvServiceService.get, { key, consistency: Consistency.LINEARIZABLE });
+    const { pair } = await unary(this.#kv, KvServiceService.get, { key, consistency: Consistency.LINEARIZABLE });
     return pair?.value;
   }
 
   /** @throws Error if memory has grown too much since the first call */
   expectNoGrowth(): void {
+    this.cluster.logger.warnings.length = 0;
     const bytes = heldBytes();
     this.#heapBytes ??= bytes;
     const more = bytes - this.#heapBytes;
@@ -98,31 +95,19 @@ export class RunningNode {
   }
 
   async close(): Promise<void> {
-    this.#kv?.close();
-    this.#settings?.close();
-    await this.#daemon?.stop();
+    await this.cluster.close();
     process.off('unhandledRejection', this.#onDefect);
     process.off('uncaughtException', this.#onDefect);
-    rmSync(this.#folder, { recursive: true });
-  }
-
-  #logger(): Logger {
-    const quiet = () => {};
-    const error = (message: string, fields: LogFields = {}) =>
-      void this.#defects.push(`${message} ${String(fields['stack'] ?? JSON.stringify(fields))}`);
-    return { debug: quiet, info: quiet, warn: quiet, error };
   }
 }
 
 /** Downloads a snapshot from the node. */
-async function snapshotOf(address: string): Promise<Buffer> {
-  const client = new SnapshotServiceClient(address, ChannelCredentials.createInsecure());
+async function snapshotOf(client: SnapshotServiceClient): Promise<Buffer> {
   await unary(client, SnapshotServiceService.triggerSnapshot, { keepEntries: 0 });
   const chunks: Uint8Array[] = [];
   for await (const { part } of client.saveSnapshot({ stale: true, reason: 'fuzz' })) {
     if (part?.$case === 'chunk') chunks.push(part.value);
   }
-  client.close();
   return Buffer.concat(chunks);
 }
 

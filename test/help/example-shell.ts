@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { expect, vi } from 'vitest';
 import type { DaemonOptions } from '../../src/daemon/daemon-options.js';
 import { allCommands } from '../cli/all-commands.js';
-import { bareEnvironment } from '../cli/bare-environment.js';
 import { runCommand } from '../cli/run-command.js';
-import { binary, ending } from '../end-to-end/binary.js';
-import { InProcessCluster } from '../end-to-end/in-process-cluster.js';
+import { binary, ending } from '../harness/binary.js';
+import { cleanEnvironment } from '../harness/environment.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 
 const commands = [...(await allCommands())].sort(([a], [b]) => b.length - a.length);
 
@@ -44,8 +44,8 @@ export class ExampleShell {
   private constructor(cluster: InProcessCluster) {
     this.cluster = cluster;
     this.env = {
+      ...cleanEnvironment(cluster.folder),
       PATH: `${this.path('bin')}:${process.env['PATH']}`,
-      HOME: cluster.folder,
       RAFTCTL_CONFIG: this.path('config.yaml'),
       RAFTCTL_ENDPOINTS: cluster.endpoints([1, 2, 3]),
     };
@@ -153,7 +153,6 @@ export class ExampleShell {
     if (found === undefined || endless.test(line) || needsProcess.test(line)) return 'process\n';
     const [id, command] = found;
     const cwd = process.cwd();
-    bareEnvironment();
     for (const [name, value] of Object.entries({ ...this.env, RAFTCTL_CONTEXT: context })) vi.stubEnv(name, value);
     process.chdir(this.cluster.folder);
     try {

@@ -1,14 +1,13 @@
-import { spawnSync } from 'node:child_process';
 import { Config } from '@oclif/core';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { helpText } from '../../src/cli/help/help.js';
 import { helpTopics } from '../../src/cli/help/topics.js';
-import { checkout } from '../tidy/source-tree.js';
+import { checkout, hasPrograms } from '../harness/environment.js';
 import { ExampleShell, endless } from './example-shell.js';
 import { preparations, type Situation, situationOf } from './situations.js';
 
 const config = await Config.load(checkout);
-const hasJq = spawnSync('jq', ['--version']).status === 0;
+const hasJq = hasPrograms('jq');
 const page = (id: string) => helpText(config, id.split(':'), true);
 
 /** The examples as they are printed, with their line breaks. In a topic, each indented block is one script. */

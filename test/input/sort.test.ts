@@ -43,7 +43,7 @@ test('gives the last item of each key in the order of bytes, whatever the size o
     const sorted = await Array.fromAsync(sort(batches, limit));
     expect(texts(sorted.flat())).toEqual(texts(sortedInMemory(batches.flat())));
   });
-  await fc.assert(property, { seed: 1, numRuns: 100 });
+  await fc.assert(property, { numRuns: 100 });
 });
 
 /** About 10 MB, which is more than stays in memory. */

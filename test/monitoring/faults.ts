@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
-import { killAtExit } from '../end-to-end/binary.js';
+import { killAtExit } from '../harness/binary.js';
 import type { Prometheus } from './prometheus.js';
 import { diskMebibytes, ids, type Site } from './site.js';
 
@@ -35,7 +35,7 @@ const killed =
   async (site, fired) => {
     for (const id of victims) await site.node(id).kill();
     await fired();
-    for (const id of victims) await site.start(id);
+    for (const id of victims) await site.restart(id);
   };
 
 /** The faults by name. The last one is not repaired. */
@@ -62,7 +62,7 @@ export const faults: Readonly<Record<string, Fault>> = {
   elections: {
     fires: ['FrequentLeaderChanges'],
     async during(site, fired) {
-      for (const id of [2, 3, 1, 2, 3, 1, 2, 3, 1]) await site.run(`leader transfer ${id}`);
+      for (const id of [2, 3, 1, 2, 3, 1, 2, 3, 1]) await site.type(`leader transfer ${id}`);
       await fired();
     },
   },
@@ -109,10 +109,10 @@ export const faults: Readonly<Record<string, Fault>> = {
   'forgotten-change': {
     fires: ['ChangeStuck'],
     async during(site, fired) {
-      await site.run('member change --voters=1,2 --learners=3 --explicit-leave --yes');
+      await site.type('member change --voters=1,2 --learners=3 --explicit-leave --yes');
       await fired();
-      await site.run('member change leave');
-      await site.run('member promote 3 --yes');
+      await site.type('member change leave');
+      await site.type('member promote 3 --yes');
     },
   },
   'old-certificate': {
@@ -133,7 +133,7 @@ export const faults: Readonly<Record<string, Fault>> = {
     fires: ['FileDescriptorsLow'],
     mayFire: ofRestart,
     async during(site, fired) {
-      await site.start(3, 'ulimit -n 80');
+      await site.restart(3, 'ulimit -n 80');
       const length = 68 - readdirSync(`/proc/${site.node(3).pid}/fd`).length;
       const sockets = Array.from({ length }, () => connect(site.port(3, 'metrics'), '127.0.0.1').on('error', () => {}));
       await fired();
@@ -144,9 +144,9 @@ export const faults: Readonly<Record<string, Fault>> = {
     fires: ['LostEntries'],
     mayFire: ofRestart,
     async during(site, fired) {
-      await site.start(3, 'cp -a disk-3/data older');
-      await site.run('wait node=3:caught-up');
-      await site.start(3, 'rm -r disk-3/data; mv older disk-3/data');
+      await site.restart(3, 'cp -a disk-3/data older');
+      await site.type('wait node=3:caught-up');
+      await site.restart(3, 'rm -r disk-3/data; mv older disk-3/data');
       await fired();
     },
   },

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { binary, killAtExit } from '../end-to-end/binary.js';
+import { binary, killAtExit } from '../harness/binary.js';
 
 const contrib = join(binary, '../../contrib/monitoring');
 export const rules = readFileSync(join(contrib, 'alerts.yml'), 'utf8');

@@ -2,24 +2,22 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { afterThisTest } from '../clean-up.js';
-import { RunningDaemons } from '../daemon/running-daemons.js';
-import { checkout } from '../tidy/source-tree.js';
+import { checkout, hasPrograms } from '../harness/environment.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { faults } from './faults.js';
 import { alertNames } from './prometheus.js';
-
-const isInstalled = spawnSync('sh', ['-c', 'command -v promtool']).status === 0;
 
 function expectAccepted(command: string, input = ''): void {
   const { status, stdout, stderr, error } = spawnSync('promtool', command.split(' '), { cwd: checkout, input });
   expect(status, error?.message ?? `${stdout}${stderr}`).toBe(0);
 }
 
-describe.skipIf(!isInstalled && !process.env['REQUIRE_PROGRAMS'])('promtool', () => {
+describe.runIf(hasPrograms('promtool'))('promtool', () => {
   test('accepts the metrics of a leader', async () => {
-    const running = new RunningDaemons();
+    const running = new InProcessCluster();
     afterThisTest(() => running.close());
-    const nodes = await Promise.all([1, 2].map((id) => running.start(id, { metrics: '127.0.0.1:0' })));
-    await running.bootstrap(nodes);
+    const nodes = await Promise.all([1, 2].map((id) => running.startNode(id, { metrics: '127.0.0.1:0' })));
+    await running.bootstrapOverGrpc(nodes);
     const leader = await running.writeOnLeader(nodes, 'a');
     expectAccepted('check metrics', await (await fetch(`http://${leader.metricsAddress}/metrics`)).text());
   });

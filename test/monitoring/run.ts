@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '../../src/base/errors.js';
-import { freePorts } from '../end-to-end/ports.js';
+import { freePorts } from '../harness/ports.js';
 import { type Fault, faults } from './faults.js';
 import { dashboardQueries, Prometheus } from './prometheus.js';
 import { ids, Site } from './site.js';
@@ -56,7 +56,7 @@ async function checkHealthy(prometheus: Prometheus): Promise<void> {
 
 async function checkFault(prometheus: Prometheus, name: string, { fires, mayFire = [], during }: Fault): Promise<void> {
   const untilQuiet = () => until('alerts without a fault', () => prometheus.alerts('firing|pending'));
-  await site.run('leader transfer 1');
+  await site.type('leader transfer 1');
   await untilQuiet();
   refuseOthers([]);
   const startedMs = performance.now();
@@ -86,7 +86,7 @@ try {
   await site.open();
   const prometheus = new Prometheus(
     `127.0.0.1:${port}`,
-    site.folder.path,
+    site.folder,
     ids.map((id) => site.address(id, 'metrics')),
   );
   await until('Prometheus did not start', () =>

@@ -6,9 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { createClient } from '../../src/client/index.js';
-import { temporaryFolder } from '../end-to-end/binary.js';
-import { NodeProcess } from '../end-to-end/node-process.js';
-import { raftctl } from '../end-to-end/raftctl.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 
 export const ids = [1, 2, 3];
 export const diskMebibytes = 65_536;
@@ -18,98 +16,81 @@ const machine = fileURLToPath(new URL('faulty-machine.js', import.meta.url));
  * Three node processes with TLS, under light load. Each has its own tmpfs, and is reached through a proxy that can
  * delay its traffic. This needs a mount namespace.
  */
-export class Site {
-  readonly folder = temporaryFolder();
+export class Site extends ProcessCluster {
   /** Added to the traffic of all nodes, in each direction. */
   delayMs = 0;
-  readonly #nodes = new Map<number, NodeProcess>();
-  readonly #endpoints: string[];
 
   /** @param ports nine free ones */
   constructor(private readonly ports: readonly number[]) {
-    this.#endpoints = ids.map((id) => this.address(id, 'proxy'));
+    super({ ids }, ports);
   }
 
-  port(id: number, kind: 'listen' | 'proxy' | 'metrics'): number {
-    return Number(this.ports[{ listen: 0, proxy: 3, metrics: 6 }[kind] + id - 1]);
+  port(id: number, kind: 'proxy' | 'listen' | 'metrics'): number {
+    return Number(this.ports[{ proxy: 0, listen: 3, metrics: 6 }[kind] + id - 1]);
   }
 
-  address(...which: Parameters<Site['port']>): string {
-    return `127.0.0.1:${this.port(...which)}`;
-  }
-
-  node(id: number): NodeProcess {
-    return this.#nodes.get(id) as NodeProcess;
+  override address(id: number, kind: Parameters<Site['port']>[1] = 'proxy'): string {
+    return `127.0.0.1:${this.port(id, kind)}`;
   }
 
   async open(): Promise<void> {
     await this.createCertificates('--client', 'admin:ops', ...ids.map((id) => `--node=${id}=127.0.0.1`));
     for (const id of ids) {
-      mkdirSync(this.#path(`disk-${id}`));
+      mkdirSync(join(this.folder, `disk-${id}`));
       await this.shell(`mount -t tmpfs -o size=${diskMebibytes}m tmpfs disk-${id}`);
       createServer({ noDelay: true }, (near) => {
         const far = connect({ host: '127.0.0.1', port: this.port(id, 'listen'), noDelay: true });
         this.#forward(near, far);
         this.#forward(far, near);
       }).listen(this.port(id, 'proxy'), '127.0.0.1');
-      await this.start(id);
+      await this.#start(id);
     }
-    await this.run(`cluster bootstrap ${ids.map((id) => `--peer=${id}=${this.address(id, 'proxy')}`).join(' ')}`);
-    await this.run('wait leader');
+    await this.bootstrap(ids);
     this.#startLoad();
   }
 
-  /** Starts a node, after killing its old process. @param setup shell commands to run first */
-  async start(id: number, setup = ':'): Promise<void> {
-    await this.#nodes.get(id)?.kill();
-    const flags = [
-      ...['--advertise', this.address(id, 'proxy'), '--metrics', this.address(id, 'metrics')],
-      ...['--tls-ca=ca.pem', `--tls-cert=node-${id}.pem`, `--tls-key=node-${id}-key.pem`, `--state-machine=${machine}`],
-    ];
-    const address = this.address(id, 'listen');
-    this.#nodes.set(
-      id,
-      new NodeProcess({ id, address, dataDir: `disk-${id}/data`, home: this.folder.path, flags, setup }),
-    );
-    await this.node(id).listening();
+  /** Kills a node, and starts it again. @param setup shell commands to run first */
+  async restart(id: number, setup = ':'): Promise<void> {
+    await this.kill(id);
+    await this.#start(id, setup);
   }
 
-  /** Runs a command of raftctl as an admin. @throws Error if it fails */
-  run(command: string): Promise<unknown> {
-    const access = ['--cacert=ca.pem', '--cert=ops.pem', '--key=ops-key.pem', '-e', this.#endpoints.join()];
-    return this.#raftctl([...command.split(' '), ...access]);
+  /** Runs a command of raftctl that must succeed. */
+  type(command: string): Promise<unknown> {
+    return this.succeed(command.split(' '));
   }
 
-  createCertificates(...flags: string[]): Promise<unknown> {
-    return this.#raftctl(['certs', 'create', '--dir=.', ...flags]);
+  async createCertificates(...flags: string[]): Promise<unknown> {
+    return (await super.execute(['certs', 'create', '--dir=.', '--json', ...flags])).data;
   }
 
   /** Runs shell commands in the working directory of the nodes. */
   async shell(commands: string): Promise<void> {
-    await promisify(execFile)('bash', ['--norc', '-ec', commands], { cwd: this.folder.path });
+    await promisify(execFile)('bash', ['--norc', '-ec', commands], { cwd: this.folder });
   }
 
-  async close(): Promise<void> {
-    for (const [id, node] of this.#nodes) {
-      await node.kill();
-      await this.shell(`umount disk-${id}`);
-    }
-    this.folder.remove();
+  protected override async stopAll(): Promise<void> {
+    await super.stopAll();
+    await this.shell('umount disk-?');
   }
 
-  #path(name: string): string {
-    return join(this.folder.path, name);
+  protected override execute<Data>(args: readonly string[]) {
+    return super.execute<Data>([...args, '--cacert=ca.pem', '--cert=ops.pem', '--key=ops-key.pem']);
   }
 
-  async #raftctl(args: readonly string[]): Promise<unknown> {
-    return (await raftctl([...args, '--json'], this.folder.path)).data;
+  #start(id: number, setup = ':'): Promise<unknown> {
+    const flags = [
+      ...['--advertise', this.address(id), '--metrics', this.address(id, 'metrics')],
+      ...['--tls-ca=ca.pem', `--tls-cert=node-${id}.pem`, `--tls-key=node-${id}-key.pem`, `--state-machine=${machine}`],
+    ];
+    return this.startNode(id, flags, { address: this.address(id, 'listen'), dataDir: `disk-${id}/data`, setup });
   }
 
   /** Five writes and five reads a second. Their failures show in the metrics. */
   #startLoad(): void {
-    const pem = (name: string) => readFileSync(this.#path(`${name}.pem`));
+    const pem = (name: string) => readFileSync(join(this.folder, `${name}.pem`));
     const tls = { ca: pem('ca'), cert: pem('ops'), key: pem('ops-key') };
-    const client = createClient({ endpoints: this.#endpoints, tls, timeoutMs: 3000 });
+    const client = createClient({ endpoints: ids.map((id) => this.address(id)), tls, timeoutMs: 3000 });
     const payload = new Uint8Array(100);
     setInterval(() => Promise.allSettled([client.propose(payload, { raw: true }), client.query(payload)]), 200);
   }

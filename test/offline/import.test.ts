@@ -10,15 +10,15 @@ import { offlineHash } from '../../src/offline/index.js';
 import { withStore } from '../../src/storage/offline/index.js';
 import { runCommand } from '../cli/run-command.js';
 import { etcdDatabase, etcdSnapshot } from '../clusters/etcd/snapshot/database.js';
-import { RunningDaemons } from '../daemon/running-daemons.js';
-import { freePorts } from '../end-to-end/ports.js';
 import { comparable, type ListedStore, readStore, writeEtcdFile, written } from '../etcd-file/stores.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
+import { freePorts } from '../harness/ports.js';
 import { base64, JsonClient } from '../server/etcd/json-client.js';
 
-let running: RunningDaemons;
+let running: InProcessCluster;
 let addresses: string[];
 beforeEach(async () => {
-  running = new RunningDaemons();
+  running = new InProcessCluster();
   addresses = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
 });
 afterEach(() => running.close());
@@ -45,7 +45,7 @@ async function restored(id = 1, file?: string): Promise<string> {
 }
 
 async function started() {
-  const client = new JsonClient((await running.start(1, { listen: addresses[0]! })).address);
+  const client = new JsonClient((await running.startNode(1, { listen: addresses[0]! })).address);
   return async (route: string, body: object) => (await client.call(`/v3/${route}`, body)).body;
 }
 

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { seed } from '../harness/environment.js';
 import { transpiledSources } from '../storage/child-process.js';
 import { missingForPowerCuts, playPowerCuts } from './power-cut.js';
 
@@ -18,7 +19,6 @@ describe.skipIf(missing !== undefined)(
   `a power cut under the store${missing === undefined ? '' : ` (skipped: ${missing})`}`,
   () => {
     test('loses no acknowledged write, and leaves no partial one', async () => {
-      const seed = Date.now() % 1_000_000;
       const { failure, acknowledged, sectors } = await play(seed);
       expect(failure, again(seed)).toBeUndefined();
       expect([acknowledged > 0, sectors > 0]).toEqual([true, true]);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { checkout } from '../tidy/source-tree.js';
+import { checkout } from '../harness/environment.js';
 
 /**
  * Members of each exported class, interface and enum, and the names of all exports, as the reviewed public interface

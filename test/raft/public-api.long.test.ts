@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
-import { checkout } from '../tidy/source-tree.js';
+import { checkout } from '../harness/environment.js';
 import { apisOf, compilerOptions, type PublicApi, publicApis } from './public-api.js';
 
 /**

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
-import { checkout } from '../tidy/source-tree.js';
+import { checkout } from '../harness/environment.js';
 
 /** The public interface of a folder, as the compiler sees it. */
 export interface PublicApi {

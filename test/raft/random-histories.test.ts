@@ -15,7 +15,7 @@ import { type Member, World } from './world.js';
  */
 
 const NODES = 5;
-const { RUNS = '100', SEED, RUN = '0' } = process.env;
+const { RUNS = '100', RUN } = process.env;
 
 const step = fc.record({
   does: fc.oneof(
@@ -132,10 +132,10 @@ test(
           }
         },
       ),
-      { numRuns: Number(RUNS), endOnFailure: true, ...(SEED === undefined ? {} : { seed: Number(SEED), path: RUN }) },
+      { numRuns: Number(RUNS), endOnFailure: true, ...(RUN === undefined ? {} : { path: RUN }) },
     );
     // The histories make real progress.
-    if (SEED === undefined) for (const count of Object.values(reached)) expect(count).toBeGreaterThan(5);
+    if (RUN === undefined) for (const count of Object.values(reached)) expect(count).toBeGreaterThan(5);
   },
   60_000 + 500 * Number(RUNS),
 );

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { randomInt, seededRandom } from '../../src/base/random.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
+import { seed } from '../harness/environment.js';
 import { ScriptProcess } from './child-process.js';
 import { bootstrappedStore, openTestStore, shown, stateOf, temporaryFolder } from './store-fixture.js';
 
@@ -45,7 +46,6 @@ interface Acknowledged {
 
 test('kill -9 at any moment loses nothing that was acknowledged', async () => {
   const dataDir = temporaryFolder();
-  const seed = Date.now() % 1_000_000;
   const random = seededRandom(seed);
   let acknowledged: Acknowledged | undefined;
   for (let round = 0; round < 5; round++) {

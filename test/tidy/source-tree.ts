@@ -1,13 +1,10 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
+import { checkout } from '../harness/environment.js';
 
 /** Text of every file that a rule looks at, by its path from the root of the checkout. */
 export type SourceTree = ReadonlyMap<string, string>;
-
-/** Root of the checkout. */
-export const checkout = fileURLToPath(new URL('../..', import.meta.url));
 
 const codeFolders = ['src', 'commands', 'bin', 'bench', 'test', 'docs'];
 

@@ -103,11 +103,11 @@ export class Nemesis {
     this.#note('heal');
     cluster.emptyDisks();
     cluster.links.heal();
-    for (const id of this.#frozen) cluster.thaw(id);
+    for (const id of this.#frozen) cluster.node(id).thaw();
     this.#frozen.clear();
     const down = cluster.ids.filter((id) => !cluster.running.includes(id));
     const clockOf = (id: number) => (this.#skewed.delete(id) ? cluster.clocks?.setup(this.random) : undefined);
-    await Promise.all(down.map((id) => cluster.startNode(id, clockOf(id))));
+    await Promise.all(down.map((id) => cluster.startNode(id, [], { setup: clockOf(id) ?? '' })));
     this.#note(down.length === 0 ? 'healed' : `healed, nodes ${down.join(', ')} serve again`);
   }
 
@@ -116,7 +116,7 @@ export class Nemesis {
     this.injected.killsOfAll++;
     this.#note('kill all');
     this.#frozen.clear();
-    await this.cluster.kill(this.cluster.ids);
+    await this.cluster.kill(...this.cluster.ids);
   }
 
   #note(what: string): void {
@@ -173,10 +173,10 @@ export class Nemesis {
     if (leader === undefined || !cluster.running.includes(leader) || this.#frozen.has(leader)) return;
     this.#partition([leader]);
     this.#note(`pause ${leader}, the leader`);
-    cluster.freeze(leader);
+    cluster.node(leader).freeze();
     await this.clients.untilNewTerm(newLeaderMsMax);
     this.#note(`resume ${leader}`);
-    cluster.thaw(leader);
+    cluster.node(leader).thaw();
   }
 
   async #cutOneWay(): Promise<void> {
@@ -197,7 +197,7 @@ export class Nemesis {
     if (leads) this.injected.leaderKills++;
     this.#note(`kill ${id}${leads ? ', the leader' : ''}`);
     this.#frozen.delete(id);
-    await this.cluster.kill([id]);
+    await this.cluster.kill(id);
   }
 
   /** Kills a node, and kills it again while it starts. */
@@ -217,7 +217,7 @@ export class Nemesis {
     for (const { id } of await this.#victims(this.cluster.ids.length)) {
       this.#frozen.add(id);
       this.#note(`pause ${id}`);
-      this.cluster.freeze(id);
+      this.cluster.node(id).freeze();
     }
   }
 
@@ -225,7 +225,7 @@ export class Nemesis {
     const [victim] = await this.#victims(1);
     if (victim === undefined) return;
     this.#note(`stop ${victim.id}`);
-    await this.cluster.stop([victim.id]);
+    await this.cluster.stop(victim.id);
   }
 
   #slow(): void {

@@ -79,7 +79,7 @@ export async function playRound(options: RoundOptions): Promise<RoundResult> {
   mkdirSync(options.folder, { recursive: true });
   const { machine, folder, setup } = options;
   const ids = Array.from({ length: options.nodes }, (_, at) => at + 1);
-  const cluster = await TorturedCluster.start({
+  const cluster = await TorturedCluster.open({
     ...{ ids, machine, flags, folder, random: seededRandom(options.seed + 1) },
     ...(setup === undefined ? {} : { setup }),
   });
@@ -117,7 +117,7 @@ class Round {
     private readonly settings: string,
   ) {
     const { seed, faults, machine, keyPrefix, processesBefore, seconds } = options;
-    this.#clients = new Clients(cluster.endpoints, machine);
+    this.#clients = new Clients(cluster.addresses, machine);
     this.#nemesis = new Nemesis(cluster, this.#clients, faults, seededRandom(seed + 2));
     const registers = { key: `${keyPrefix}${registerName}`, operationsMax: registerOperationsMax };
     // Spread the register's limited calls over the whole round.
@@ -209,9 +209,9 @@ class Round {
 
   /** Sends each call to a random node. The other clients follow the leader, so they miss followers and old leaders. */
   #askAnyNode(): Ask {
-    const { ids, endpoints } = this.cluster;
+    const { ids, addresses } = this.cluster;
     const random = seededRandom(this.options.seed + 4);
-    const asks = ids.map((node, at) => this.#clients.open({ node, endpoints: endpoints.slice(at, at + 1) }));
+    const asks = ids.map((node, at) => this.#clients.open({ node, endpoints: addresses.slice(at, at + 1) }));
     return (process, call) => oneOf(random, asks)(process, call);
   }
 
@@ -240,7 +240,7 @@ class Round {
     }
     const different = await this.#compareStates();
     if (different !== undefined) return different;
-    await this.cluster.stop(this.cluster.ids);
+    await this.cluster.stop(...this.cluster.ids);
     return undefined;
   }
 

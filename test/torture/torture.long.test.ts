@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, test } from 'vitest';
-import { temporaryFolder } from '../end-to-end/binary.js';
+import { temporaryFolder } from '../harness/binary.js';
+import { seed } from '../harness/environment.js';
 import { mutate } from '../simulation/cluster/mutants.js';
 import { faultKinds } from './nemesis.js';
 import { plantedBugs, setupWithBug } from './planted-bugs.js';
@@ -26,7 +27,7 @@ const minutes = 60_000;
 test('three real nodes under all faults lose no acknowledged write, and end in the same state', {
   timeout: 4 * minutes,
 }, async () => {
-  const [seed, seconds] = [Date.now() % 1_000_000, 8];
+  const seconds = 8;
   const { failure, acknowledged, compared, injected, leaders } = await play({ seed, seconds, faults: faultKinds });
   const again = `again: npm run torture -- --minutes 0 --seed ${seed} --round-seconds ${seconds}`;
   expect(failure, again).toBeUndefined();

@@ -1,12 +1,11 @@
 import { appendFileSync, cpSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import type { Random } from '../../src/base/random.js';
 import { type Client, createClient } from '../../src/client/index.js';
-import type { Ending } from '../end-to-end/binary.js';
-import { NodeProcess } from '../end-to-end/node-process.js';
-import { freePorts } from '../end-to-end/ports.js';
-import { type CommandResult, raftctl } from '../end-to-end/raftctl.js';
+import type { Ending } from '../harness/binary.js';
+import type { NodeProcess, NodeSettings } from '../harness/node-process.js';
+import { freePorts } from '../harness/ports.js';
+import { ProcessCluster } from '../harness/process-cluster.js';
 import type { MachineName } from './clients.js';
 import { LinkProxy } from './link-proxy.js';
 import { Links } from './links.js';
@@ -29,8 +28,6 @@ export interface TorturedClusterOptions {
 /** Reserves for the small disks. Below the first a node refuses writes, and below the second it refuses entries. */
 export const reserves = { spaceMiB: 16, appendMiB: 6 } as const;
 
-const startMsMax = 60_000;
-
 /** The expected state of a process. One that is `up` must not exit. */
 type Wanted = 'up' | 'killed' | 'stopped';
 
@@ -45,7 +42,7 @@ const alarming = /AssertionError|E_INTERNAL|E_CORRUPT|Node\.js v\d+|unhandled/i;
 const stack = /^ {4}at .*\d+:\d+/m;
 
 /** A cluster of real processes whose disks, links and clocks can be made faulty. */
-export class TorturedCluster {
+export class TorturedCluster extends ProcessCluster {
   readonly links: Links;
   readonly disks: ReadonlyMap<number, SmallDisk>;
   readonly clocks: SkewedClocks | undefined;
@@ -59,10 +56,12 @@ export class TorturedCluster {
   readonly #client: Client;
   readonly #broken = new AbortController();
 
+  /** @param ports two for each node: first those of the proxies, then those that the nodes listen on */
   private constructor(
     private readonly options: TorturedClusterOptions,
     private readonly ports: readonly number[],
   ) {
+    super(options, ports);
     const { ids, folder, random } = options;
     this.links = new Links(ids, random);
     const processes = () => new Map([...this.#lives].map(([id, { process }]) => [id, process.pid]));
@@ -81,18 +80,16 @@ export class TorturedCluster {
       typeof clocks === 'string' && `no clock faults: ${clocks}`,
       !canTellOwners && `no link faults: socket owners are unknown on ${process.platform}`,
     ].filter((reason) => typeof reason === 'string');
-    this.#client = createClient({ endpoints: this.endpoints, timeoutMs: 1500 });
+    this.#client = createClient({ endpoints: this.addresses, timeoutMs: 1500 });
   }
 
   /** Starts and bootstraps all nodes, and waits for a leader. */
-  static async start(options: TorturedClusterOptions): Promise<TorturedCluster> {
+  static async open(options: TorturedClusterOptions): Promise<TorturedCluster> {
     const cluster = new TorturedCluster(options, await freePorts(options.ids.length * 2));
     try {
       await Promise.all(cluster.#proxies.map((proxy) => proxy.listen()));
       await Promise.all(cluster.ids.map((id) => cluster.startNode(id)));
-      const nodes = cluster.ids.flatMap((id) => ['--node', `${id}=${cluster.#address(id)}`]);
-      await cluster.succeed(['cluster', 'bootstrap', ...nodes]);
-      await cluster.succeed(['wait', 'leader', '--timeout', '30s']);
+      await cluster.bootstrap(cluster.ids);
     } catch (thrown) {
       await cluster.close(true);
       throw cluster.broken.aborted ? cluster.broken.reason : thrown;
@@ -100,12 +97,8 @@ export class TorturedCluster {
     return cluster;
   }
 
-  get ids(): readonly number[] {
-    return this.options.ids;
-  }
-
-  get endpoints(): readonly string[] {
-    return this.ids.map((id) => this.#address(id));
+  get addresses(): readonly string[] {
+    return this.ids.map((id) => this.address(id));
   }
 
   /** Aborts if a process exits unexpectedly. The reason has the details. */
@@ -113,8 +106,8 @@ export class TorturedCluster {
     return this.#broken.signal;
   }
 
-  dataDir(id: number): string {
-    return join(this.options.folder, `node-${id}`, 'data');
+  override dataDir(id: number): string {
+    return join(this.folder, `node-${id}`, 'data');
   }
 
   /** Ids of the running nodes, including suspended ones. */
@@ -122,34 +115,15 @@ export class TorturedCluster {
     return [...this.#lives].filter(([, { wanted }]) => wanted === 'up').map(([id]) => id);
   }
 
-  /** Starts a node, or starts it again, and waits until it serves. */
-  async startNode(id: number, clock = ''): Promise<void> {
-    const timeout = new AbortController();
-    const late = pause(startMsMax, undefined, { signal: timeout.signal }).then(
-      () => Promise.reject(new Error(`node ${id} was started, and has not served within ${startMsMax} ms`)),
-      () => {},
-    );
-    try {
-      await Promise.race([this.launch(id, clock).listening(), late]);
-    } finally {
-      timeout.abort();
-    }
-  }
-
-  /** Starts a node and does not wait. */
-  launch(id: number, clock = ''): NodeProcess {
-    const { machine, flags, folder, setup } = this.options;
-    const process = new NodeProcess({
-      id,
+  /** @param setup runs before the `setup` of the cluster */
+  override launch(id: number, flags: readonly string[] = [], { setup }: Partial<NodeSettings> = {}): NodeProcess {
+    const ownFlags = [
+      ...['--advertise', this.address(id), '--state-machine', this.options.machine, '--log-level', 'warn'],
+      ...['--space-reserve', `${reserves.spaceMiB}MiB`, '--append-reserve', `${reserves.appendMiB}MiB`],
+    ];
+    const process = super.launch(id, [...ownFlags, ...flags], {
       address: `127.0.0.1:${this.#portOf(id, 'own')}`,
-      dataDir: this.dataDir(id),
-      home: folder,
-      flags: [
-        ...['--advertise', this.#address(id), '--state-machine', machine, '--log-level', 'warn'],
-        ...['--space-reserve', `${reserves.spaceMiB}MiB`, '--append-reserve', `${reserves.appendMiB}MiB`],
-        ...flags,
-      ],
-      setup: [clock, setup].filter(Boolean).join('; ') || ':',
+      setup: [setup, this.options.setup].filter(Boolean).join('; ') || ':',
     });
     if (!this.#fullDisks.has(id)) this.#outOfSpace.delete(id);
     const life: Life = { process, wanted: 'up' };
@@ -158,26 +132,22 @@ export class TorturedCluster {
     return process;
   }
 
+  override node(id: number): NodeProcess {
+    return this.#lifeOf(id).process;
+  }
+
   /** `kill -9`, all at the same moment. */
-  async kill(ids: readonly number[]): Promise<void> {
+  override async kill(...ids: readonly number[]): Promise<void> {
     const lives = ids.map((id) => this.#lifeOf(id)).filter(({ wanted }) => wanted === 'up');
     for (const life of lives) life.wanted = 'killed';
     await Promise.all(lives.map(({ process }) => process.kill()));
   }
 
   /** Sends SIGTERM to all these nodes at once. */
-  async stop(ids: readonly number[]): Promise<void> {
+  async stop(...ids: readonly number[]): Promise<void> {
     const lives = ids.map((id) => this.#lifeOf(id)).filter(({ wanted }) => wanted === 'up');
     for (const life of lives) life.wanted = 'stopped';
     await Promise.all(lives.map(({ process }) => process.stop()));
-  }
-
-  freeze(id: number): void {
-    this.#lifeOf(id).process.freeze();
-  }
-
-  thaw(id: number): void {
-    this.#lifeOf(id).process.thaw();
   }
 
   /** @param leftBytes if 0, the node is allowed to exit */
@@ -202,19 +172,10 @@ export class TorturedCluster {
     );
   }
 
-  run<Data>(args: readonly string[]): Promise<CommandResult<Data>> {
-    return raftctl<Data>([...args, '--json', '--endpoints', this.endpoints.join(',')], this.options.folder);
-  }
-
-  /** Runs a command that must succeed. */
-  async succeed<Data>(args: readonly string[]): Promise<Data> {
-    return (await this.run<Data>(args)).data;
-  }
-
   /** Kills all processes. @param keep whether to keep the nodes' data in the folder */
-  async close(keep: boolean): Promise<void> {
+  override async close(keep = false): Promise<void> {
     this.#client.close();
-    await this.kill([...this.#lives.keys()]);
+    await this.kill(...this.#lives.keys());
     await Promise.all(this.#proxies.map((proxy) => proxy.close()));
     this.emptyDisks();
     for (const disk of this.disks.values()) {
@@ -223,12 +184,12 @@ export class TorturedCluster {
       disk.remove();
       if (keep) renameSync(kept, disk.path);
     }
-    if (!keep) rmSync(this.options.folder, { recursive: true, force: true });
+    if (!keep) rmSync(this.folder, { recursive: true, force: true });
   }
 
   #examine({ process, wanted }: Life, how: Ending): void {
     const { id } = process.settings;
-    appendFileSync(join(this.options.folder, `node-${id}.log`), process.stderr);
+    appendFileSync(join(this.folder, `node-${id}.log`), process.stderr);
     const metFullDisk = this.#outOfSpace.has(id) && /E_DISK|E_NO_SPACE|No space left/.test(process.stderr);
     const asWanted =
       (wanted === 'killed' && how.signal === 'SIGKILL') ||
@@ -252,10 +213,6 @@ export class TorturedCluster {
     const life = this.#lives.get(id);
     if (life === undefined) throw new Error(`node ${id} was never started`);
     return life;
-  }
-
-  #address(id: number): string {
-    return `127.0.0.1:${this.#portOf(id, 'public')}`;
   }
 
   #portOf(id: number, which: 'public' | 'own'): number {

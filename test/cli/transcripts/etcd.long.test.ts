@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { test } from 'vitest';
-import { describeWithEtcd, startEtcd } from '../../clusters/etcd/cluster.js';
+import { describeWith } from '../../clusters/describe-with.js';
+import { startEtcd } from '../../clusters/etcd/cluster.js';
 import { play, transcriptsOf } from './play.js';
 import { type Stage, Terminal } from './terminal.js';
 
@@ -32,6 +33,6 @@ async function etcd(): Promise<Stage> {
   };
 }
 
-describeWithEtcd('transcripts on etcd', () => {
+describeWith('etcd', 'transcripts on etcd', () => {
   for (const path of transcriptsOf('etcd')) test(basename(path), async () => play(path, new Terminal(await etcd())));
 });

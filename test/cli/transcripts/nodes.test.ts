@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { afterThisTest } from '../../clean-up.js';
-import { InProcessCluster } from '../../end-to-end/in-process-cluster.js';
+import { InProcessCluster } from '../../harness/in-process-cluster.js';
 import { play, transcriptsOf } from './play.js';
 import { commandIdOf, commands, type Stage, Terminal } from './terminal.js';
 

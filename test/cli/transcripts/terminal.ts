@@ -3,11 +3,10 @@ import { createInterface } from 'node:readline';
 import { vi } from 'vitest';
 import { ExitCode } from '../../../src/base/error-codes.js';
 import { shellWord } from '../../../src/base/shell-word.js';
-import { ending, startBinary } from '../../end-to-end/binary.js';
-import { raftctl } from '../../end-to-end/raftctl.js';
+import { ending, startBinary } from '../../harness/binary.js';
+import { raftctl } from '../../harness/raftctl.js';
 import { waitUntil } from '../../wait-until.js';
 import { allCommands } from '../all-commands.js';
-import { bareEnvironment } from '../bare-environment.js';
 import { type CommandRun, runCommand } from '../run-command.js';
 import { fieldsOf, normalise } from './normalise.js';
 
@@ -94,7 +93,6 @@ export class Terminal {
     const command = commands.get(id);
     if (command === undefined || needBinary.has(id)) return raftctl(args, this.folder);
     const before = process.cwd();
-    bareEnvironment();
     for (const [name, value] of Object.entries(this.stage.env)) vi.stubEnv(name, value);
     process.chdir(this.folder);
     try {

@@ -1,7 +1,8 @@
 import { beforeAll, expect, it } from 'vitest';
 import { afterThisFile } from '../../clean-up.js';
+import { describeWith } from '../describe-with.js';
 import { expectRefusalWithOneDown, expectVoters, memberCommands } from '../hashicorp/changes.js';
-import { describeWith, poll } from '../hashicorp/servers.js';
+import { poll } from '../hashicorp/servers.js';
 import { type ConsulServers, startConsul } from './cluster.js';
 
 /** The status of a member in gossip. */

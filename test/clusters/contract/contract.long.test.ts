@@ -5,8 +5,8 @@ import type { DoctorData } from '../../../src/diagnosis/assess.js';
 import type { StatusData } from '../../../src/diagnosis/status-data.js';
 import { afterThisFile } from '../../clean-up.js';
 import { startConsul } from '../consul/cluster.js';
-import { describeWithEtcd } from '../etcd/cluster.js';
-import { describeWith, poll } from '../hashicorp/servers.js';
+import { describeWith } from '../describe-with.js';
+import { poll } from '../hashicorp/servers.js';
 import { startNomad } from '../nomad/cluster.js';
 import { startVault } from '../vault/cluster.js';
 import { keysContract } from './keys.js';
@@ -15,7 +15,7 @@ import { certificateDays, etcd, hashicorp, ownNodes, type Subject } from './subj
 const secured = { tls: true, acl: true, certificateDays };
 
 describe('raftctl', () => contract(ownNodes, { hasKeys: true }));
-describeWithEtcd('etcd', () => contract(etcd, { hasKeys: true }));
+describeWith('etcd', 'etcd', () => contract(etcd, { hasKeys: true }));
 describeWith('vault', 'Vault', () =>
   contract(async () => hashicorp(await startVault(secured, afterThisFile), 'path "x" { capabilities = ["read"] }')),
 );

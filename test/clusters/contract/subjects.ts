@@ -1,8 +1,8 @@
 /** Each kind of cluster, started as real processes, behind the few operations that the contract needs. */
 import { join } from 'node:path';
 import { afterThisFile } from '../../clean-up.js';
-import { ProcessCluster } from '../../end-to-end/process-cluster.js';
-import { type CommandResult, raftctl } from '../../end-to-end/raftctl.js';
+import { ProcessCluster } from '../../harness/process-cluster.js';
+import { type CommandResult, raftctl } from '../../harness/raftctl.js';
 import { waitUntil } from '../../wait-until.js';
 import { startEtcd } from '../etcd/cluster.js';
 import type { Servers } from '../hashicorp/servers.js';

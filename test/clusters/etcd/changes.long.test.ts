@@ -6,7 +6,8 @@ import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it, type TestContext, vi } from 'vitest';
 import { waitUntil } from '../../wait-until.js';
-import { describeWithEtcd, type EtcdCluster, startEtcd } from './cluster.js';
+import { describeWith } from '../describe-with.js';
+import { type EtcdCluster, startEtcd } from './cluster.js';
 
 vi.setConfig({ maxConcurrency: 6 });
 
@@ -132,7 +133,7 @@ async function runWithFaults(etcd: EtcdCluster, line: string, victims: readonly 
   }
 }
 
-describeWithEtcd('changes of the members of etcd', () => {
+describeWith('etcd', 'changes of the members of etcd', () => {
   for (const members of [5, 3]) {
     it.concurrent(`replaces the leader of ${members}, though the command is killed`, async (test) => {
       const { etcd, member, peerUrl } = await setUp(test, { members });
@@ -324,7 +325,7 @@ describeWithEtcd('changes of the members of etcd', () => {
   });
 });
 
-describeWithEtcd('changes with faults at every step', () => {
+describeWith('etcd', 'changes with faults at every step', () => {
   it.concurrent('applies a member file that replaces two voters, and continues after an interruption', async (test) => {
     const { etcd, member, peerUrl } = await setUp(test);
     await member('export old.yaml');

@@ -1,22 +1,15 @@
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { describe } from 'vitest';
 import { CertificateAuthority } from '../../../src/credentials/index.js';
 import { afterThisTest } from '../../clean-up.js';
 import type { CommandRun } from '../../cli/run-command.js';
-import { binary, ending, killAtExit, temporaryFolder } from '../../end-to-end/binary.js';
-import { freePorts } from '../../end-to-end/ports.js';
-import { type CommandResult, toResult } from '../../end-to-end/raftctl.js';
+import { binary, ending, killAtExit, temporaryFolder } from '../../harness/binary.js';
+import { cleanEnvironment } from '../../harness/environment.js';
+import { freePorts } from '../../harness/ports.js';
+import { type CommandResult, toResult } from '../../harness/raftctl.js';
 import { waitUntil } from '../../wait-until.js';
-
-/** Like `describe`, but skipped without etcd and etcdctl on the path. Nothing is skipped if REQUIRE_PROGRAMS is set. */
-export function describeWithEtcd(name: string, tests: () => void): void {
-  const isInstalled = spawnSync('sh', ['-c', 'command -v etcd && command -v etcdctl']).status === 0;
-  if (isInstalled || process.env['REQUIRE_PROGRAMS']) describe(name, tests);
-  else describe.skip(`${name} (needs etcd and etcdctl on the path)`, tests);
-}
 
 interface EtcdOptions {
   /** The members are named infra1, infra2 and so on. Default: 3. */
@@ -269,7 +262,7 @@ export class EtcdCluster {
   #spawn(program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}, output: number | 'pipe' = 'pipe') {
     const child = spawn(program, args, {
       cwd: this.home,
-      env: { PATH: process.env['PATH'], HOME: this.home, ...this.env, ...env },
+      env: { ...cleanEnvironment(this.home), ...this.env, ...env },
       stdio: ['pipe', output, output],
     });
     killAtExit(child);

@@ -2,10 +2,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { afterThisTest } from '../../clean-up.js';
-import { killAtExit } from '../../end-to-end/binary.js';
-import { ProcessCluster } from '../../end-to-end/process-cluster.js';
+import { killAtExit } from '../../harness/binary.js';
+import { ProcessCluster } from '../../harness/process-cluster.js';
 import { waitUntil } from '../../wait-until.js';
-import { describeWithEtcd, startEtcd } from './cluster.js';
+import { describeWith } from '../describe-with.js';
+import { startEtcd } from './cluster.js';
 
 /** One `etcdctl` command on each line. LEASE stands for the id of a lease. */
 const commands = String.raw`
@@ -77,7 +78,7 @@ async function startBoth() {
   return { real: sideAt(new URL(etcd.member('infra1').clientUrl).host), ours: sideAt(cluster.address(2)) };
 }
 
-describeWithEtcd('etcdctl', () => {
+describeWith('etcd', 'etcdctl', () => {
   test.each(['simple', 'json'])('prints the same for raftctl as for etcd, with -w %s', async (format) => {
     const { real, ours } = await startBoth();
     const [expected, actual] = await Promise.all(

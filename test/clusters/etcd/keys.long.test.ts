@@ -7,9 +7,10 @@ import { EtcdConnection } from '../../../src/clusters/etcd/connection.js';
 import { EtcdKeys } from '../../../src/clusters/etcd/keys.js';
 import { afterThisFile } from '../../clean-up.js';
 import { waitUntil } from '../../wait-until.js';
-import { describeWithEtcd, type EtcdCluster, startEtcd } from './cluster.js';
+import { describeWith } from '../describe-with.js';
+import { type EtcdCluster, startEtcd } from './cluster.js';
 
-describeWithEtcd('keys on etcd', () => {
+describeWith('etcd', 'keys on etcd', () => {
   let etcd: EtcdCluster;
   beforeAll(async () => {
     etcd = await startEtcd({ flags: ['--unsafe-no-fsync'] }, afterThisFile);

@@ -8,7 +8,7 @@ import {
   RangeRequest,
 } from '../../../src/gen/etcdserverpb/etcd.js';
 import { afterThisTest } from '../../clean-up.js';
-import { ProcessCluster } from '../../end-to-end/process-cluster.js';
+import { ProcessCluster } from '../../harness/process-cluster.js';
 import { unary } from '../../server/control-server.js';
 import { waitUntil } from '../../wait-until.js';
 

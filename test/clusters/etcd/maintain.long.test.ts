@@ -1,7 +1,8 @@
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { expect, test } from 'vitest';
-import { describeWithEtcd, startEtcd } from './cluster.js';
+import { describeWith } from '../describe-with.js';
+import { startEtcd } from './cluster.js';
 
 interface Maintenance {
   readonly result: string;
@@ -13,7 +14,7 @@ const quotaBytes = 16 * 1024 * 1024;
 const maintain = ['cluster', 'maintain'];
 const succeeded = { exitCode: 0 };
 
-describeWithEtcd('cluster maintain', () => {
+describeWith('etcd', 'cluster maintain', () => {
   test('makes a full cluster take writes again, but only after a confirmation', async () => {
     const cluster = await startEtcd({ quotaBytes, tls: true, password: 'secret' });
     await cluster.etcdctl(['put', 'colour', 'green']);
@@ -98,7 +99,7 @@ describeWithEtcd('cluster maintain', () => {
   });
 });
 
-describeWithEtcd('cluster maintain, if it must skip a member,', () => {
+describeWith('etcd', 'cluster maintain, if it must skip a member,', () => {
   test('with a dead member needs --force or an alarm, and keeps the alarm until the member is back', async () => {
     const cluster = await startEtcd({ quotaBytes });
     const [dead = ''] = await cluster.followers();

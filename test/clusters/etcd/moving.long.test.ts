@@ -2,18 +2,19 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { afterThisTest } from '../../clean-up.js';
-import { RunningDaemons } from '../../daemon/running-daemons.js';
-import { freePorts } from '../../end-to-end/ports.js';
 import { writeEtcdFile, written } from '../../etcd-file/stores.js';
+import { InProcessCluster } from '../../harness/in-process-cluster.js';
+import { freePorts } from '../../harness/ports.js';
 import { base64, JsonClient } from '../../server/etcd/json-client.js';
-import { describeWithEtcd, startEtcd } from './cluster.js';
+import { describeWith } from '../describe-with.js';
+import { startEtcd } from './cluster.js';
 
 const LEASES = { long: '9223372036854775807', revoked: '77', short: '5' };
 
-describeWithEtcd('data that moves from etcd to our nodes and back', () => {
+describeWith('etcd', 'data that moves from etcd to our nodes and back', () => {
   test('keeps every key, and the restored etcd works on it', async () => {
     const etcd = await startEtcd({ members: 1 });
-    const running = new RunningDaemons();
+    const running = new InProcessCluster();
     afterThisTest(() => running.close());
     const source = etcd.member('infra1').clientUrl.replace('http://', '');
     const node = `127.0.0.1:${(await freePorts(1))[0]}`;
@@ -50,7 +51,7 @@ describeWithEtcd('data that moves from etcd to our nodes and back', () => {
     await sh(`etcdctl snapshot save first.db
       raftctl snapshot restore plan first.db --name prod --peer 1=${node} --out plan.json --confirm prod
       raftctl snapshot restore apply plan.json --snapshot first.db --data-dir ${running.folder}/n1 --id 1 --confirm prod`);
-    await running.start(1, { listen: node });
+    await running.startNode(1, { listen: node });
     expect(await keysAt(node)).toBe(original);
 
     // Without a write since the restore, no key has the revision of the store.

@@ -1,7 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { describeWithEtcd, startEtcd } from './cluster.js';
+import { describeWith } from '../describe-with.js';
+import { startEtcd } from './cluster.js';
 
 const succeeded = { exitCode: 0 };
 
@@ -9,7 +10,7 @@ function changeValueIn(path: string): void {
   writeFileSync(path, readFileSync(path, 'latin1').replaceAll('green', 'brown'), 'latin1');
 }
 
-describeWithEtcd('operations on etcd', () => {
+describeWith('etcd', 'operations on etcd', () => {
   test('leader transfer finds the leader, asks first, and refuses a dead member', async () => {
     const cluster = await startEtcd();
     const [first, [second = '', dead = '']] = [await cluster.leader(), await cluster.followers()];

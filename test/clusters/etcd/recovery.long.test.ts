@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ManualPlan } from '../../../src/clusters/recovery.js';
 import { waitUntil } from '../../wait-until.js';
-import { describeWithEtcd, type EtcdCluster, startEtcd } from './cluster.js';
+import { describeWith } from '../describe-with.js';
+import { type EtcdCluster, startEtcd } from './cluster.js';
 
 /** A path that the commands must quote. `run` replaces it with the directory of each member. */
 const dataDir = "/it's a/dir";
@@ -26,7 +27,7 @@ async function run(etcd: EtcdCluster, text: string): Promise<void> {
   expect(starts).not.toEqual([]);
 }
 
-describeWithEtcd('plans for etcd', () => {
+describeWith('etcd', 'plans for etcd', () => {
   test('recover a lost quorum from the newest data, and then restore an older snapshot', async () => {
     const etcd = await startEtcd({ flags: ['--election-timeout=500', '--heartbeat-interval=50'] });
     const plan = (...args: string[]) => etcd.raftctl<ManualPlan>([...args, '--data-dir', dataDir]);

@@ -10,7 +10,7 @@ import { parsePeers, recoveryPlan, restorePlan } from '../../../src/clusters/etc
 import { newestFirst, type Source } from '../../../src/clusters/etcd/recovery/sources.js';
 import { logEndOf } from '../../../src/clusters/etcd/recovery/wal.js';
 import type { ManualPlan, OldMember, RecoveryRequest } from '../../../src/clusters/recovery.js';
-import { temporaryFolder } from '../../end-to-end/binary.js';
+import { temporaryFolder } from '../../harness/binary.js';
 
 const member = (n: number, state: OldMember['state']): OldMember => {
   return {
@@ -203,7 +203,7 @@ describe("etcd's log", () => {
         Buffer.from(bytes).copy(damaged, ids.length + at);
         expect(logEndOf(damaged, 8)).toBeDefined();
       }),
-      { seed: 1, numRuns: 500 },
+      { numRuns: 500 },
     );
   });
 });

@@ -7,7 +7,8 @@ import type { DoctorData } from '../../../src/diagnosis/assess.js';
 import { afterThisFile } from '../../clean-up.js';
 import { onTerminal } from '../../end-to-end/terminal.js';
 import { waitUntil } from '../../wait-until.js';
-import { describeWithEtcd, type EtcdCluster, startEtcd } from './cluster.js';
+import { describeWith } from '../describe-with.js';
+import { type EtcdCluster, startEtcd } from './cluster.js';
 
 const noEndpoints = { ETCDCTL_ENDPOINTS: undefined };
 
@@ -16,7 +17,7 @@ async function findingsOf(etcd: EtcdCluster) {
   return (JSON.parse(stdout).data as DoctorData).findings;
 }
 
-describeWithEtcd('a healthy etcd cluster', () => {
+describeWith('etcd', 'a healthy etcd cluster', () => {
   let etcd: EtcdCluster;
   beforeAll(async () => {
     etcd = await startEtcd({ quotaBytes: 16_000_000 }, afterThisFile);
@@ -129,7 +130,7 @@ describeWithEtcd('a healthy etcd cluster', () => {
   });
 });
 
-describeWithEtcd('an etcd cluster whose members freeze', () => {
+describeWith('etcd', 'an etcd cluster whose members freeze', () => {
   test('lets no other one stop, and serves no reads without a quorum', async () => {
     const etcd = await startEtcd();
     const leader = await etcd.leader();
@@ -143,7 +144,7 @@ describeWithEtcd('an etcd cluster whose members freeze', () => {
   });
 });
 
-describeWithEtcd('an etcd cluster whose advertised URLs are out of reach', () => {
+describeWith('etcd', 'an etcd cluster whose advertised URLs are out of reach', () => {
   test('is seen through its endpoints, and through one of them', async () => {
     const etcd = await startEtcd();
     for (const name of ['infra2', 'infra3']) await etcd.restart(name, ['--advertise-client-urls=http://127.0.0.1:1']);
@@ -155,7 +156,7 @@ describeWithEtcd('an etcd cluster whose advertised URLs are out of reach', () =>
   });
 });
 
-describeWithEtcd('a frozen member of etcd', () => {
+describeWith('etcd', 'a frozen member of etcd', () => {
   test('counts as failed while its connections are still open', async () => {
     const etcd = await startEtcd();
     const [frozen = '', other = ''] = await etcd.followers();
@@ -168,7 +169,7 @@ describeWithEtcd('a frozen member of etcd', () => {
   });
 });
 
-describeWithEtcd('a secured etcd cluster', () => {
+describeWith('etcd', 'a secured etcd cluster', () => {
   test('is reached with the certificates of etcdctl, or with flags', async () => {
     const etcd = await startEtcd({ members: 1, tls: true });
     const nodes = [{ quotaBytes: 2 * 1024 ** 3, certificateEndsAt: expect.any(String) }];
@@ -209,7 +210,7 @@ describeWithEtcd('a secured etcd cluster', () => {
   });
 });
 
-describeWithEtcd('an etcd cluster with a dead member, one that never started, and NOSPACE', () => {
+describeWith('etcd', 'an etcd cluster with a dead member, one that never started, and NOSPACE', () => {
   const startBroken = async (members: number) => {
     const etcd = await startEtcd({ members, quotaBytes: 4_000_000 });
     const add = ['member', 'add', 'ghost', '--peer-urls', (await etcd.reserve('ghost')).peerUrl];

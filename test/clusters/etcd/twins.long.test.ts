@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { afterThisTest } from '../../clean-up.js';
-import { ProcessCluster } from '../../end-to-end/process-cluster.js';
-import { describeWithEtcd, startEtcd } from './cluster.js';
+import { ProcessCluster } from '../../harness/process-cluster.js';
+import { describeWith } from '../describe-with.js';
+import { startEtcd } from './cluster.js';
 import { Requests } from './twins/requests.js';
 import { Twin } from './twins/twin.js';
 import { Twins } from './twins/twins.js';
@@ -31,7 +32,7 @@ async function compareWithEtcd(other: Promise<Twin>, seed: number, count: number
   return [...twins.seen];
 }
 
-describeWithEtcd('the same random requests', () => {
+describeWith('etcd', 'the same random requests', () => {
   test('get the same answers from two etcd', async () => {
     await compareWithEtcd(etcdTwin(), first, Number(REQUESTS) / 5);
   });

@@ -10,7 +10,8 @@ import { probePort } from '../../../src/clusters/port-probe.js';
 import type { DoctorData } from '../../../src/diagnosis/assess.js';
 import { afterThisTest } from '../../clean-up.js';
 import { waitUntil } from '../../wait-until.js';
-import { describeWithEtcd, type EtcdCluster, startEtcd } from './cluster.js';
+import { describeWith } from '../describe-with.js';
+import { type EtcdCluster, startEtcd } from './cluster.js';
 
 const succeeded = { exitCode: 0 };
 const helpOf = (...command: string[]) => spawnSync('sh', ['-c', `${command.join(' ')} --help 2>&1`]).stdout.toString();
@@ -37,7 +38,7 @@ function keepWriting(url: string): () => Promise<unknown> {
   };
 }
 
-describeWithEtcd('the verdict on etcd', () => {
+describeWith('etcd', 'the verdict on etcd', () => {
   test('names a diverged member, also under writes, and keeps it from leading', async () => {
     const etcd = await startEtcd();
     let stop = keepWriting(etcd.member('infra2').clientUrl);
@@ -152,7 +153,7 @@ describeWithEtcd('the verdict on etcd', () => {
   });
 });
 
-describeWithEtcd('etcd behind another program', () => {
+describeWith('etcd', 'etcd behind another program', () => {
   test('is not judged through a gRPC proxy', async () => {
     const etcd = await startEtcd({ members: 1 });
     const [member, proxy] = [etcd.member('infra1').clientUrl, (await etcd.reserve('proxy')).clientUrl];
@@ -196,7 +197,7 @@ describeWithEtcd('etcd behind another program', () => {
   });
 });
 
-describeWithEtcd('unusual states of etcd', () => {
+describeWith('etcd', 'unusual states of etcd', () => {
   test('a quota of 63 bits is read, and the error of a disk is shown', async () => {
     const etcd = await startEtcd({ members: 1, flags: [`--quota-backend-bytes=${2n ** 63n - 1n}`] });
     expect(await etcd.raftctl(['status'])).toMatchObject(succeeded);

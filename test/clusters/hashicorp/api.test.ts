@@ -15,8 +15,8 @@ import { vault } from '../../../src/clusters/vault/product.js';
 import { CertificateAuthority } from '../../../src/credentials/index.js';
 import { assess } from '../../../src/diagnosis/assess.js';
 import { afterThisTest } from '../../clean-up.js';
-import { temporaryFolder } from '../../end-to-end/binary.js';
-import { freePorts } from '../../end-to-end/ports.js';
+import { temporaryFolder } from '../../harness/binary.js';
+import { freePorts } from '../../harness/ports.js';
 
 type Handler = (response: ServerResponse, request: IncomingMessage) => unknown;
 

@@ -78,6 +78,6 @@ test('a file that is cut anywhere, or has a flipped bit in its data, is refused'
       const flipped = Buffer.from(archive).fill(archive[at]! ^ 1, at, at + 1);
       await expect(verify(flipped)).rejects.toMatchObject(damage());
     }),
-    { seed: 1, numRuns: 200 },
+    { numRuns: 200 },
   );
 });

@@ -3,9 +3,10 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { startConsul } from '../consul/cluster.js';
+import { describeWith } from '../describe-with.js';
 import { startNomad } from '../nomad/cluster.js';
 import { startVault } from '../vault/cluster.js';
-import { describeWith, type Servers } from './servers.js';
+import type { Servers } from './servers.js';
 
 /** Saves through a follower, to a file and to a pipe. The product's own `inspect` is the witness. */
 async function expectBackups(servers: Servers, inspect: string, token = servers.token): Promise<void> {

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { startConsul } from '../consul/cluster.js';
+import { describeWith } from '../describe-with.js';
 import { startNomad } from '../nomad/cluster.js';
 import { startVault } from '../vault/cluster.js';
-import { describeWith, type Servers } from './servers.js';
+import type { Servers } from './servers.js';
 
 const oneLine = (text: string) => text.replaceAll(/\s+/g, ' ');
 

@@ -10,7 +10,7 @@ import { saveSnapshotFile } from '../../../src/cli/snapshot/save.js';
 import { openCluster as openNomad } from '../../../src/clusters/nomad/cluster.js';
 import { openCluster as openVault } from '../../../src/clusters/vault/cluster.js';
 import { afterThisTest } from '../../clean-up.js';
-import { temporaryFolder } from '../../end-to-end/binary.js';
+import { temporaryFolder } from '../../harness/binary.js';
 import { entriesOf, tarOf } from './archive-bytes.js';
 
 const archive = gzipSync(await tarOf(entriesOf('state')));

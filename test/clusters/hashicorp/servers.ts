@@ -1,31 +1,18 @@
-import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { describe } from 'vitest';
 import { send } from '../../../src/clusters/hashicorp/http.js';
 import type { Target } from '../../../src/clusters/model.js';
 import { CertificateAuthority } from '../../../src/credentials/index.js';
 import type { CommandRun } from '../../cli/run-command.js';
-import { binary, ending, killAtExit, temporaryFolder } from '../../end-to-end/binary.js';
-import { freePorts } from '../../end-to-end/ports.js';
-import { type CommandResult, toResult } from '../../end-to-end/raftctl.js';
+import { binary, ending, killAtExit, temporaryFolder } from '../../harness/binary.js';
+import { cleanEnvironment } from '../../harness/environment.js';
+import { freePorts } from '../../harness/ports.js';
+import { type CommandResult, toResult } from '../../harness/raftctl.js';
 import { waitUntil } from '../../wait-until.js';
 
 type Program = 'vault' | 'nomad' | 'consul';
-
-/** Whether tests of this program run. With REQUIRE_PROGRAMS they always do, unless MISSING_PROGRAMS names it. */
-export function hasProgram(program: Program): boolean {
-  const { REQUIRE_PROGRAMS, MISSING_PROGRAMS = '' } = process.env;
-  if (REQUIRE_PROGRAMS && !MISSING_PROGRAMS.split(' ').includes(program)) return true;
-  return spawnSync('sh', ['-c', `command -v ${program}`]).status === 0;
-}
-
-/** Like `describe`, but skipped without the program. */
-export function describeWith(program: Program, name: string, tests: () => void): void {
-  if (hasProgram(program)) describe(name, tests);
-  else describe.skip(`${name} (needs ${program} on the path)`, tests);
-}
 
 export interface ServerOptions {
   /** Default: 3. They are named v1, v2, … for Vault, n1, … for Nomad and c1, … for Consul. */
@@ -254,7 +241,7 @@ export abstract class Servers {
   #spawn(program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}, output: number | 'pipe' = 'pipe') {
     const child = spawn(program, args, {
       cwd: this.home,
-      env: { PATH: process.env['PATH'], HOME: this.home, CHECKPOINT_DISABLE: '1', ...this.env, ...env },
+      env: { ...cleanEnvironment(this.home), CHECKPOINT_DISABLE: '1', ...this.env, ...env },
       stdio: ['pipe', output, output],
     });
     killAtExit(child);

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest';
 import { afterThisFile } from '../../clean-up.js';
-import { describeWith } from '../hashicorp/servers.js';
+import { describeWith } from '../describe-with.js';
 import {
   frozenFollowersProveNothing,
   oneEndpointIsEnough,

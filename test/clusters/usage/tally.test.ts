@@ -10,7 +10,7 @@ interface Key extends Figures {
   readonly lease?: string;
 }
 
-const seeded = { seed: 1, numRuns: 100 };
+const runs = { numRuns: 100 };
 const live = (name: string, liveBytes = 100): Key => ({ name, keys: 1, liveBytes, oldRevisions: 0, historyBytes: 0 });
 const many = (count: number, nameOf: (at: number) => string, bytes?: number) =>
   Array.from({ length: count }, (_, at) => live(nameOf(at), bytes));
@@ -72,7 +72,7 @@ describe('for any keys', () => {
         expect(lease).toMatchObject(sumOf(keys.filter((key) => key.lease === lease.name)));
       expect(tallyOf(keys.toReversed(), { depth }).usage()).toEqual(usage);
     });
-    await fc.assert(property, seeded);
+    await fc.assert(property, runs);
   });
 
   test('small tables stay exact if the keys come in order, or come twice', async () => {
@@ -85,7 +85,7 @@ describe('for any keys', () => {
       expectExact(usage.prefixes, keys);
       expect(usage.isPartial).toBe(false);
     });
-    await fc.assert(property, seeded);
+    await fc.assert(property, runs);
   });
 
   test('small tables never count too much, and keep a key with a large share', async () => {
@@ -100,7 +100,7 @@ describe('for any keys', () => {
         );
       }
     });
-    await fc.assert(property, seeded);
+    await fc.assert(property, runs);
   });
 });
 

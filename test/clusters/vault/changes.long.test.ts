@@ -1,7 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { afterThisFile } from '../../clean-up.js';
+import { describeWith } from '../describe-with.js';
 import { expectAdditionByFile, expectRefusalWithOneDown, expectVoters, memberCommands } from '../hashicorp/changes.js';
-import { describeWith } from '../hashicorp/servers.js';
 import { startVault, type VaultServers } from './cluster.js';
 
 describeWith('vault', 'changes of the servers of Vault', () => {

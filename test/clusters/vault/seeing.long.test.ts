@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from 'vitest';
 import { afterThisFile } from '../../clean-up.js';
-import { describeWith, poll } from '../hashicorp/servers.js';
+import { describeWith } from '../describe-with.js';
+import { poll } from '../hashicorp/servers.js';
 import {
   findings,
   frozenFollowersProveNothing,

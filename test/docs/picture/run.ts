@@ -1,7 +1,7 @@
 /** `npm run picture`: runs docs/first-cluster.md on real nodes, and draws the plan that the terminal showed. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { binary } from '../../end-to-end/binary.js';
+import { binary } from '../../harness/binary.js';
 import { settings } from '../settings.js';
 import { stepsOf } from '../shell-examples.js';
 import { typeSteps } from '../site.js';

@@ -10,7 +10,7 @@ import { CommandKind } from '../../../src/gen/raftctl/v1/proposal.js';
 import type { NodeOptions } from '../../../src/library/node/index.js';
 import { afterThisTest } from '../../clean-up.js';
 import { TestAuthority, testClusterId } from '../../daemon/test-certificates.js';
-import { raftctl } from '../../end-to-end/raftctl.js';
+import { raftctl } from '../../harness/raftctl.js';
 import { temporaryFolder } from '../../storage/store-fixture.js';
 import { waitUntil } from '../../wait-until.js';
 import { nodeOptions, startJournal } from './nodes.js';

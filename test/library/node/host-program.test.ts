@@ -5,8 +5,8 @@ import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { startNode } from '../../../src/library/node/index.js';
+import { checkout } from '../../harness/environment.js';
 import { temporaryFolder } from '../../storage/store-fixture.js';
-import { checkout } from '../../tidy/source-tree.js';
 
 const options = () => ({ id: 1, dataDir: join(temporaryFolder(), 'a/b'), listen: '127.0.0.1:0', bootstrap: true });
 

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { refuseOldNode } from '../../../src/base/errors.js';
 import { createClient } from '../../../src/client/library/index.js';
 import { startNode } from '../../../src/library/node/index.js';
-import { temporaryFolder } from '../../end-to-end/binary.js';
+import { temporaryFolder } from '../../harness/binary.js';
 
 test('on an older Node, the library refuses to start and creates no data directory', async () => {
   const { path, remove } = temporaryFolder();

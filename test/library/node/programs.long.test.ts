@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { afterThisTest } from '../../clean-up.js';
-import { ending, killAtExit } from '../../end-to-end/binary.js';
-import { freePorts } from '../../end-to-end/ports.js';
-import { raftctl } from '../../end-to-end/raftctl.js';
+import { ending, killAtExit } from '../../harness/binary.js';
+import { checkout } from '../../harness/environment.js';
+import { freePorts } from '../../harness/ports.js';
+import { raftctl } from '../../harness/raftctl.js';
 import { temporaryFolder } from '../../storage/store-fixture.js';
-import { checkout } from '../../tidy/source-tree.js';
 
 const programOf = (name: string) => join(checkout, `dist/docs/examples/node/${name}.js`);
 const sourceOf = (name: string) => readFileSync(join(checkout, `docs/examples/node/${name}.ts`), 'utf8');

@@ -4,7 +4,7 @@ import { silentLogger } from '../../../src/base/logger.js';
 import { startNode } from '../../../src/library/node/index.js';
 import { openStore } from '../../../src/storage/index.js';
 import { afterThisTest } from '../../clean-up.js';
-import { listen } from '../../end-to-end/ports.js';
+import { listen } from '../../harness/ports.js';
 import { nodeOptions, startJournal } from './nodes.js';
 
 test('each command gets its own number and the time, also if it shares an entry or writes nothing', async () => {

@@ -2,6 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { randomInt, seededRandom } from '../../../src/base/random.js';
 import { type ChangeRecord, ChangeResult } from '../../../src/gen/raftctl/v1/member.js';
 import { KeyspacePrefix, prefixed } from '../../../src/node/state/keyspace.js';
+import { seed } from '../../harness/environment.js';
 import { put } from '../calls.js';
 import { MemoryCluster, type TestNode } from '../memory-cluster.js';
 import { change, ended, peers, request, sets, shape } from './changes.js';
@@ -65,9 +66,7 @@ describe('records of changes', () => {
 });
 
 describe('changes under random crashes', () => {
-  const seed = Number(process.env['RAFTCTL_SEED'] ?? 20261121);
-
-  it(`end as their records say (RAFTCTL_SEED=${seed})`, { timeout: 120_000 }, async () => {
+  it('end as their records say', { timeout: 120_000 }, async () => {
     const random = seededRandom(seed);
     const everybody = [1, 2, 3, 4, 5, 6];
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);

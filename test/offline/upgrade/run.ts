@@ -20,7 +20,7 @@ import { EventType, HistoryServiceClient, RecordAuditRequest } from '../../../sr
 import { KvCommand, KvQuery } from '../../../src/gen/raftctl/v1/kv.js';
 import * as proposal from '../../../src/gen/raftctl/v1/proposal.js';
 import { RegisterCommand } from '../../../src/gen/raftctl/v1/register.js';
-import { freePorts } from '../../end-to-end/ports.js';
+import { freePorts } from '../../harness/ports.js';
 import * as etcd from '../../kv/machine/kv-requests.js';
 import { JsonClient } from '../../server/etcd/json-client.js';
 

@@ -18,8 +18,8 @@ import { Environment } from '../../../src/storage/database/environment.js';
 import { OfflineDirectory, withStore } from '../../../src/storage/offline/index.js';
 import type { Upgrade } from '../../../src/storage/open-store.js';
 import { afterThisTest } from '../../clean-up.js';
-import { InProcessCluster } from '../../end-to-end/in-process-cluster.js';
 import { localPairs, PlainClient } from '../../end-to-end/plain-client.js';
+import { InProcessCluster } from '../../harness/in-process-cluster.js';
 import { JsonClient } from '../../server/etcd/json-client.js';
 import type { Told } from './run.js';
 

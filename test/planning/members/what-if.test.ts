@@ -158,7 +158,7 @@ test('with many voters and broken links, no loss within the tolerance stops writ
     const losses = [...combinations(voters, judgeSituation(now).tolerates)];
     expect(losses.filter((lost) => isLeaderless(without(now, lost)))).toEqual([]);
   });
-  await fc.assert(check, { seed: 1, numRuns: 25 });
+  await fc.assert(check, { numRuns: 25 });
   expect(judgeSituation(situation([voters], voters, { leader: 1, brokenLinks: [[4, 5]] })).tolerates).toBe(4);
 });
 

@@ -72,7 +72,7 @@ describe('a restore', () => {
         saved.push({ ...facts, createdAt, incarnation, index: index + writes, revision: used.number });
       }
     });
-    await fc.assert(property, { seed: 1 });
+    await fc.assert(property);
   });
 
   test('starts above its snapshot and the latest incarnation, even if their clock was ahead', () => {

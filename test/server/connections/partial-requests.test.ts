@@ -6,7 +6,7 @@ import { expect, test, vi } from 'vitest';
 import { KVService, WatchService } from '../../../src/gen/etcdserverpb/etcd.js';
 import { PartialMessages } from '../../../src/server/connections/partial-messages.js';
 import { afterThisTest } from '../../clean-up.js';
-import { RunningDaemons } from '../../daemon/running-daemons.js';
+import { InProcessCluster } from '../../harness/in-process-cluster.js';
 
 // grpc-js keeps the bytes of an incomplete message for as long as its stream is open.
 
@@ -18,9 +18,9 @@ function frame(bytes: number): Buffer {
 
 /** Sends a message without its last byte to a new node, and leaves the stream open. */
 async function sendPartly(path: string, headers = {}) {
-  const daemons = new RunningDaemons();
+  const daemons = new InProcessCluster();
   afterThisTest(() => daemons.close());
-  const { address } = await daemons.start(1, { bootstrap: true });
+  const { address } = await daemons.startNode(1, { bootstrap: true });
   const session = connect(`http://${address}`);
   afterThisTest(() => session.destroy());
   const stream = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', ...headers });

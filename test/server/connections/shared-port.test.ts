@@ -9,16 +9,16 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import type { ClientRole } from '../../../src/base/permissions.js';
 import { AuthServiceService, WhoAmIResponse } from '../../../src/gen/raftctl/v1/auth.js';
 import { messagePrefixBytes } from '../../../src/wire/index.js';
-import { RunningDaemons } from '../../daemon/running-daemons.js';
 import { TestAuthority, testClusterId } from '../../daemon/test-certificates.js';
+import { InProcessCluster } from '../../harness/in-process-cluster.js';
 
 const authority = new TestAuthority();
-let running: RunningDaemons;
+let running: InProcessCluster;
 let port: number;
 beforeEach(async () => {
-  running = new RunningDaemons();
+  running = new InProcessCluster();
   const tls = authority.issueNode(join(running.folder, 'tls'), 1);
-  const daemon = await running.start(1, { tls, listen: '0.0.0.0:0', advertise: '127.0.0.1:7400' });
+  const daemon = await running.startNode(1, { tls, listen: '0.0.0.0:0', advertise: '127.0.0.1:7400' });
   port = Number(daemon.address.split(':')[1]);
 });
 afterEach(() => running.close());

@@ -3,20 +3,20 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../../src/base/errors.js';
 import type { Caller } from '../../../src/server/callers/callers.js';
 import { toEtcdStatus } from '../../../src/server/etcd/errors.js';
-import { RunningDaemons } from '../../daemon/running-daemons.js';
+import { InProcessCluster } from '../../harness/in-process-cluster.js';
 import { JsonClient } from './json-client.js';
 
-let running: RunningDaemons;
+let running: InProcessCluster;
 beforeEach(() => {
-  running = new RunningDaemons();
+  running = new InProcessCluster();
 });
 afterEach(() => running.close());
 
 test('a client lists the members, compares their hashes, and moves the leader, which is audited', async () => {
   const info = vi.spyOn(running.logger, 'info');
   const config = { tickMs: 100 };
-  const nodes = [await running.start(1, { config }), await running.start(2, { config })];
-  await running.bootstrap(nodes);
+  const nodes = [await running.startNode(1, { config }), await running.startNode(2, { config })];
+  await running.bootstrapOverGrpc(nodes);
   const leader = nodes.indexOf(await running.writeOnLeader(nodes, 'a')) + 1;
   const follower = 3 - leader;
   const ask = async (id: number, route: string, body = {}) =>
@@ -47,7 +47,7 @@ test("a transfer that timed out has etcd's status, after which the Go client doe
 });
 
 test('a node without disk space has an alarm that no client can clear', async () => {
-  const daemon = await running.start(1, { bootstrap: true, config: { tickMs: 20, spaceReserveBytes: 2 ** 52 } });
+  const daemon = await running.startNode(1, { bootstrap: true, config: { tickMs: 20, spaceReserveBytes: 2 ** 52 } });
   const client = new JsonClient(daemon.address);
   await expect.poll(async () => (await client.call('/health')).body.reason).toBe('ALARM NOSPACE');
   expect((await client.call('/v3/maintenance/alarm', {})).body.alarms).toEqual([{ memberID: '1', alarm: 'NOSPACE' }]);

@@ -9,11 +9,11 @@ import type { Daemon } from '../../../src/daemon/index.js';
 import { AuthClient, KVClient, RangeRequest } from '../../../src/gen/etcdserverpb/etcd.js';
 import { WrongTokens } from '../../../src/server/callers/tokens.js';
 import { Callers } from '../../../src/server/index.js';
-import { RunningDaemons } from '../../daemon/running-daemons.js';
 import { TestAuthority, testClusterId } from '../../daemon/test-certificates.js';
+import { InProcessCluster } from '../../harness/in-process-cluster.js';
 import { JsonClient } from './json-client.js';
 
-const running = new RunningDaemons();
+const running = new InProcessCluster();
 const authority = new TestAuthority();
 const clientTokens = join(running.folder, 'tokens');
 const [operator, viewer] = [newToken(), newToken()];
@@ -23,7 +23,13 @@ beforeAll(async () => {
   const lines = [tokenLine('operator', 'o', operator), tokenLine('viewer', 'v', viewer)];
   writeFileSync(clientTokens, lines.join('\n'), { mode: 0o600 });
   const tls = authority.issueNode(join(running.folder, 'tls'), 1);
-  daemon = await running.start(1, { tls, clientTokens, etcdRole: 'viewer', credentialsPollMs: 20, bootstrap: true });
+  daemon = await running.startNode(1, {
+    tls,
+    clientTokens,
+    etcdRole: 'viewer',
+    credentialsPollMs: 20,
+    bootstrap: true,
+  });
 });
 afterAll(() => running.close());
 
@@ -82,7 +88,7 @@ test('a certificate without an identity has the role of --etcd-role, but only fr
   expect((await nameless.call('/v3/kv/range', { key })).status).toBe(200);
   expect((await nameless.call('/v3/kv/put', { key })).status).toBe(403);
   await expect(clientWith(new TestAuthority().certify(undefined)).call('/version')).rejects.toThrow();
-  await expect(running.start(2, { etcdRole: 'admin' })).rejects.toThrow('needs TLS');
+  await expect(running.startNode(2, { etcdRole: 'admin' })).rejects.toThrow('needs TLS');
 });
 
 test.each([`${'ff'.repeat(16)}/viewer/v`, `${testClusterId}/veiwer/v`])('--etcd-role does not apply to %s', (path) => {
@@ -96,7 +102,7 @@ test('a call after its certificate has expired loses its connection, because a r
   const tls = authority.issueNode(join(running.folder, 'tls-3'), 3);
   vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true });
   onTestFinished(() => void vi.useRealTimers());
-  const node = await running.start(3, { tls, etcdRole: 'viewer', credentialsPollMs: 86_400_000, bootstrap: true });
+  const node = await running.startNode(3, { tls, etcdRole: 'viewer', credentialsPollMs: 86_400_000, bootstrap: true });
   const agent = new Agent({ keepAlive: true });
   const client = new JsonClient(node.address, { ca: authority.cert, agent, ...authority.certify(undefined, 0.1) });
   expect((await client.call('/v3/kv/range', { key })).status).toBe(200);

@@ -3,16 +3,16 @@ import { ChannelCredentials } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { KVClient, KVService, RangeRequest } from '../../../src/gen/etcdserverpb/etcd.js';
 import { afterThisTest } from '../../clean-up.js';
-import { RunningDaemons } from '../../daemon/running-daemons.js';
+import { InProcessCluster } from '../../harness/in-process-cluster.js';
 import { unary } from '../control-server.js';
 import { base64, JsonClient, untilClosed } from './json-client.js';
 
-const running = new RunningDaemons();
+const running = new InProcessCluster();
 let address: string;
 let client: JsonClient;
 beforeAll(async () => {
-  const daemon = await running.start(1, { bootstrap: true });
-  await running.until(daemon, ({ leader }) => leader === 1);
+  const daemon = await running.startNode(1, { bootstrap: true });
+  await running.untilStatus(daemon, ({ leader }) => leader === 1);
   address = daemon.address;
   client = new JsonClient(address);
 });
@@ -105,7 +105,7 @@ test.each([
 });
 
 test('a stream that fails at once has the HTTP status of its error', async () => {
-  const fresh = new JsonClient((await running.start(9)).address);
+  const fresh = new JsonClient((await running.startNode(9)).address);
   expect(await fresh.call('/v3/maintenance/snapshot', {})).toMatchObject({
     status: 503,
     body: { error: { code: 14, message: expect.stringContaining('belongs to no cluster') } },
@@ -135,17 +135,17 @@ test('a stranger is cut off if its login is slow, and refused if it is large', a
 test('the pages tell the version, and whether the node has a leader', async () => {
   expect((await client.call('/version')).body).toMatchObject({ etcdserver: '3.6.0', etcdcluster: '3.6.0' });
   expect(await client.call('/health')).toEqual({ status: 200, body: { health: 'true', reason: '' } });
-  const lonely = new JsonClient((await running.start(2)).address);
+  const lonely = new JsonClient((await running.startNode(2)).address);
   expect(await lonely.call('/health')).toEqual({ status: 503, body: { health: 'false', reason: 'RAFT NO LEADER' } });
   expect((await lonely.call('/readyz')).status).toBe(503);
   expect((await lonely.call('/livez')).status).toBe(200);
 });
 
 test('a call without a leader ends at its deadline, with an error that clients know', async () => {
-  const pair = new RunningDaemons();
+  const pair = new InProcessCluster();
   afterThisTest(() => pair.close());
-  const [daemon, other] = await Promise.all([pair.start(1), pair.start(2)]);
-  await pair.bootstrap([daemon, other]);
+  const [daemon, other] = await Promise.all([pair.startNode(1), pair.startNode(2)]);
+  await pair.bootstrapOverGrpc([daemon, other]);
   await other.stop();
   const hurried = new JsonClient(daemon.address, { headers: { 'grpc-timeout': '50m' } });
   for (const verb of ['range', 'put']) {
@@ -157,8 +157,8 @@ test('a call without a leader ends at its deadline, with an error that clients k
 });
 
 test('a node that stops ends its watches with an error that clients retry', async () => {
-  const daemon = await running.start(3, { bootstrap: true });
-  await running.until(daemon, ({ leader }) => leader === 3);
+  const daemon = await running.startNode(3, { bootstrap: true });
+  await running.untilStatus(daemon, ({ leader }) => leader === 3);
   const next = await new JsonClient(daemon.address).stream('/v3/watch', { create_request: { key: 'YQ' } });
   await next();
   await daemon.stop();

@@ -26,7 +26,7 @@ import {
 } from '../../../src/gen/etcdserverpb/etcd.js';
 import { afterThisTest } from '../../clean-up.js';
 import { runCommand } from '../../cli/run-command.js';
-import { RunningDaemons } from '../../daemon/running-daemons.js';
+import { InProcessCluster } from '../../harness/in-process-cluster.js';
 import { JsonClient } from './json-client.js';
 
 const put = (key: string, value = 'green') => PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
@@ -38,7 +38,7 @@ const refusal = (call: Promise<unknown>) =>
   call.catch(({ code, details }: ServiceError) => `${status[code]} ${details}`);
 
 function prepare() {
-  const daemons = new RunningDaemons();
+  const daemons = new InProcessCluster();
   afterThisTest(() => daemons.close());
   const clientTokens = join(daemons.folder, 'tokens');
   const lines = [tokenLine('viewer', 'v', tokens.viewer), tokenLine('operator', 'o', tokens.operator)];
@@ -53,14 +53,14 @@ function prepare() {
         );
       });
   };
-  const startAlone = (options: Partial<DaemonOptions> = {}) => daemons.start(1, { bootstrap: true, ...options });
+  const startAlone = (options: Partial<DaemonOptions> = {}) => daemons.startNode(1, { bootstrap: true, ...options });
   return { daemons, clientTokens, dial, startAlone };
 }
 
 test('each node takes writes, and a node without a leader says so to callers that require one', async () => {
   const { daemons, dial } = prepare();
-  const nodes = await Promise.all([daemons.start(1), daemons.start(2)]);
-  await daemons.bootstrap(nodes, undefined, 'f'.repeat(32));
+  const nodes = await Promise.all([daemons.startNode(1), daemons.startNode(2)]);
+  await daemons.bootstrapOverGrpc(nodes, undefined, 'f'.repeat(32));
   for (const [at, node] of nodes.entries()) {
     const call = dial(node);
     const header = { clusterId: '18446744073709551615', memberId: String(at + 1), revision: at + 2 };
@@ -76,8 +76,8 @@ test('each node takes writes, and a node without a leader says so to callers tha
 
 test('writes that require a leader end at the cut-off, and say whether they may be applied', async () => {
   const { daemons, dial } = prepare();
-  const nodes = await Promise.all([daemons.start(1), daemons.start(2)]);
-  await daemons.bootstrap(nodes);
+  const nodes = await Promise.all([daemons.startNode(1), daemons.startNode(2)]);
+  await daemons.bootstrapOverGrpc(nodes);
   await dial(nodes[0])(KVService.put, put('colour'));
   const [leader, follower] = nodes[0].relay.leader?.id === 1 ? nodes : [nodes[1], nodes[0]];
   const strict = dial(follower, { hasleader: 'true' });
@@ -100,7 +100,7 @@ test('writes that require a leader end at the cut-off, and say whether they may 
   expect(new Set(await Promise.all(unsent))).toEqual(new Set(['UNAVAILABLE etcdserver: no leader']));
   expect(await sent).toBe('UNAVAILABLE etcdserver: request timed out');
 
-  await daemons.start(nodes.indexOf(leader) + 1, { listen: leader.address });
+  await daemons.startNode(nodes.indexOf(leader) + 1, { listen: leader.address });
   await patient;
   const { kvs } = await dial(follower)(KVService.range, all);
   expect(kvs.map(({ key }) => Buffer.from(key).toString())).toEqual(['colour', 'patient']);
@@ -108,15 +108,15 @@ test('writes that require a leader end at the cut-off, and say whether they may 
 
 test('a fresh node holds a write for its bootstrap, but sends clients elsewhere once it has found a cluster', async () => {
   const { daemons, dial } = prepare();
-  const first = await daemons.start(1);
+  const first = await daemons.startNode(1);
   const call = dial(first);
   const early = call(KVService.put, put('colour'));
   // The answer to a later call on the connection shows that the write has arrived.
   await call(MaintenanceService.status, {});
-  await daemons.bootstrap([first]);
+  await daemons.bootstrapOverGrpc([first]);
   expect(await early).toMatchObject({ header: { revision: 2 } });
 
-  const joining = dial(await daemons.start(2, { join: [first.address] }));
+  const joining = dial(await daemons.startNode(2, { join: [first.address] }));
   // A read that waits already is sent away too.
   const elsewhere = 'UNAVAILABLE there is no connection available';
   expect(await refusal(joining(KVService.range, all))).toBe(elsewhere);
@@ -125,17 +125,17 @@ test('a fresh node holds a write for its bootstrap, but sends clients elsewhere 
 
 test('a restarted node serves no local read and no watch before it has caught up', async () => {
   const { daemons, dial } = prepare();
-  const nodes = await Promise.all([daemons.start(1), daemons.start(2)]);
-  await daemons.bootstrap(nodes);
+  const nodes = await Promise.all([daemons.startNode(1), daemons.startNode(2)]);
+  await daemons.bootstrapOverGrpc(nodes);
   await dial(nodes[0])(KVService.put, put('colour'));
   await Promise.all(nodes.map((node) => node.stop()));
-  const first = await daemons.start(1, { listen: nodes[0].address });
+  const first = await daemons.startNode(1, { listen: nodes[0].address });
   const watch = new JsonClient(first.address).stream('/v3/watch', { create_request: { key: 'YQ' } });
   const local = { ...all, serializable: true };
   const early = dial(first, { hasleader: 'true' })(KVService.range, local);
   expect(await refusal(early)).toBe('UNAVAILABLE etcdserver: no leader');
   expect(await Promise.race([watch, 'no answer yet'])).toBe('no answer yet');
-  await daemons.start(2, { listen: nodes[1].address });
+  await daemons.startNode(2, { listen: nodes[1].address });
   expect((await dial(first)(KVService.range, local)).count).toBe(1);
   expect(await (await watch)()).toMatchObject({ result: { created: true, header: { revision: '2' } } });
 });

@@ -17,17 +17,17 @@ import { KeyQueue } from '../../../src/kv/key-queue.js';
 import { KvStore } from '../../../src/kv/store.js';
 import { defaultCallLimits } from '../../../src/server/calls/dispatcher.js';
 import { afterThisTest } from '../../clean-up.js';
-import { RunningDaemons } from '../../daemon/running-daemons.js';
+import { InProcessCluster } from '../../harness/in-process-cluster.js';
 import { bytes, text } from '../../kv/machine/kv-requests.js';
 import { unary } from '../control-server.js';
 import { base64, JsonClient } from './json-client.js';
 
-const running = new RunningDaemons();
+const running = new InProcessCluster();
 let daemon: Daemon;
 let client: KVClient;
 beforeAll(async () => {
-  daemon = await running.start(1, { bootstrap: true });
-  await running.until(daemon, ({ leader }) => leader === 1);
+  daemon = await running.startNode(1, { bootstrap: true });
+  await running.untilStatus(daemon, ({ leader }) => leader === 1);
   client = running.clientOf(KVClient, daemon);
 });
 afterAll(() => running.close());

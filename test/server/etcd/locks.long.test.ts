@@ -5,7 +5,7 @@ import { KVService, LeaseService, MaintenanceService, RangeRequest } from '../..
 import { ElectionClient, ElectionService } from '../../../src/gen/v3electionpb/election.js';
 import { LockService } from '../../../src/gen/v3lockpb/lock.js';
 import { afterThisTest } from '../../clean-up.js';
-import { ProcessCluster } from '../../end-to-end/process-cluster.js';
+import { ProcessCluster } from '../../harness/process-cluster.js';
 import { bytes, text } from '../../kv/machine/kv-requests.js';
 import { waitUntil } from '../../wait-until.js';
 import { unary } from '../control-server.js';

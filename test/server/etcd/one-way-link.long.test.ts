@@ -4,13 +4,13 @@ import { expect, test } from 'vitest';
 import type { Daemon } from '../../../src/daemon/index.js';
 import { KVClient, KVService, LeaseClient, LeaseService, PutRequest } from '../../../src/gen/etcdserverpb/etcd.js';
 import { afterThisTest } from '../../clean-up.js';
-import { RunningDaemons } from '../../daemon/running-daemons.js';
+import { InProcessCluster } from '../../harness/in-process-cluster.js';
 import { bytes } from '../../kv/machine/kv-requests.js';
 import { waitUntil } from '../../wait-until.js';
 import { unary } from '../control-server.js';
 
 /** Starts a node that its peers reach through a router. The router can be closed to all connections. */
-async function behindRouter(daemons: RunningDaemons, id: number) {
+async function behindRouter(daemons: InProcessCluster, id: number) {
   const sockets = new Set<Socket>();
   let isOpen = true;
   const router = createServer((socket) => {
@@ -24,7 +24,7 @@ async function behindRouter(daemons: RunningDaemons, id: number) {
   await once(router.listen(0, '127.0.0.1'), 'listening');
   const address = `127.0.0.1:${(router.address() as AddressInfo).port}`;
   // Elections must not come from the moment in which the nodes reconnect.
-  const node = await daemons.start(id, { advertise: address, config: { tickMs: 200 } });
+  const node = await daemons.startNode(id, { advertise: address, config: { tickMs: 200 } });
   const setOpen = (open: boolean) => {
     isOpen = open;
     for (const socket of sockets) socket.destroy();
@@ -33,11 +33,11 @@ async function behindRouter(daemons: RunningDaemons, id: number) {
 }
 
 test('a follower that cannot dial its leader sends its clients elsewhere, until the repair', async () => {
-  const daemons = new RunningDaemons();
+  const daemons = new InProcessCluster();
   afterThisTest(() => daemons.close());
   // Two followers would take the closed router for a crash, and elect another leader.
   const nodes = await Promise.all([1, 2].map((id) => behindRouter(daemons, id)));
-  await daemons.bootstrap(nodes.map(({ address }) => ({ address }) as Daemon));
+  await daemons.bootstrapOverGrpc(nodes.map(({ address }) => ({ address }) as Daemon));
   const elected = await daemons.writeOnLeader(
     nodes.map(({ node }) => node),
     'first',
@@ -51,7 +51,9 @@ test('a follower that cannot dial its leader sends its clients elsewhere, until 
   const keepAlive = leases.leaseKeepAlive().resume();
   keepAlive.write({ ID });
   await once(keepAlive, 'error');
-  await daemons.until(follower.node, ({ links }) => links.some(({ id, dialError }) => id === leader.id && dialError));
+  await daemons.untilStatus(follower.node, ({ links }) =>
+    links.some(({ id, dialError }) => id === leader.id && dialError),
+  );
   await expect(put()).rejects.toThrow('there is no connection available');
 
   leader.setOpen(true);

@@ -8,12 +8,12 @@ import type { Daemon } from '../../../src/daemon/index.js';
 import { MaintenanceClient, type SnapshotResponse } from '../../../src/gen/etcdserverpb/etcd.js';
 import { openSnapshot } from '../../../src/input/snapshot-input.js';
 import { ETCD_SNAPSHOTS_MAX } from '../../../src/server/etcd/snapshot-stream.js';
-import { RunningDaemons } from '../../daemon/running-daemons.js';
+import { InProcessCluster } from '../../harness/in-process-cluster.js';
 import { base64, JsonClient } from './json-client.js';
 
-let running: RunningDaemons;
+let running: InProcessCluster;
 beforeEach(() => {
-  running = new RunningDaemons();
+  running = new InProcessCluster();
 });
 afterEach(() => running.close());
 
@@ -29,7 +29,7 @@ async function verified(stream: AsyncIterable<SnapshotResponse>) {
 
 /** Starts a node whose snapshot is too large for the buffers of a connection. */
 async function largeNode(): Promise<Daemon> {
-  const daemon = await running.start(1, { bootstrap: true });
+  const daemon = await running.startNode(1, { bootstrap: true });
   const value = base64('x'.repeat(1_000_000));
   for (let at = 0; at < 16; at++) await ask(daemon, 'kv/put', { key: base64(`large/${at}`), value });
   return daemon;
@@ -38,8 +38,8 @@ async function largeNode(): Promise<Daemon> {
 test('the snapshot of a follower has the last write, is audited, and needs a quorum', async () => {
   const info = vi.spyOn(running.logger, 'info');
   const config = { tickMs: 50 };
-  const nodes = [await running.start(1, { config }), await running.start(2, { config })];
-  await running.bootstrap(nodes);
+  const nodes = [await running.startNode(1, { config }), await running.startNode(2, { config })];
+  await running.bootstrapOverGrpc(nodes);
   const leader = await running.writeOnLeader(nodes, 'a');
   const follower = nodes.find((node) => node !== leader)!;
   await ask(leader, 'lease/grant', { TTL: 600, ID: '-5' });

@@ -22,16 +22,16 @@ import { Reading } from '../../../src/node/calls/reading.js';
 import { ReadTurns } from '../../../src/server/calls/read-turns.js';
 import { LmdbStore } from '../../../src/storage/lmdb-store.js';
 import { afterThisTest } from '../../clean-up.js';
-import { RunningDaemons } from '../../daemon/running-daemons.js';
+import { InProcessCluster } from '../../harness/in-process-cluster.js';
 import { bytes, everything, put, text } from '../../kv/machine/kv-requests.js';
 import { waitUntil } from '../../wait-until.js';
 import { unary } from '../control-server.js';
 
 async function start(ids: number[], options: Partial<DaemonOptions> = {}) {
-  const daemons = new RunningDaemons();
+  const daemons = new InProcessCluster();
   afterThisTest(() => daemons.close());
-  const nodes = await Promise.all(ids.map((id) => daemons.start(id, options)));
-  await daemons.bootstrap(nodes);
+  const nodes = await Promise.all(ids.map((id) => daemons.startNode(id, options)));
+  await daemons.bootstrapOverGrpc(nodes);
   const leader = await daemons.writeOnLeader(nodes, 'first');
   return { daemons, leader, follower: nodes.find((one) => one !== leader) as Daemon };
 }
@@ -163,15 +163,15 @@ test('a removed node ends its watches, and refuses calls in a way that sends the
 
 test('a node that was removed while it was down sends watches elsewhere, until it is added again', async () => {
   const { daemons, leader, follower } = await start([1, 2, 3]);
-  const { id, address } = await daemons.until(follower, () => true);
+  const { id, address } = await daemons.untilStatus(follower, () => true);
   const admin = createClient({ endpoints: [leader.address] });
   afterThisTest(() => admin.close());
   // A voter can return only if its data directory was recorded.
-  await daemons.until(leader, ({ members }) => members.every(({ instance }) => instance));
+  await daemons.untilStatus(leader, ({ members }) => members.every(({ instance }) => instance));
   await follower.stop();
   await admin.changeMembers({ voters: [1, 2, 3].filter((other) => other !== id) });
 
-  const restarted = await daemons.start(id, { listen: address });
+  const restarted = await daemons.startNode(id, { listen: address });
   const strict = Metadata.fromHttp2Headers({ hasleader: 'true' });
   const watchError = () => daemons.clientOf(WatchClient, restarted).watch(strict).toArray().catch(String);
   await expect.poll(watchError).toContain('UNAVAILABLE: there is no connection available');
@@ -200,19 +200,19 @@ test('a follower with a full disk sends watches, reads and writes elsewhere, unt
   const interrupted = expect(readInTxn(false)).rejects.toThrow(elsewhere);
   await waitUntil(() => query.mock.calls.length > 0);
 
-  const { id } = await daemons.until(follower, () => true);
+  const { id } = await daemons.untilStatus(follower, () => true);
   const disk = vi.spyOn(LmdbStore.prototype, 'freeBytes').mockImplementation(function (this: LmdbStore) {
     return this.identity.nodeId === id ? 0 : 2 ** 40;
   });
   afterThisTest(() => disk.mockRestore());
-  await waitUntil(async () => (await daemons.until(follower, () => true)).space?.freeBytes === 0);
+  await waitUntil(async () => (await daemons.untilStatus(follower, () => true)).space?.freeBytes === 0);
   await unary(daemons.clientOf(KVClient, leader), KVService.put, PutRequest.create({ key: bytes('a') }));
   await Promise.all([ended, interrupted]);
   await expect(read(false)).rejects.toThrow(elsewhere);
   await expect(unary(kv, KVService.put, PutRequest.create({ key: bytes('b') }))).rejects.toThrow(elsewhere);
   expect(await read(true)).toMatchObject({ count: 1 });
   expect(await readInTxn(true)).toMatchObject({ succeeded: true });
-  expect(await daemons.until(follower, () => true)).toMatchObject({ applyStalled: true });
+  expect(await daemons.untilStatus(follower, () => true)).toMatchObject({ applyStalled: true });
   keepAlive.write({ ID });
   expect(await nextRenewal()).toMatchObject({ TTL: 600 });
 
@@ -252,7 +252,7 @@ test('old revisions are compacted, although the leader keeps restarting', async 
   const readAndRestart = async () => {
     const error = await unary(daemons.clientOf(KVClient, leader), KVService.range, request).then(() => '', String);
     await leader.stop();
-    leader = await daemons.start(1, options);
+    leader = await daemons.startNode(1, options);
     return error;
   };
   expect(await waitUntil(readAndRestart, { interval: 600 })).toContain('required revision has been compacted');

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { openKeyFile } from '../../../../src/clusters/snapshot-formats.js';
 import { openSnapshot } from '../../../../src/input/snapshot-input.js';
-import { describeWithEtcd, type EtcdCluster, startEtcd } from '../cluster.js';
+import { describeWith } from '../../describe-with.js';
+import { type EtcdCluster, startEtcd } from '../cluster.js';
 
 /** Writes 100 keys in one transaction. */
 const putMany = `many() { { echo; for i in $(seq 100); do echo "put $1/$i $2"; done; echo; echo; } | etcdctl txn; }`;
@@ -48,7 +49,7 @@ async function keysIn(path: string, revision: number) {
   });
 }
 
-describeWithEtcd('a backup of etcd', () => {
+describeWith('etcd', 'a backup of etcd', () => {
   test('has the revision, keys and members that etcd reports, at each stage of its life', async () => {
     const cluster = await startEtcd({ members: 1, password: 'secret' });
     const stages = [

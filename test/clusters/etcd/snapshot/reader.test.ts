@@ -7,7 +7,7 @@ import { decodeChange } from '../../../../src/clusters/etcd/snapshot/records.js'
 import { verifySnapshot } from '../../../../src/clusters/snapshot-formats.js';
 import { KeyValue } from '../../../../src/gen/etcdserverpb/etcd.js';
 import { openSnapshot } from '../../../../src/input/snapshot-input.js';
-import { temporaryFolder } from '../../../end-to-end/binary.js';
+import { temporaryFolder } from '../../../harness/binary.js';
 import { elementsAt, etcdDatabase, etcdSnapshot, layoutOf, PAGE, recordAt, sealMeta, withHash } from './database.js';
 
 const folder = temporaryFolder();
@@ -147,7 +147,7 @@ describe('a record of a key', () => {
       expect(decoded).toEqual({ ...expected });
       expect(encoded.subarray(valueAt, valueAt + expected.value.length)).toEqual(expected.value);
     });
-    return fc.assert(property, { seed: 1 });
+    return fc.assert(property);
   });
 
   const sound = '0a0161100918092001';
@@ -213,7 +213,7 @@ test('a file of a big-endian machine has the same content', async () => {
 
 describe('with seeded damage', () => {
   const holds = <Values extends [unknown, ...unknown[]]>(property: fc.Property<Values>) =>
-    fc.assert(property, { seed: 1, numRuns: 200 });
+    fc.assert(property, { numRuns: 200 });
   const place = fc.noBias(fc.nat(etcdSnapshot.length - 1));
   const usedPlace = fc
     .tuple(fc.constantFrom(...usedPages), fc.noBias(fc.nat(PAGE - 1)))
@@ -269,7 +269,7 @@ describe('with seeded damage', () => {
 
 test('the set of keys counts like a Set, also after it has grown', async () => {
   const [keys, model] = [new KeySet(), new Set<string>()];
-  const steps = await fc.sample(fc.tuple(fc.noBias(fc.nat(20_000)), fc.boolean()), { seed: 1, numRuns: 50_000 });
+  const steps = await fc.sample(fc.tuple(fc.noBias(fc.nat(20_000)), fc.boolean()), { numRuns: 50_000 });
   for (const [number, exists] of steps) {
     keys.set(Buffer.from(`key/${number}`), exists);
     model[exists ? 'add' : 'delete'](`key/${number}`);

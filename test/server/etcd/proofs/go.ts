@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { UsageError } from '../../../command-line/options.js';
-import { freePorts } from '../../../end-to-end/ports.js';
+import { freePorts } from '../../../harness/ports.js';
 
 const inCheckout = (path: string) => fileURLToPath(new URL(`../../../../../${path}`, import.meta.url));
 

@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { type RaftctlCluster, startCluster } from '../../../../bench/clusters/raftctl-cluster.js';
 import { poll } from '../../../../src/base/poll.js';
 import { UsageError } from '../../../command-line/options.js';
-import { freePorts } from '../../../end-to-end/ports.js';
+import { freePorts } from '../../../harness/ports.js';
 
 const configMaps = 2000;
 const waitMsMax = 300_000;

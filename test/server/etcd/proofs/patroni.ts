@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { type RaftctlCluster, startCluster } from '../../../../bench/clusters/raftctl-cluster.js';
 import { poll } from '../../../../src/base/poll.js';
 import { UsageError } from '../../../command-line/options.js';
-import { freePorts } from '../../../end-to-end/ports.js';
+import { freePorts } from '../../../harness/ports.js';
 import { base64, JsonClient } from '../json-client.js';
 
 const kills = 10;

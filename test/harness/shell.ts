@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { binary, ending } from './binary.js';
+import { cleanEnvironment } from './environment.js';
 
 /** Runs a bash script in which `raftctl` is defined, without a terminal. */
 export async function runShell(
@@ -8,7 +9,7 @@ export async function runShell(
 ): Promise<{ stdout: string; stderr: string; exitCode: number | null }> {
   const child = spawn('bash', ['-c', `raftctl() { '${process.execPath}' '${binary}' "$@"; }\n${script}`], {
     cwd: home,
-    env: { PATH: process.env['PATH'], HOME: home, XDG_CONFIG_HOME: home, NO_COLOR: '1' },
+    env: { ...cleanEnvironment(home), XDG_CONFIG_HOME: home, NO_COLOR: '1' },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   let [stdout, stderr] = ['', ''];

@@ -2,11 +2,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { checkout, cleanEnvironment } from './environment.js';
 
-const program = fileURLToPath(new URL('../../bin/raftctl.js', import.meta.url));
-/** Path of the raftctl executable, whether this file runs from the sources or from `dist`. */
-export const binary = program.replace('/dist/bin/', '/bin/');
+export const binary = join(checkout, 'bin/raftctl.js');
 
 /** Child processes that are still running. They are killed if the tests end early. */
 const running = new Set<ChildProcess>();
@@ -35,7 +33,7 @@ export function startBinary(args: readonly string[], home: string, input = '', s
   const command = ['--norc', '-c', `${setup}; exec "$@"`, 'bash', process.execPath, binary, ...args];
   const child = spawn('bash', command, {
     cwd: home,
-    env: { PATH: process.env['PATH'], HOME: home, XDG_CONFIG_HOME: home, NO_COLOR: '1' },
+    env: { ...cleanEnvironment(home), XDG_CONFIG_HOME: home, NO_COLOR: '1' },
     stdio: 'pipe',
   });
   child.stdin.end(input);

@@ -1,7 +1,7 @@
 import { cpSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { TestCluster } from './cluster.js';
-import { NodeProcess } from './node-process.js';
+import { NodeProcess, type NodeSettings } from './node-process.js';
 import { freePorts } from './ports.js';
 import { type CommandResult, raftctl } from './raftctl.js';
 
@@ -10,6 +10,8 @@ export interface ClusterOptions {
   readonly ids: readonly number[];
   /** More flags of `raftctl node start`. */
   readonly flags?: readonly string[];
+  /** The default is a new temporary folder. */
+  readonly folder?: string;
 }
 
 /** A cluster in which every node and every command is a real process. For tests about processes, disks or signals. */
@@ -17,8 +19,8 @@ export class ProcessCluster extends TestCluster {
   readonly #nodes = new Map<number, NodeProcess>();
   readonly #flags: readonly string[];
 
-  private constructor(options: ClusterOptions, ports: readonly number[]) {
-    super(options.ids, ports);
+  protected constructor(options: ClusterOptions, ports: readonly number[]) {
+    super(options.ids, ports, options.folder);
     this.#flags = options.flags ?? [];
   }
 
@@ -36,22 +38,17 @@ export class ProcessCluster extends TestCluster {
   }
 
   /** Starts a node, or starts it again, and waits until it serves. */
-  async startNode(id: number, flags: readonly string[] = [], address?: string): Promise<NodeProcess> {
-    const node = this.launch(id, this.dataDir(id), flags, address);
+  async startNode(id: number, flags: readonly string[] = [], more: Partial<NodeSettings> = {}): Promise<NodeProcess> {
+    const node = this.launch(id, flags, more);
     this.#nodes.set(id, node);
     await node.listening();
     return node;
   }
 
   /** Starts a node without waiting. Use it if the start should fail. */
-  launch(id: number, dataDir: string, flags: readonly string[] = [], address = this.address(id)): NodeProcess {
-    return new NodeProcess({
-      id,
-      address,
-      dataDir,
-      home: this.folder,
-      flags: [...this.#flags, ...flags],
-    });
+  launch(id: number, flags: readonly string[] = [], more: Partial<NodeSettings> = {}): NodeProcess {
+    const defaults = { id, address: this.address(id), dataDir: this.dataDir(id), home: this.folder };
+    return new NodeProcess({ ...defaults, flags: [...this.#flags, ...flags], ...more });
   }
 
   node(id: number): NodeProcess {

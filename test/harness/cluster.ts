@@ -9,19 +9,26 @@ const pollMs = 50;
 
 /** The base of `InProcessCluster` and `ProcessCluster`: addresses, a temporary folder, and running commands. */
 export abstract class TestCluster {
-  readonly #folder = temporaryFolder();
   readonly #addresses: ReadonlyMap<number, string>;
 
-  protected constructor(ids: readonly number[], ports: readonly number[]) {
+  /**
+   * @param ports one for each id
+   * @param folder for the data directories and the test's files; `close` removes it
+   */
+  constructor(
+    ids: readonly number[] = [],
+    ports: readonly number[] = [],
+    readonly folder = temporaryFolder().path,
+  ) {
     this.#addresses = new Map(ids.map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
   }
 
   protected abstract execute<Data>(args: readonly string[]): Promise<CommandResult<Data>>;
   protected abstract stopAll(): Promise<void>;
 
-  /** A temporary folder for the test's files. */
-  get folder(): string {
-    return this.#folder.path;
+  /** The nodes that have a reserved address. */
+  get ids(): readonly number[] {
+    return [...this.#addresses.keys()];
   }
 
   address(id: number): string {
@@ -47,22 +54,16 @@ export abstract class TestCluster {
   }
 
   /** Runs a command with `--json`. The endpoints are the nodes in `via`, by default all. */
-  run<Data>(
-    args: readonly string[],
-    via: readonly number[] = [...this.#addresses.keys()],
-  ): Promise<CommandResult<Data>> {
+  run<Data>(args: readonly string[], via = this.ids): Promise<CommandResult<Data>> {
     return this.execute<Data>([...args, '--json', '--endpoints', this.endpoints(via)]);
   }
 
   /** Runs a command without `--json`. */
-  runText(
-    args: readonly string[],
-    via: readonly number[] = [...this.#addresses.keys()],
-  ): Promise<CommandResult<never>> {
+  runText(args: readonly string[], via = this.ids): Promise<CommandResult<never>> {
     return this.execute<never>([...args, '--endpoints', this.endpoints(via)]);
   }
 
-  endpoints(ids: readonly number[]): string {
+  endpoints(ids = this.ids): string {
     return ids.map((id) => this.address(id)).join(',');
   }
 
@@ -92,6 +93,6 @@ export abstract class TestCluster {
   /** Stops all nodes and removes the folder. */
   async close(): Promise<void> {
     await this.stopAll();
-    this.#folder.remove();
+    rmSync(this.folder, { recursive: true, force: true });
   }
 }

@@ -2,6 +2,8 @@ import type { ChildProcess } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { type Ending, ending, startBinary } from './binary.js';
 
+const startMsMax = 60_000;
+
 /** How a node is started. */
 export interface NodeSettings {
   readonly id: number;
@@ -34,7 +36,7 @@ export class NodeProcess {
     });
   }
 
-  /** Resolves when the node serves. Rejects if it exits first. */
+  /** Resolves when the node serves. Rejects if it exits first. It is killed if it takes too long. */
   async listening(): Promise<void> {
     const line = `node ${this.settings.id} listening on ${this.settings.address}\n`;
     const serving = new Promise<void>((resolve) => {
@@ -45,7 +47,8 @@ export class NodeProcess {
     const failed = this.ended.then(({ exitCode, signal }) => {
       throw new Error(`node ${this.settings.id} ended with ${exitCode ?? signal} before it served:\n${this.stderr}`);
     });
-    await Promise.race([serving, failed]);
+    const limit = setTimeout(() => this.#child.kill('SIGKILL'), startMsMax);
+    await Promise.race([serving, failed]).finally(() => clearTimeout(limit));
   }
 
   /** @throws Error if the process could not be spawned */

@@ -1,0 +1,21 @@
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+/** The root of the checkout, whether this file runs from the sources or from `dist`. */
+export const checkout = fileURLToPath(new URL('../..', import.meta.url)).replace(/(\/dist)?\/$/, '');
+
+/** The seed of all random choices in tests. `SEED=7` sets another. */
+export const seed = Number(process.env['SEED'] ?? 1);
+
+/** The whole environment of a process that a test starts. It has none of the user's variables, except the path. */
+export function cleanEnvironment(home: string): NodeJS.ProcessEnv {
+  const guard = join(checkout, 'test/harness/own-servers-only.cjs');
+  return { PATH: process.env['PATH'], HOME: home, NODE_OPTIONS: `--require=${JSON.stringify(guard)}` };
+}
+
+/** Whether tests that need these programs run. With REQUIRE_PROGRAMS they always do, and fail if one is missing. */
+export function hasPrograms(...programs: readonly string[]): boolean {
+  if (process.env['REQUIRE_PROGRAMS']) return true;
+  return programs.every((program) => spawnSync('sh', ['-c', 'command -v "$0"', program]).status === 0);
+}
