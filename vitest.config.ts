@@ -1,6 +1,9 @@
+import { hash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
+import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 // There is no retry: a test that fails only sometimes has found a race, in the code or in itself.
 const shared = {
@@ -14,6 +17,7 @@ const shared = {
   maxWorkers: 3,
   // Test files share a process. Loading the imports again for each file would take as long as the tests.
   isolate: false,
+  tags: ['etcd', 'vault', 'nomad', 'consul'].map((name) => ({ name })),
   setupFiles: ['test/setup.ts'],
 };
 
@@ -32,16 +36,30 @@ const alone = [
   'test/tidy.test.ts',
 ];
 
-/**
- * Tests that only `npm run test:all` runs: fault campaigns, exhaustive searches, overload, runs of the compiler, and
- * many process starts.
- */
+/** Tests of `npm run test:long`: other products, faults, exhaustive searches, overload, and many process starts. */
 const long = ['test/**/*.long.test.ts'];
+
+/** Tests that only `.ci/campaigns` runs. */
+const campaigns = ['test/**/*.campaign.test.ts'];
+
+/** Files that take minutes. If one of them started last, the other workers would be idle until it ends. */
+const slow =
+  /docs\/pages|help\/examples|run-twice|transcripts\/nodes|changes[./]|clusters\/.*(seeing|restart|contract)/;
+
+/** Starts the slow files first. A hash of the names mixes the folders, and gives each run the same order. */
+class SlowFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const keyOf = ({ project, moduleId }: TestSpecification) =>
+      `${project.name} ${slow.test(moduleId) ? 0 : 1} ${hash('sha1', relative(this.ctx.config.root, moduleId))}`;
+    return files.toSorted((left, right) => keyOf(left).localeCompare(keyOf(right)));
+  }
+}
 
 export default defineConfig({
   test: {
     // Expected texts are written only on request, like transcripts. A missing one fails its test.
     update: process.env['REWRITE'] === '1' ? 'all' : 'none',
+    sequence: { sequencer: SlowFirst },
     globalSetup: 'test/global-setup.ts',
     // The Raft core has no I/O, so its own tests and the transcripts can reach all of it.
     coverage: {
@@ -55,13 +73,14 @@ export default defineConfig({
       {
         // The examples import the package by name. Test them against the sources, not against the last build.
         resolve: { alias: { 'raftctl/raft': fileURLToPath(new URL('src/raft/index.ts', import.meta.url)) } },
-        test: { ...shared, name: 'short', include: ['test/**/*.test.ts'], exclude: [...alone, ...long] },
+        test: { ...shared, name: 'short', include: ['test/**/*.test.ts'], exclude: [...alone, ...long, ...campaigns] },
       },
       { test: { ...shared, name: 'alone', include: alone, isolate: true } },
       // These run last and with fewer workers, because their nodes need the processors.
       {
-        test: { ...shared, name: 'long', include: long, maxWorkers: 2, maxConcurrency: 2, sequence: { groupOrder: 1 } },
+        test: { ...shared, name: 'long', include: long, maxWorkers: 4, maxConcurrency: 2, sequence: { groupOrder: 1 } },
       },
+      { test: { ...shared, name: 'campaign', include: campaigns, sequence: { groupOrder: 2 } } },
     ],
   },
 });

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // Packs a built checkout, and uses the package outside it: the program, a node, the library and its types.
-// By default it needs no network, and links the checkout's dependencies. With --install, npm installs the tarball,
-// and the last commit from a git URL: each globally and as a dependency.
+// By default it needs no network, and links the checkout's dependencies. With `--install tarball` or
+// `--install git`, npm installs the tarball or the last commit: globally, and as a dependency.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,7 +10,10 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { parseArgs } from 'node:util';
 
+const { install } = parseArgs({ options: { install: { type: 'string' } } }).values;
+assert.ok([undefined, 'tarball', 'git'].includes(install), '--install takes tarball or git');
 const checkout = dirname(import.meta.dirname);
 const { version, exports, dependencies, files } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
 const work = realpathSync(mkdtempSync(join(tmpdir(), 'raftctl-package-')));
@@ -25,9 +28,11 @@ try {
   checkContent(paths);
   writeFileSync(join(work, 'package.json'), '{"type":"module"}');
   const tarball = join(work, packed.filename);
-  if (process.argv.includes('--install')) {
+  if (install === 'git') {
+    await checkInstalled(`git+${pathToFileURL(checkout)}`, paths);
+  } else if (install === 'tarball') {
     assert.equal(run('npx', [...quiet, '--yes', `file:${tarball}`, 'version', '-q']).trim(), version);
-    for (const source of [tarball, `git+${pathToFileURL(checkout)}`]) await checkInstalled(source, paths);
+    await checkInstalled(tarball, paths);
   } else {
     await checkProgram(unpack(tarball));
     checkLibrary(paths);

@@ -1,10 +1,11 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cleanEnvironment } from './harness/environment.js';
 
 /** The variables that control a run (see docs/testing.md), those of vitest, and the caches of Go. */
-const kept = /^(?:SEEDS?|RUNS?|REQUESTS|LARGE_READS|REWRITE|REQUIRE_PROGRAMS|VITEST\w*|GO(?:CACHE|MODCACHE|PROXY))$/;
+const kept =
+  /^(?:SEEDS?|ALL_CASES|RUNS?|REQUESTS|LARGE_READS|REWRITE|REQUIRE_PROGRAMS|VITEST\w*|GO(?:CACHE|MODCACHE|PROXY))$/;
 
 /**
  * Replaces the environment before the workers start, so that no test sees the user's variables, contexts or tokens.
@@ -12,6 +13,8 @@ const kept = /^(?:SEEDS?|RUNS?|REQUESTS|LARGE_READS|REWRITE|REQUIRE_PROGRAMS|VIT
  */
 export default function setUp(): () => void {
   const folder = mkdtempSync(join(tmpdir(), 'raftctl-'));
+  // Some tests run a node as another user.
+  chmodSync(folder, 0o711);
   const clean = { ...cleanEnvironment(join(folder, 'home')), TMPDIR: folder };
   for (const name of Object.keys(process.env)) if (!kept.test(name)) delete process.env[name];
   Object.assign(process.env, clean);

@@ -10,6 +10,9 @@ import { planRecovery, planRestore } from '../../src/planning/recovery/index.js'
 import { afterThisTest } from '../clean-up.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';
 
+/** Each test waits for several elections, and none depends on their result. */
+const config = { tickMs: 20, electionTicks: 20 };
+
 let daemons: InProcessCluster;
 /** The latest process of each node, which may have stopped. */
 let nodes: Map<number, Daemon>;
@@ -23,7 +26,7 @@ const stop = (...ids: number[]) => Promise.all(ids.map((id) => node(id).stop()))
 const write = (key: string, ...ids: number[]) => daemons.writeOnLeader(ids.map(node), key);
 
 async function start(...ids: number[]): Promise<void> {
-  for (const id of ids) nodes.set(id, await daemons.startNode(id, { listen: nodes.get(id)?.address ?? '127.0.0.1:0' }));
+  for (const id of ids) nodes.set(id, await daemons.startNode(id, { listen: nodes.get(id)?.address, config }));
 }
 
 function clientOf(id: number) {

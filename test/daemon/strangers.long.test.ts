@@ -44,7 +44,7 @@ function credentialsOf(identity: CertificateIdentity): ChannelCredentials {
 
 const nodeCredentials = (nodeId: number) => credentialsOf({ kind: 'node', clusterId: testClusterId, nodeId });
 
-function startNode(id: number, listen = '127.0.0.1:0'): Promise<Daemon> {
+function startNode(id: number, listen?: string): Promise<Daemon> {
   return running.startNode(id, {
     listen,
     tls: authority.issueNode(join(running.folder, `tls-${id}`), id),

@@ -48,7 +48,7 @@ export const settings: Readonly<Record<string, Setting>> = {
     given: `spares 4 5; ${sparesJoined}`,
     excused: {
       ETCDCTL_: 'docs/etcd.md runs it on etcd',
-      'npm install': 'it needs a registry; .ci/check-package.js --install runs it',
+      'npm install': 'it needs a registry; .ci/check-package.js runs it',
       'npm start': 'playground.test.ts runs the playground',
       'npm test': 'it would run the tests again',
     },

@@ -1,6 +1,8 @@
 import { spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { binary, ending, temporaryFolder } from '../harness/binary.js';
@@ -12,11 +14,21 @@ const sessionMsMax = 110_000;
 const lastLine = '$ # all steps passed';
 
 /** Moves addresses into a loopback network of their own, and system paths into the folder of the current machine. */
-function relocate(script: string): string {
-  const [network, offset] = [randomInt(1, 255), randomInt(256)];
+function relocate(script: string, network: number): string {
+  const offset = randomInt(256);
   return script
     .replace(/\b(?:10|127)\.0\.(\d+)\./g, (_, subnet) => `127.${network}.${(Number(subnet) + offset) % 256}.`)
     .replace(/(?<![\w./])\/(etc|var|tmp)\//g, '.$&');
+}
+
+/** The examples use the usual ports, so they would reach a user's server that listens on all addresses. */
+async function refuseOtherServers(network: number): Promise<void> {
+  for (const port of [2379, 2380, 4646, 7400, 8200, 8500]) {
+    const socket = connect(port, `127.${network}.0.254`);
+    const isOpen = await once(socket, 'connect').catch(() => false);
+    socket.destroy();
+    if (isOpen) throw new Error(`the examples cannot run while a server of this machine listens on port ${port}`);
+  }
 }
 
 /** `set -e` finds a failure within a loop. The test of `$?` finds one before `&&`, which `set -e` ignores. */
@@ -33,6 +45,8 @@ ${command}
  * @throws with that text, at the first step that has a wrong exit code
  */
 export async function typeSteps(steps: readonly Step[]): Promise<string> {
+  const network = randomInt(1, 255);
+  await refuseOtherServers(network);
   const site = temporaryFolder();
   const home = join(site.path, 'desk');
   mkdirSync(join(home, 'tmp'), { recursive: true });
@@ -44,7 +58,7 @@ export async function typeSteps(steps: readonly Step[]): Promise<string> {
     ...steps.map(scriptOf),
     `echo '${lastLine}'`,
   ];
-  writeFileSync(join(site.path, 'steps.sh'), relocate(script.join('\n')));
+  writeFileSync(join(site.path, 'steps.sh'), relocate(script.join('\n'), network));
   const path = [site.path, dirname(process.execPath), process.env['PATH']].join(':');
   const child = spawn('script', ['-qc', 'exec bash ../steps.sh', '/dev/null'], {
     cwd: home,

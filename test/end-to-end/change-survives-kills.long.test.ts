@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { seededPart } from '../harness/environment.js';
 import { ProcessCluster } from '../harness/process-cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs, PlainClient } from './plain-client.js';
@@ -130,7 +131,7 @@ describe('kill -9 during a membership change', () => {
     await load.acknowledges(10);
   }
 
-  test.each(passing)('%s: the %s is killed, and the change completes', async (phase, victim) => {
+  test.each(seededPart(passing, 4))('%s: the %s is killed, and the change completes', async (phase, victim) => {
     for (;;) {
       await startAgain();
       const roles = await assignRoles(phase);

@@ -74,13 +74,8 @@ test('a node whose disk write fails reports it and stops cleanly', async () => {
   await raftctl(['cluster', 'bootstrap', '--node', `1=${address}`, '-e', address], path);
   await raftctl(['wait', 'leader', '-e', address], path);
   const value = JSON.stringify('x'.repeat(700_000));
-  for (let place = 0; place < 40; place++) {
-    const { exitCode } = await raftctl(
-      ['kv', 'put', `key${place}`, '-', '-e', address, '--timeout', '2s'],
-      path,
-      value,
-    );
-    if (exitCode !== 0) break;
+  for (let place = 0; node.exitCode === null && node.signalCode === null; place++) {
+    await raftctl(['kv', 'put', `key${place}`, '-', '-e', address, '--timeout', '2s'], path, value);
   }
   expect(await ended).toEqual({ exitCode: 1, signal: null });
   expect(stderr).toContain('error: a write to the data directory failed');

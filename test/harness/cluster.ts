@@ -67,15 +67,8 @@ export abstract class TestCluster {
     return ids.map((id) => this.address(id)).join(',');
   }
 
-  /**
-   * Runs a command that must succeed, and returns its `data`. A stall of the machine can cause an election. If the
-   * command finds no leader and changed nothing, this waits for a leader and repeats it once, as a script would.
-   */
+  /** Runs a command that must succeed, and returns its `data`. */
   async succeed<Data>(args: readonly string[], via?: readonly number[]): Promise<Data> {
-    const result = await this.run<Data>(args, via);
-    const [error] = result.json.errors;
-    if (error?.code !== 'E_NO_LEADER' || error.changed !== 'no') return result.data;
-    await this.run(['wait', 'leader', '--timeout', '30s'], via);
     return (await this.run<Data>(args, via)).data;
   }
 

@@ -8,6 +8,11 @@ export const checkout = fileURLToPath(new URL('../..', import.meta.url)).replace
 /** The seed of all random choices in tests. `SEED=7` sets another. */
 export const seed = Number(process.env['SEED'] ?? 1);
 
+/** The cases of an expensive table that the seed selects: one of each `every`. With ALL_CASES, all of them. */
+export function seededPart<Case>(cases: readonly Case[], every: number): readonly Case[] {
+  return process.env['ALL_CASES'] ? cases : cases.filter((_, at) => at % every === seed % every);
+}
+
 /** The whole environment of a process that a test starts. It has none of the user's variables, except the path. */
 export function cleanEnvironment(home: string): NodeJS.ProcessEnv {
   const guard = join(checkout, 'test/harness/own-servers-only.cjs');

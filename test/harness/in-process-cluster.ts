@@ -17,6 +17,8 @@ type ClientConstructor<C extends Client> = new (
   options: ClientOptions,
 ) => C;
 
+type NodeOptions = Partial<Omit<DaemonOptions, 'listen'>> & { readonly listen?: string | undefined };
+
 /** Short ticks, but the election timeout and the heartbeat of a real node. A busy machine must not cause elections. */
 const config = { tickMs: 20, electionTicks: 50, heartbeatTicks: 5 };
 
@@ -28,7 +30,7 @@ let isCommandRunning = false;
  * than a `ProcessCluster`, so use it unless the test is about processes, disks or signals.
  *
  * `prepare` and `start` reserve an address for each node, so that commands can name nodes by id. With
- * `new InProcessCluster()`, the system chooses each port when its node starts.
+ * `new InProcessCluster()`, a node gets a new address at each start, unless it is given one.
  */
 export class InProcessCluster extends TestCluster {
   /** The warnings and errors of all nodes. */
@@ -50,9 +52,10 @@ export class InProcessCluster extends TestCluster {
   }
 
   /** Starts or restarts a node. */
-  async startNode(id: number, options: Partial<DaemonOptions> = {}): Promise<Daemon> {
-    const listen = this.ids.includes(id) ? this.address(id) : '127.0.0.1:0';
-    const node = await startDaemon({ id, dataDir: this.dataDir(id), listen, config, ...options }, this.logger);
+  async startNode(id: number, options: NodeOptions = {}): Promise<Daemon> {
+    // Not port 0: the system could give the port of a stopped node to another test.
+    const listen = options.listen ?? (this.ids.includes(id) ? this.address(id) : `127.0.0.1:${await freePorts(1)}`);
+    const node = await startDaemon({ id, dataDir: this.dataDir(id), config, ...options, listen }, this.logger);
     this.#started.push([id, node]);
     return node;
   }

@@ -30,7 +30,10 @@ interface RunOptions {
 }
 
 /** The days until the certificates of all servers expire. */
-export const certificateDays = 5;
+const certificateDays = 5;
+
+/** The options of Vault, Nomad and Consul. */
+export const secured = { tls: true, acl: true, certificateDays };
 
 export async function ownNodes(): Promise<Subject> {
   const ids = [1, 2, 3];

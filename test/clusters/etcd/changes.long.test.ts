@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it, type TestContext, vi } from 'vitest';
+import { seededPart } from '../../harness/environment.js';
 import { waitUntil } from '../../wait-until.js';
 import { describeWith } from '../describe-with.js';
 import { type EtcdCluster, startEtcd } from './cluster.js';
@@ -134,7 +135,7 @@ async function runWithFaults(etcd: EtcdCluster, line: string, victims: readonly 
 }
 
 describeWith('etcd', 'changes of the members of etcd', () => {
-  for (const members of [5, 3]) {
+  for (const members of seededPart([5, 3], 2)) {
     it.concurrent(`replaces the leader of ${members}, though the command is killed`, async (test) => {
       const { etcd, member, peerUrl } = await setUp(test, { members });
       const [old, others] = [await etcd.leader(), await etcd.followers()];
@@ -342,7 +343,7 @@ describeWith('etcd', 'changes with faults at every step', () => {
     expect((await member('apply -f old.yaml --yes', 9)).stderr).toContain('the file may be outdated');
   });
 
-  for (const members of [5, 3]) {
+  for (const members of seededPart([5, 3], 2)) {
     it.concurrent(`finishes each plan for ${members}, with the command and a member killed at each step`, {
       timeout: 600_000,
     }, async (test) => {

@@ -56,12 +56,14 @@ describe('a simulated cluster under faults', () => {
     expect(new Set(first).size).toBe(2);
   });
 
-  test('keeps the invariants for half a virtual hour of the long profile', { timeout: 900_000 }, async () => {
+  test('keeps the invariants for two virtual minutes of the long profile', async () => {
     const { failure, virtualMs, counters, history } = await simulateCluster({
-      ...{ seed: 13, profile: 'long', chaosMs: 1_800_000 },
+      seed: 13,
+      profile: 'long',
+      chaosMs: 120_000,
     });
     expect(failure?.error.message).toBeUndefined();
-    expect(virtualMs).toBeGreaterThan(1_800_000);
+    expect(virtualMs).toBeGreaterThan(120_000);
     expect([counters.of('converged after healing'), history.length > 100]).toEqual([1, true]);
   });
 

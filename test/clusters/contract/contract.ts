@@ -1,35 +1,14 @@
 /** The verdicts that every kind of cluster must give. The cases of a kind share one cluster, and run in order. */
-import { beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import type { CheckData } from '../../../src/cli/access/certificate-check.js';
 import type { DoctorData } from '../../../src/diagnosis/assess.js';
 import type { StatusData } from '../../../src/diagnosis/status-data.js';
-import { afterThisFile } from '../../clean-up.js';
-import { startConsul } from '../consul/cluster.js';
-import { describeWith } from '../describe-with.js';
 import { poll } from '../hashicorp/servers.js';
-import { startNomad } from '../nomad/cluster.js';
-import { startVault } from '../vault/cluster.js';
 import { keysContract } from './keys.js';
-import { certificateDays, etcd, hashicorp, ownNodes, type Subject } from './subjects.js';
-
-const secured = { tls: true, acl: true, certificateDays };
-
-describe('raftctl', () => contract(ownNodes, { hasKeys: true }));
-describeWith('etcd', 'etcd', () => contract(etcd, { hasKeys: true }));
-describeWith('vault', 'Vault', () =>
-  contract(async () => hashicorp(await startVault(secured, afterThisFile), 'path "x" { capabilities = ["read"] }')),
-);
-describeWith('nomad', 'Nomad', () =>
-  contract(async () => hashicorp(await startNomad(secured, afterThisFile), 'node { policy = "read" }')),
-);
-describeWith('consul', 'Consul', () =>
-  contract(async () => hashicorp(await startConsul(secured, afterThisFile), 'key "x" { policy = "read" }'), {
-    isWhole: false,
-  }),
-);
+import type { Subject } from './subjects.js';
 
 /** @param isWhole false for Consul, which shares with Nomad the code of the cases about access */
-function contract(start: () => Promise<Subject>, { isWhole = true, hasKeys = false } = {}): void {
+export function contract(start: () => Promise<Subject>, { isWhole = true, hasKeys = false } = {}): void {
   const aboutAccess = isWhole ? test : () => {};
   let cluster: Subject;
   type Options = Parameters<Subject['run']>[1];
