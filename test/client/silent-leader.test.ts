@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
+import type { ClientOptions } from '../../src/client/routing/options.js';
 import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { PeerLink } from '../../src/gen/raftctl/v1/cluster.js';
 import {
@@ -16,9 +17,16 @@ const unknownToken = new RaftctlError('E_PERMISSION', 'the token is not one that
 let nodes: [FakeNode, FakeNode, FakeNode];
 let adapter: RaftctlAdapter;
 
+/** Longer than a test may run, so that a busy machine cannot change a result. */
+const timeoutMs = 600_000;
+
+function connect(options: Partial<ClientOptions> = {}): RaftctlAdapter {
+  return new RaftctlAdapter({ endpoints: [nodes[1].address], timeoutMs, dialTimeoutMs: timeoutMs, ...options });
+}
+
 beforeEach(async () => {
   nodes = await startTrio();
-  adapter = new RaftctlAdapter({ endpoints: [nodes[1].address], timeoutMs: 1000 });
+  adapter = connect();
 });
 afterEach(() => {
   vi.restoreAllMocks();
@@ -29,6 +37,13 @@ afterEach(() => {
 /** Sets whether the followers report a connection to the leader. */
 function linkedToLeader(connected: boolean): void {
   for (const { status } of nodes.slice(1)) status.links = [PeerLink.fromPartial({ id: 1, connected })];
+}
+
+/** Makes the timeout of the next call expire after its first attempt, by advancing the monotonic clock. */
+function expireAfterFirstAttempt(): void {
+  const now = performance.now.bind(performance);
+  adapter.close();
+  adapter = connect({ onRetry: () => vi.spyOn(performance, 'now').mockImplementation(() => now() + timeoutMs) });
 }
 
 describe('a leader that other nodes follow, and that does not serve this client', () => {
@@ -46,6 +61,7 @@ describe('a leader that other nodes follow, and that does not serve this client'
   test('is named in the error of a write that cannot connect', async () => {
     linkedToLeader(true);
     nodes[0].stop();
+    expireAfterFirstAttempt();
     const error = await errorOf(adapter.client.kv.put('key', '1'));
     expect(error.code).toBe('E_CONN_REFUSED');
     expect(error.message).toMatch(/^node 1 leads, but does not serve this client: /);
@@ -77,6 +93,7 @@ test('voters that only other nodes reach count for the quorum', async () => {
 });
 
 test('a clock that is set back does not make a call wait longer', async () => {
+  expireAfterFirstAttempt();
   const now = Date.now;
   nodes[0].on('put', () => {
     vi.spyOn(Date, 'now').mockImplementation(() => now() - 3_600_000);
@@ -173,9 +190,6 @@ describe('a caller that follows a change and loses the leader', () => {
 
   test('stops looking for the next leader as soon as the signal is aborted', async () => {
     resumeIn(ChangePhase.DONE);
-    adapter.close();
-    // The search would outlast this test.
-    adapter = new RaftctlAdapter({ endpoints: [nodes[1].address], timeoutMs: 3_600_000, dialTimeoutMs: 3_600_000 });
     const stop = new AbortController();
     const stopAndHang = () => new Promise<never>(() => stop.abort());
     const events = adapter.changes.watch('change', stop.signal, () => {
