@@ -4,6 +4,12 @@ import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
 
+/**
+ * An election timeout of 4 s, because shorter silences do not count against a link. Otherwise three pauses of a busy
+ * machine mark the links as flapping for 30 s, and the leader refuses changes that depend on them.
+ */
+const config = { tickMs: 20, electionTicks: 200, heartbeatTicks: 5 };
+
 /** All tests share one cluster under constant writes. Every acknowledged write must be applied exactly once. */
 describe('membership changes under load', () => {
   let cluster: InProcessCluster;
@@ -12,7 +18,9 @@ describe('membership changes under load', () => {
   const peers = (...ids: number[]) => ids.flatMap((id) => ['--peer', `${id}=${cluster.address(id)}`]);
 
   beforeAll(async () => {
-    cluster = await InProcessCluster.start({ ids: everyone, voters: [1, 2, 3] });
+    cluster = await InProcessCluster.prepare({ ids: everyone });
+    const nodes = await Promise.all(everyone.map((id) => cluster.startNode(id, { config })));
+    await cluster.bootstrapOverGrpc(nodes.slice(0, 3));
     load = Load.start(
       everyone.map((id) => cluster.address(id)),
       2,
@@ -28,8 +36,8 @@ describe('membership changes under load', () => {
   }
 
   async function expectSets(voters: readonly number[], learners: readonly number[], via: readonly number[]) {
-    const { config } = await cluster.succeed<ClusterStatus>(['status'], via);
-    expect(config).toMatchObject({ joint: false, voters, learners });
+    const status = await cluster.succeed<ClusterStatus>(['status'], via);
+    expect(status.config).toMatchObject({ joint: false, voters, learners });
   }
 
   test('one voter is removed and two learners are added', async () => {
@@ -64,10 +72,13 @@ describe('membership changes under load', () => {
 
   test('nothing that was acknowledged is missing', async () => {
     await load.stop();
-    const { leader } = await cluster.succeed<ClusterStatus>(['status'], [5, 6, 7]);
-    await cluster.succeed(['wait', 'healthy', '--timeout', '30s'], [5, 6, 7]);
-    const pairs = await localPairs(cluster.address(leader?.id ?? 5));
     expect(load.acknowledged.size).toBeGreaterThan(100);
-    expect(missingWrites(load.acknowledged.values(), pairs)).toEqual([]);
+    const voters = [3, 4, 5, 6, 7];
+    const { index } = await cluster.succeed<{ index: number }>(['propose', '--noop'], voters);
+    await cluster.succeed(['wait', `index>=${index}@all`, '--timeout', '30s'], voters);
+    for (const id of voters) {
+      const pairs = await localPairs(cluster.address(id));
+      expect(missingWrites(load.acknowledged.values(), pairs), `node ${id}`).toEqual([]);
+    }
   });
 });
