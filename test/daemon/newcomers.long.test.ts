@@ -1,9 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { ChannelCredentials } from '@grpc/grpc-js';
+import { ChannelCredentials, type ServiceError } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { CertificateIdentity } from '../../src/base/certificate-identity.js';
 import { DATA_FORMAT } from '../../src/base/peer-facts.js';
+import { retry } from '../../src/base/poll.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
 import { forwardAudit, peerTls } from '../../src/daemon/peers.js';
 import { readTlsFiles } from '../../src/daemon/tls-files.js';
@@ -22,7 +23,7 @@ import {
   MemberServiceService,
 } from '../../src/gen/raftctl/v1/member.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';
-import { failure, unary } from '../server/control-server.js';
+import { detailOf, failure, unary } from '../server/control-server.js';
 import { SpeakingPeer } from './speaking-peer.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
@@ -34,8 +35,9 @@ const nodes = new Map<number, Daemon>();
 /** Leaders stay, however busy the machine is. */
 const calm = { tickMs: 20, electionTicks: 50, heartbeatTicks: 2 };
 
-beforeEach(() => {
-  running = new InProcessCluster();
+beforeEach(async () => {
+  // A port that the system chooses could go to another process while its node is down.
+  running = await InProcessCluster.prepare({ ids: [1, 2, 3, 4, 5] });
   authority = new TestAuthority();
   admin = credentialsOf({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'a' });
 });
@@ -51,11 +53,10 @@ function credentialsOf(identity: CertificateIdentity): ChannelCredentials {
 
 const nodeCredentials = (nodeId: number) => credentialsOf({ kind: 'node', clusterId: testClusterId, nodeId });
 
-/** Starts a node, at its previous address if it has one. */
+/** Starts or restarts a node. */
 async function start(id: number, options: Partial<DaemonOptions> = {}): Promise<Daemon> {
-  const listen = nodes.get(id)?.address ?? '127.0.0.1:0';
   const tls = authority.issueNode(join(running.folder, `tls-${id}`), id);
-  const daemon = await running.startNode(id, { listen, tls, config: calm, ...options });
+  const daemon = await running.startNode(id, { tls, config: calm, ...options });
   nodes.set(id, daemon);
   return daemon;
 }
@@ -77,19 +78,22 @@ async function leaderOf(asked: number): Promise<Daemon> {
   return nodeAt(leader);
 }
 
+function isLeaderLost(thrown: unknown): boolean {
+  const code = detailOf(thrown as ServiceError)?.code ?? '';
+  return ['E_NOT_LEADER', 'E_NO_LEADER', 'E_OUTCOME_UNKNOWN'].includes(code);
+}
+
 /** Makes these the voters, and waits until that is done. @param asked one of them, that knows the leader */
 async function change(asked: number, ids: number[]): Promise<void> {
-  const client = running.clientOf(
-    MemberServiceClient,
-    await running.writeOnLeader([...nodes.values()], 'probe', admin),
-    admin,
-  );
   const peers = ids.map((id) => ({ id, name: `n${id}`, address: nodeAt(id).address }));
-  const events = client.changeMembers(
-    ChangeMembersRequest.fromPartial({ voters: { ids }, learners: { ids: [] }, peers }),
-  );
-  // A leader that leaves does not see the end. The next one carries the change on.
-  events.on('error', () => {}).resume();
+  const requestId = `voters-${ids.join('-')}`;
+  const request = ChangeMembersRequest.fromPartial({ requestId, voters: { ids }, learners: { ids: [] }, peers });
+  const sendToLeader = async () => {
+    const leader = await running.writeOnLeader([...nodes.values()], 'probe', admin);
+    await running.clientOf(MemberServiceClient, leader, admin).changeMembers(request).toArray();
+  };
+  // The leader may change before or during the call. The next one knows by the id whether the change has begun.
+  await retry(sendToLeader, { intervalMs: 50, timeoutMs: 45_000 }, isLeaderLost);
   const isDone = ({ voters = [], votersOutgoing = [] }: Partial<ConfState> = {}) =>
     votersOutgoing.length === 0 && voters.toSorted().join() === ids.toSorted().join();
   await running.untilStatus(nodeAt(asked), ({ confState }) => isDone(confState), admin);
