@@ -9,8 +9,8 @@ function run<Data>(servers: Servers, endpoints: string, ...args: string[]) {
   return servers.raftctl<Data>([...args, '--json', '-e', endpoints], { [servers.variables.address]: undefined });
 }
 
-export async function status(servers: Servers, endpoints = servers.endpoints) {
-  const { json } = await run<StatusData & { health: string }>(servers, endpoints, 'status');
+export async function status(servers: Servers, endpoints = servers.endpoints, ...flags: string[]) {
+  const { json } = await run<StatusData & { health: string }>(servers, endpoints, 'status', ...flags);
   if (json.data === null) throw new Error(JSON.stringify(json.errors));
   const { data } = json;
   return { ...data, row: (name: string) => data.nodes.find((node) => node.name === name) };
@@ -51,8 +51,10 @@ export async function oneEndpointIsEnough(servers: Servers): Promise<void> {
 /** A follower with a broken disk still answers heartbeats. It lacks so few entries that autopilot calls it healthy. */
 export async function stalledVoterDoesNotCount(servers: Servers): Promise<void> {
   const [leader, [broken = '', sound = '']] = [await servers.leader(), await servers.followers()];
+  // A server that misses the default of 2 s counts as silent, and then no quorum is proven. Here no server hangs.
+  const patient = ['--dial-timeout', '30s'];
   const stalled = async (...args: string[]) => {
-    const { json } = await servers.raftctl<DoctorData>(['doctor', '--json', ...args]);
+    const { json } = await servers.raftctl<DoctorData>(['doctor', '--json', ...patient, ...args]);
     return json.data?.findings.filter(({ id }) => id === 'stalled-node').map(({ what }) => what.split(' ')[0]);
   };
   // The second look has only the figures of autopilot.
@@ -66,19 +68,24 @@ export async function stalledVoterDoesNotCount(servers: Servers): Promise<void> 
   await writer;
   expect(underWrites).toEqual([[], []]);
 
-  const exitOf = async (...args: string[]) => (await run(servers, servers.endpoints, ...args)).exitCode;
+  const expectExit = async (expected: number, ...args: string[]) => {
+    const { exitCode, stdout, stderr } = await run(servers, servers.endpoints, ...args, ...patient);
+    expect(exitCode, `raftctl ${args.join(' ')}\n${stdout}${stderr}`).toBe(expected);
+  };
   // Vault exits if it cannot apply an entry that it has stored.
-  expect(await exitOf('wait', `node=${broken}:caught-up`, '--timeout', '45s')).toBe(0);
+  await expectExit(0, 'wait', `node=${broken}:caught-up`, '--timeout', '45s');
   servers.breakDisk(broken);
   await servers.write(leader);
   expect(await looks()).toEqual([[broken], [broken]]);
-  expect(await status(servers)).toMatchObject({ health: 'degraded', quorum: { state: 'proven', tolerates: 0 } });
-  const refusals = [exitOf('node', 'ok-to-stop', sound), exitOf('member', 'remove', sound, '--yes')];
-  expect(await Promise.all(refusals)).toEqual([5, 9]);
-  // A look that is too slow to prove the quorum also says no.
-  await poll(async () => (await exitOf('node', 'ok-to-stop', broken)) === 0);
+  const degraded = await status(servers, servers.endpoints, ...patient);
+  expect(degraded).toMatchObject({ health: 'degraded', quorum: { state: 'proven', tolerates: 0 } });
+  await Promise.all([
+    expectExit(5, 'node', 'ok-to-stop', sound),
+    expectExit(0, 'node', 'ok-to-stop', broken),
+    expectExit(9, 'member', 'remove', sound, '--yes'),
+  ]);
   await servers.kill(sound);
-  expect(await exitOf('status')).toBe(6);
+  await expectExit(6, 'status');
   await Promise.all([broken, sound].map((name) => servers.restart(name)));
   await untilHealthy(servers);
 }
