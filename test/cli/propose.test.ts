@@ -4,7 +4,10 @@ import { Readable } from 'node:stream';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import Propose from '../../commands/propose.js';
 import type { Daemon } from '../../src/daemon/index.js';
+import { EventType, HistoryServiceClient, HistoryServiceService } from '../../src/gen/raftctl/v1/history.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';
+import { unary } from '../server/control-server.js';
+import { waitUntil } from '../wait-until.js';
 import { runCommand } from './run-command.js';
 
 const running = new InProcessCluster();
@@ -13,6 +16,11 @@ let node: Daemon;
 beforeAll(async () => {
   node = await running.startNode(1);
   await running.bootstrapOverGrpc([node]);
+  // Some tests count entries. A new leader appends three: its data directory, its election, and the bootstrap's audit.
+  await running.untilStatus(node, ({ members }) => members[0]?.instance !== undefined);
+  const history = running.clientOf(HistoryServiceClient, node);
+  const request = { since: 0, limit: 0, types: [EventType.LEADER, EventType.AUDIT] };
+  await waitUntil(async () => (await unary(history, HistoryServiceService.listEvents, request)).events.length === 2);
 });
 afterAll(() => running.close());
 afterEach(() => {
@@ -55,14 +63,10 @@ test.each([
   ['is not JSON', 'oops', 'E_USAGE'],
   ['is too large', tooLarge, 'E_TOO_LARGE'],
 ])('a file whose last line %s is refused before its first write', async (_, line, code) => {
-  const entriesAround = async () => {
-    const { index } = (await propose('--noop')).data;
-    const { errors } = await propose(...file([1, '', 2, line]));
-    expect(errors).toMatchObject([{ code, changed: 'no', message: expect.stringContaining('line 4 of') }]);
-    return (await propose('--noop')).data.index - index - 1;
-  };
-  // A new leader appends a few entries of its own.
-  await expect.poll(entriesAround).toBe(0);
+  const { index } = (await propose('--noop')).data;
+  const { errors } = await propose(...file([1, '', 2, line]));
+  expect(errors).toMatchObject([{ code, changed: 'no', message: expect.stringContaining('line 4 of') }]);
+  expect((await propose('--noop')).data.index).toBe(index + 1);
 });
 
 test('a piped batch that stops half way says so, and its hint applies nothing twice', async () => {
