@@ -3,6 +3,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import type { Daemon } from '../../../src/daemon/index.js';
 import { KVClient, KVService, LeaseClient, LeaseService, PutRequest } from '../../../src/gen/etcdserverpb/etcd.js';
+import { NodeServiceClient, NodeServiceService } from '../../../src/gen/raftctl/v1/node.js';
 import { afterThisTest } from '../../clean-up.js';
 import { InProcessCluster } from '../../harness/in-process-cluster.js';
 import { bytes } from '../../kv/machine/kv-requests.js';
@@ -35,14 +36,22 @@ async function behindRouter(daemons: InProcessCluster, id: number) {
 test('a follower that cannot dial its leader sends its clients elsewhere, until the repair', async () => {
   const daemons = new InProcessCluster();
   afterThisTest(() => daemons.close());
-  // Two followers would take the closed router for a crash, and elect another leader.
-  const nodes = await Promise.all([1, 2].map((id) => behindRouter(daemons, id)));
+  const nodes = await Promise.all([1, 2, 3].map((id) => behindRouter(daemons, id)));
   await daemons.bootstrapOverGrpc(nodes.map(({ address }) => ({ address }) as Daemon));
   const elected = await daemons.writeOnLeader(
     nodes.map(({ node }) => node),
     'first',
   );
-  const [leader, follower] = [nodes.find(({ node }) => node === elected)!, nodes.find(({ node }) => node !== elected)!];
+  const leader = nodes.find(({ node }) => node === elected)!;
+  const followers = nodes.filter((other) => other !== leader);
+  // The followers cannot tell the closed router from a crash, and would elect another leader.
+  for (const { id, node } of followers) {
+    await unary(daemons.clientOf(NodeServiceClient, node), NodeServiceService.setElections, {
+      nodeId: id,
+      paused: true,
+    });
+  }
+  const follower = followers[0]!;
   const [leases, kv] = [daemons.clientOf(LeaseClient, follower.node), daemons.clientOf(KVClient, follower.node)];
   const put = () => unary(kv, KVService.put, PutRequest.create({ key: bytes('a') }));
   const { ID } = await unary(leases, LeaseService.leaseGrant, { ID: '0', TTL: '600' });
@@ -51,8 +60,9 @@ test('a follower that cannot dial its leader sends its clients elsewhere, until 
   const keepAlive = leases.leaseKeepAlive().resume();
   keepAlive.write({ ID });
   await once(keepAlive, 'error');
-  await daemons.untilStatus(follower.node, ({ links }) =>
-    links.some(({ id, dialError }) => id === leader.id && dialError),
+  await daemons.untilStatus(
+    follower.node,
+    (status) => status.leader === leader.id && status.links.some(({ id, dialError }) => id === leader.id && dialError),
   );
   await expect(put()).rejects.toThrow('there is no connection available');
 
