@@ -159,8 +159,11 @@ describe('a short disk', () => {
     let fullRounds = 0;
     await remove(await fill(() => levelOf(follower) === SpaceLevel.FULL && ++fullRounds > 20));
     await put(leader, 'last', 'small');
-    // The follower may stay low, if its database has grown into the journal's share of this small reserve.
     await until(() => levelOf(follower) !== SpaceLevel.FULL && cluster.at(follower).store.snapshots.stateBytes < MiB);
+    // The database file may have grown into the journal's reserve, and never shrinks. Give that reserve back.
+    // It is far less than writes need, so the rest must come from the freed pages.
+    cluster.diskBytes.set(follower, 56 * MiB + reserves.appendReserveBytes);
+    await until(() => levelOf(follower) === SpaceLevel.AMPLE);
     expect(await get(cluster.at(follower), 'last', Consistency.LINEARIZABLE)).toBe('small');
   });
 
