@@ -28,7 +28,7 @@ describe('the joint phase of a change', () => {
     expect(json).toMatchObject({ data: { same: true }, warnings: [{ code: 'W_JOINT' }] });
 
     const second = await cluster.run(['member', 'change', '--yes', '--voters', '1,2,3']);
-    expect([9, 10]).toContain(second.exitCode);
+    expect([second.exitCode, second.json.errors[0]?.code]).toEqual([10, 'E_CHANGE_RUNNING']);
     expect((await cluster.run(['kv', 'put', 'in-the-middle', '1'])).exitCode).toBe(0);
 
     await cluster.succeed(['member', 'change', 'leave']);
@@ -51,15 +51,16 @@ describe('the joint phase of a change', () => {
     const done = cluster.run([...change, '--accept-risk', 'incoming-quorum-live'], [1, 2]);
     // A leader that cannot reach both majorities steps down. Status still shows the configuration.
     const { json } = await cluster.until(
-      'joint',
+      'joint and without a leader',
       () => cluster.run<ClusterStatus>(['status'], [1, 2]),
-      (status) => status.json.data?.config.joint === true,
+      ({ json: { data } }) => data?.config.joint === true && data.leader === null,
     );
     expect(json.data?.config).toMatchObject({ voters: [1, 4], votersOutgoing: [1, 2, 4], autoLeave: true });
 
     cluster.node(4).thaw();
-    // If a new leader completes the change, the command may report an unknown outcome.
-    expect([0, 7]).toContain((await done).exitCode);
+    // The command follows the change to the next leader.
+    const { exitCode, stdout, stderr } = await done;
+    expect(exitCode, stdout + stderr).toBe(0);
     await cluster.succeed(['wait', 'config=stable', '--timeout', '30s'], [1, 4]);
     const after = await cluster.succeed<ClusterStatus>(['status'], [1, 4]);
     expect(after.config).toMatchObject({ joint: false, voters: [1, 4], learners: [5] });

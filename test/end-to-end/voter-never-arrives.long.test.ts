@@ -141,8 +141,8 @@ describe('a new voter that never arrives', () => {
     await load.acknowledges(20);
 
     const taken = await run(...change, ...risks);
-    // The change becomes joint. If the leader steps down first, the outcome is unknown.
-    expect([0, 7]).toContain(taken.exitCode);
+    // The old voters alone commit the joint configuration. The leader reports it before it steps down.
+    expect(taken.exitCode, taken.stdout + taken.stderr).toBe(0);
     const { json } = await cluster.until(
       'stuck',
       () => run<ChangeStatus>('member', 'change', 'status'),
