@@ -16,7 +16,7 @@ import { renderTable } from '../../src/cli/terminal/table.js';
 import { ListChangesResponse, ListMembersResponse } from '../../src/gen/raftctl/v1/member.js';
 import { afterThisTest } from '../clean-up.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
-import { temporaryFolder } from '../offline/offline-fixture.js';
+import { spec, stoppedNode, temporaryFolder } from '../offline/offline-fixture.js';
 import { allCommands } from './all-commands.js';
 import { documentOf, runCommand } from './run-command.js';
 
@@ -244,9 +244,9 @@ describe('bad input: destructive commands need confirmation', () => {
   });
 
   test('without a terminal, the error names the flag to add', async () => {
-    const run = await runCommand(NodeReset, 'node:reset', ['--data-dir', '/nowhere/data', ...nobody]);
-    expect([2, 11]).toContain(run.exitCode);
-    expect(run.stderr).toMatch(/^error: /);
+    const dataDir = await stoppedNode(1, { terms: [1], commit: 1, term: 1 });
+    const run = await runCommand(NodeReset, 'node:reset', ['--data-dir', dataDir, '--accept-risk', 'still-member']);
+    expect([run.exitCode, run.stderr]).toEqual([11, expect.stringContaining(`hint: add --confirm ${spec.name}\n`)]);
   });
 
   test('a set without voters is refused', async () => {

@@ -192,11 +192,11 @@ describe('bad input: certificates, keys and tokens', () => {
   test.each(notFiles)('%s', async (_, name, sentence) => {
     const key = file('key.pem', mine.key);
     expect((await status(name(), key)).stderr).toMatch(sentence);
-    for (const flag of ['--cacert', '--token-file']) {
-      const run = await runCommand(Status, 'status', [flag, name(), ...nobody]);
-      expect([2, 3]).toContain(run.exitCode);
-      expect(run.stderr).not.toMatch(/E_INTERNAL|E_CONN_REFUSED/);
-    }
+    const statusWith = (flag: string) => runCommand(Status, 'status', [flag, name(), ...nobody]);
+    // An empty file can be read, so its error is one of TLS.
+    const isEmpty = [path('pipe'), '/dev/null'].includes(name());
+    expectRefusal(await statusWith('--cacert'), isEmpty ? /is not a certificate/ : sentence, isEmpty ? 3 : 2);
+    expectRefusal(await statusWith('--token-file'), name());
   });
 
   test.each(['', 'two words', 'line\nline', 'ü', 'x'.repeat(8192), 'nul\0'])('%j is not a token', async (token) => {
