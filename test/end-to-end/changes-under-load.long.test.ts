@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { ClusterStatus } from '../harness/documents.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { Load, missingWrites } from './load.js';
@@ -18,6 +18,8 @@ describe('membership changes under load', () => {
   const peers = (...ids: number[]) => ids.flatMap((id) => ['--peer', `${id}=${cluster.address(id)}`]);
 
   beforeAll(async () => {
+    // A pause of this process can outlast the default of 2 s, and then no node seems to answer.
+    vi.stubEnv('RAFTCTL_DIAL_TIMEOUT', '30s');
     cluster = await InProcessCluster.prepare({ ids: everyone });
     const nodes = await Promise.all(everyone.map((id) => cluster.startNode(id, { config })));
     await cluster.bootstrapOverGrpc(nodes.slice(0, 3));
@@ -28,6 +30,7 @@ describe('membership changes under load', () => {
     await load.acknowledges(50);
   });
   afterAll(() => cluster.close());
+  afterAll(() => void vi.unstubAllEnvs());
 
   async function change(sets: readonly string[], via: readonly number[] = everyone): Promise<void> {
     const { exitCode, stderr } = await cluster.run(['member', 'change', '--yes', ...sets], via);
