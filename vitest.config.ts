@@ -78,7 +78,7 @@ export default defineConfig({
       { test: { ...shared, name: 'alone', include: alone, isolate: true } },
       // These run last and with fewer workers, because their nodes need the processors.
       {
-        test: { ...shared, name: 'long', include: long, maxWorkers: 4, maxConcurrency: 2, sequence: { groupOrder: 1 } },
+        test: { ...shared, name: 'long', include: long, maxConcurrency: 2, sequence: { groupOrder: 1 } },
       },
       { test: { ...shared, name: 'campaign', include: campaigns, sequence: { groupOrder: 2 } } },
     ],

@@ -226,6 +226,7 @@ describe('bad input: files of plans and backups', () => {
     ['bytes', Buffer.from(Array.from({ length: 4096 }, (_, at) => (at * 7) % 256))],
   ];
 
+  // Both refusals are right: 2 if a file is not recognised as a plan or a backup, and 14 if it is one, but damaged.
   test.each(readers)('%s refuses them all before anything is done', async (id, command, argv) => {
     for (const [name, content] of contents) {
       const run = await runCommand(command, id, argv(file('document', content)));

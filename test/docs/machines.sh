@@ -104,7 +104,7 @@ nodes() { for host in "${@:2}"; do ssh "$host" systemctl "$1" raftnode; done; }
 crash() { for host; do ssh "$host" 'kill -9 "$(<pid)" && flock running true'; done; }
 
 # eventually COMMAND…: repeats a command until it succeeds.
-eventually() { until "$@"; do sleep 0.1; done; }
+eventually() { until "$@"; do sleep 0.3; done; }
 
 # listening HOST:PORT…: waits until nodes accept connections.
 listening() { for address; do eventually bash -c ": </dev/tcp/${address/://}" 2>/dev/null; done; }

@@ -2,7 +2,8 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { temporaryFolder } from './binary.js';
-import type { CommandResult } from './raftctl.js';
+import { runInProcess } from './in-process-command.js';
+import { type CommandResult, raftctl, toResult } from './raftctl.js';
 
 const untilTimeoutMs = 45_000;
 const pollMs = 50;
@@ -23,7 +24,6 @@ export abstract class TestCluster {
     this.#addresses = new Map(ids.map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
   }
 
-  protected abstract execute<Data>(args: readonly string[]): Promise<CommandResult<Data>>;
   protected abstract stopAll(): Promise<void>;
 
   /** The nodes that have a reserved address. */
@@ -81,6 +81,12 @@ export abstract class TestCluster {
       if (Date.now() > deadline) throw new Error(`still not ${what}: ${JSON.stringify(answer, null, 2)}`);
       await pause(pollMs);
     }
+  }
+
+  /** Runs a command as it is, in the folder of the cluster. It gets its own process only if it needs one. */
+  async execute<Data>(args: readonly string[]): Promise<CommandResult<Data>> {
+    const run = await runInProcess(args, this.folder, { HOME: this.folder, XDG_CONFIG_HOME: this.folder });
+    return run === undefined ? raftctl(args, this.folder) : toResult(args, run);
   }
 
   /** Stops all nodes and removes the folder. */

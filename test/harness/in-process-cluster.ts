@@ -4,12 +4,9 @@ import { retry } from '../../src/base/poll.js';
 import { type Daemon, type DaemonOptions, startDaemon } from '../../src/daemon/index.js';
 import { ClusterServiceClient, ClusterServiceService, type NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { KvServiceClient, KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
-import { allCommands, type CommandClass } from '../cli/all-commands.js';
-import { runCommand } from '../cli/run-command.js';
 import { ownConnection, RecordingLogger, unary } from '../server/control-server.js';
 import { TestCluster } from './cluster.js';
 import { freePorts } from './ports.js';
-import { type CommandResult, raftctl, toResult } from './raftctl.js';
 
 type ClientConstructor<C extends Client> = new (
   address: string,
@@ -22,11 +19,8 @@ type NodeOptions = Partial<Omit<DaemonOptions, 'listen'>> & { readonly listen?: 
 /** Short ticks, but the election timeout and the heartbeat of a real node. A busy machine must not cause elections. */
 const config = { tickMs: 20, electionTicks: 50, heartbeatTicks: 5 };
 
-let commands: Promise<ReadonlyMap<string, CommandClass>> | undefined;
-let isCommandRunning = false;
-
 /**
- * A cluster whose nodes and commands run in the test's own process, over real gRPC and real stores. It is much cheaper
+ * A cluster whose nodes run in the test's own process, over real gRPC and real stores. It is much cheaper
  * than a `ProcessCluster`, so use it unless the test is about processes, disks or signals.
  *
  * `prepare` and `start` reserve an address for each node, so that commands can name nodes by id. With
@@ -128,27 +122,4 @@ export class InProcessCluster extends TestCluster {
     for (const client of this.#clients) client.close();
     return this.stop(...this.#started.map(([id]) => id));
   }
-
-  protected async execute<Data>(args: readonly string[]): Promise<CommandResult<Data>> {
-    commands ??= allCommands();
-    const found = findCommand(await commands, args);
-    // Only the binary reports an unknown command. A concurrent command needs its own stdout and exit code.
-    if (found === undefined || isCommandRunning) return raftctl(args, this.folder);
-    isCommandRunning = true;
-    try {
-      return toResult(args, await runCommand(found.command, found.id, found.argv));
-    } finally {
-      isCommandRunning = false;
-    }
-  }
-}
-
-/** Finds the command with the longest name that the arguments start with. */
-function findCommand(known: ReadonlyMap<string, CommandClass>, args: readonly string[]) {
-  for (let words = args.length; words > 0; words--) {
-    const id = args.slice(0, words).join(':');
-    const command = known.get(id) ?? known.get(`${id}:index`);
-    if (command !== undefined) return { command, id, argv: args.slice(words) };
-  }
-  return undefined;
 }

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { TestCluster } from './cluster.js';
 import { NodeProcess, type NodeSettings } from './node-process.js';
 import { freePorts } from './ports.js';
-import { type CommandResult, raftctl } from './raftctl.js';
 
 export interface ClusterOptions {
   /** All nodes that the test will start. Each gets an address. */
@@ -14,7 +13,7 @@ export interface ClusterOptions {
   readonly folder?: string;
 }
 
-/** A cluster in which every node and every command is a real process. For tests about processes, disks or signals. */
+/** A cluster in which every node is a real process. For tests about processes, disks or signals. */
 export class ProcessCluster extends TestCluster {
   readonly #nodes = new Map<number, NodeProcess>();
   readonly #flags: readonly string[];
@@ -76,9 +75,5 @@ export class ProcessCluster extends TestCluster {
 
   protected stopAll(): Promise<void> {
     return this.kill(...this.#nodes.keys());
-  }
-
-  protected execute<Data>(args: readonly string[]): Promise<CommandResult<Data>> {
-    return raftctl(args, this.folder);
   }
 }

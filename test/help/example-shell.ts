@@ -3,21 +3,18 @@ import { once } from 'node:events';
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { expect, vi } from 'vitest';
+import { expect } from 'vitest';
 import type { DaemonOptions } from '../../src/daemon/daemon-options.js';
-import { allCommands } from '../cli/all-commands.js';
-import { runCommand } from '../cli/run-command.js';
 import { binary, ending } from '../harness/binary.js';
 import { cleanEnvironment } from '../harness/environment.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';
-
-const commands = [...(await allCommands())].sort(([a], [b]) => b.length - a.length);
+import { runInProcess } from '../harness/in-process-command.js';
 
 /** Matches commands that run until Ctrl-C. */
 export const endless = /raftctl (watch|kv watch|top|audit tail|node start|(status|progress) .*--watch)/;
 
-/** Matches commands that need the built package, or their own variables, stdin and stdout. */
-const needsProcess = /^raftctl (help|completion|playground|kv txn|context add)| -( |$)/;
+/** Matches commands that need their own variables, stdin and stdout. */
+const needsProcess = /^raftctl (playground|kv txn|context add)| -( |$)/;
 
 /** Programs on the PATH of the examples. `raftctl` sends its arguments to the test, which saves a process start. */
 const programs = {
@@ -149,23 +146,15 @@ export class ExampleShell {
   /** Returns the exit code in a line, and then stdout. */
   async #execute(argv: readonly string[], context: string): Promise<string> {
     const line = `raftctl ${argv.join(' ')}`;
-    const found = commands.find(([id]) => `${argv.join(':')}:`.startsWith(`${id}:`));
-    if (found === undefined || endless.test(line) || needsProcess.test(line)) return 'process\n';
-    const [id, command] = found;
-    const cwd = process.cwd();
-    for (const [name, value] of Object.entries({ ...this.env, RAFTCTL_CONTEXT: context })) vi.stubEnv(name, value);
-    process.chdir(this.cluster.folder);
-    try {
-      const args = argv.slice(id.split(':').length);
-      let result = await runCommand(command, id, args);
-      // A person would answer the prompt.
-      const answer = result.exitCode === 11 && /add (--yes|--confirm \S+)/.exec(result.stderr)?.[1];
-      if (answer) result = await runCommand(command, id, [...args, ...answer.split(' ')]);
-      this.#stderr += result.stderr;
-      return `${result.exitCode}\n${result.stdout}`;
-    } finally {
-      process.chdir(cwd);
-      vi.unstubAllEnvs();
-    }
+    if (endless.test(line) || needsProcess.test(line)) return 'process\n';
+    const run = (...more: string[]) =>
+      runInProcess([...argv, ...more], this.cluster.folder, { ...this.env, RAFTCTL_CONTEXT: context });
+    let result = await run();
+    // A person would answer the prompt.
+    const answer = result?.exitCode === 11 && /add (--yes|--confirm \S+)/.exec(result.stderr)?.[1];
+    if (answer) result = await run(...answer.split(' '));
+    if (result === undefined) return 'process\n';
+    this.#stderr += result.stderr;
+    return `${result.exitCode}\n${result.stdout}`;
   }
 }

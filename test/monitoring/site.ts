@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { createClient } from '../../src/client/index.js';
 import { ProcessCluster } from '../harness/process-cluster.js';
+import { raftctl } from '../harness/raftctl.js';
 
 export const ids = [1, 2, 3];
 export const diskMebibytes = 65_536;
@@ -61,7 +62,7 @@ export class Site extends ProcessCluster {
   }
 
   async createCertificates(...flags: string[]): Promise<unknown> {
-    return (await super.execute(['certs', 'create', '--dir=.', '--json', ...flags])).data;
+    return (await raftctl(['certs', 'create', '--dir=.', '--json', ...flags], this.folder)).data;
   }
 
   /** Runs shell commands in the working directory of the nodes. */
@@ -74,8 +75,9 @@ export class Site extends ProcessCluster {
     await this.shell('umount disk-?');
   }
 
-  protected override execute<Data>(args: readonly string[]) {
-    return super.execute<Data>([...args, '--cacert=ca.pem', '--cert=ops.pem', '--key=ops-key.pem']);
+  /** Each command has its own process, because this one prints its progress meanwhile. */
+  override execute<Data>(args: readonly string[]) {
+    return raftctl<Data>([...args, '--cacert=ca.pem', '--cert=ops.pem', '--key=ops-key.pem'], this.folder);
   }
 
   #start(id: number, setup = ':'): Promise<unknown> {

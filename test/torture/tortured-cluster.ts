@@ -6,6 +6,7 @@ import type { Ending } from '../harness/binary.js';
 import type { NodeProcess, NodeSettings } from '../harness/node-process.js';
 import { freePorts } from '../harness/ports.js';
 import { ProcessCluster } from '../harness/process-cluster.js';
+import { raftctl } from '../harness/raftctl.js';
 import type { MachineName } from './clients.js';
 import { LinkProxy } from './link-proxy.js';
 import { Links } from './links.js';
@@ -170,6 +171,11 @@ export class TorturedCluster extends ProcessCluster {
       ({ id }) => id,
       () => undefined,
     );
+  }
+
+  /** The torture test covers the built program too. */
+  override execute<Data>(args: readonly string[]) {
+    return raftctl<Data>(args, this.folder);
   }
 
   /** Kills all processes. @param keep whether to keep the nodes' data in the folder */

@@ -1,20 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { vi } from 'vitest';
 import { ExitCode } from '../../../src/base/error-codes.js';
 import { shellWord } from '../../../src/base/shell-word.js';
 import { ending, startBinary } from '../../harness/binary.js';
+import { runInProcess } from '../../harness/in-process-command.js';
 import { raftctl } from '../../harness/raftctl.js';
 import { waitUntil } from '../../wait-until.js';
 import { allCommands } from '../all-commands.js';
-import { type CommandRun, runCommand } from '../run-command.js';
+import type { CommandRun } from '../run-command.js';
 import { fieldsOf, normalise } from './normalise.js';
 
 /** All commands by id, such as `kv:put`. */
 export const commands = await allCommands();
-
-/** These commands need the manifest and the version of the built package. */
-const needBinary = new Set(['completion', 'help', 'version']);
 
 const machine = new Map<string, string>([
   ['<node-version>', process.version],
@@ -89,18 +86,7 @@ export class Terminal {
     const [program, ...args] = this.#wordsOf(typed);
     if (program !== 'raftctl') throw new Error(`unknown step: ${line}`);
     if (head !== undefined) return this.#firstLines(args, Number(head));
-    const id = commandIdOf(args) ?? '';
-    const command = commands.get(id);
-    if (command === undefined || needBinary.has(id)) return raftctl(args, this.folder);
-    const before = process.cwd();
-    for (const [name, value] of Object.entries(this.stage.env)) vi.stubEnv(name, value);
-    process.chdir(this.folder);
-    try {
-      return await runCommand(command, id, args.slice(id.split(':').length));
-    } finally {
-      process.chdir(before);
-      vi.unstubAllEnvs();
-    }
+    return (await runInProcess(args, this.folder, this.stage.env)) ?? raftctl(args, this.folder);
   }
 
   /** A command that never ends needs its own process. Only its stdout is shown. */

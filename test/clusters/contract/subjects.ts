@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { afterThisFile } from '../../clean-up.js';
 import { ProcessCluster } from '../../harness/process-cluster.js';
-import { type CommandResult, raftctl } from '../../harness/raftctl.js';
+import type { CommandResult } from '../../harness/raftctl.js';
 import { waitUntil } from '../../wait-until.js';
 import { startEtcd } from '../etcd/cluster.js';
 import type { Servers } from '../hashicorp/servers.js';
@@ -39,7 +39,7 @@ export async function ownNodes(): Promise<Subject> {
   const ids = [1, 2, 3];
   const cluster = await ProcessCluster.prepare({ ids });
   afterThisFile(() => cluster.close());
-  const create = (...flags: string[]) => raftctl(['certs', 'create', '--dir', 'certs', ...flags], cluster.folder);
+  const create = (...flags: string[]) => cluster.execute(['certs', 'create', '--dir', 'certs', ...flags]);
   await create('--client', 'admin:ops', '--client', 'viewer:guest');
   await create(...ids.flatMap((id) => ['--node', `${id}=127.0.0.1`]), '--days', String(certificateDays));
   const file = (name: string) => join(cluster.folder, 'certs', `${name}.pem`);
@@ -62,7 +62,7 @@ export async function ownNodes(): Promise<Subject> {
     names,
     folder: cluster.folder,
     run: (args, { via = names, isWeak } = {}) =>
-      raftctl([...args, '-e', cluster.endpoints(via.map(idOf)), ...as(isWeak ? 'guest' : 'ops')], cluster.folder),
+      cluster.execute([...args, '-e', cluster.endpoints(via.map(idOf)), ...as(isWeak ? 'guest' : 'ops')]),
     leader: () =>
       waitUntil(async () => {
         const { json } = await cluster.run<{ nodes: { name: string; role: string }[] }>(['status', ...as('ops')]);

@@ -7,6 +7,7 @@ import { afterThisTest } from '../../clean-up.js';
 import type { CommandRun } from '../../cli/run-command.js';
 import { binary, ending, killAtExit, temporaryFolder } from '../../harness/binary.js';
 import { cleanEnvironment } from '../../harness/environment.js';
+import { runInProcess } from '../../harness/in-process-command.js';
 import { freePorts } from '../../harness/ports.js';
 import { type CommandResult, toResult } from '../../harness/raftctl.js';
 import { waitUntil } from '../../wait-until.js';
@@ -209,12 +210,13 @@ export class EtcdCluster {
     return finish(this.#spawn('etcdctl', ['--dial-timeout=10s', '--command-timeout=10s', ...args], env), input);
   }
 
-  /** Runs the built raftctl with only `this.env` and `env` set. An undefined value unsets a variable. */
+  /** Runs raftctl with only `this.env` and `env` set. An undefined value unsets a variable. */
   async raftctl<Data>(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<CommandResult<Data>> {
-    return toResult(args, await finish(this.startRaftctl(args, env)));
+    const run = await runInProcess(args, this.home, { HOME: this.home, ...this.env, ...env });
+    return toResult(args, run ?? (await finish(this.startRaftctl(args, env))));
   }
 
-  /** Like `raftctl`, for a test that follows or kills the command. */
+  /** Like `raftctl`, but always in its own process, for a test that follows or kills the command. */
   startRaftctl(args: readonly string[], env: NodeJS.ProcessEnv = {}): ChildProcess {
     return this.#spawn(process.execPath, [binary, ...args], env);
   }
