@@ -29,8 +29,7 @@ describe('membership changes under load', () => {
     );
     await load.acknowledges(50);
   });
-  afterAll(() => cluster.close());
-  afterAll(() => void vi.unstubAllEnvs());
+  afterAll(() => cluster.close().finally(vi.unstubAllEnvs));
 
   async function change(sets: readonly string[], via: readonly number[] = everyone): Promise<void> {
     const { exitCode, stderr } = await cluster.run(['member', 'change', '--yes', ...sets], via);

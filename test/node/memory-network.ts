@@ -108,6 +108,8 @@ export class MemoryTransport implements Transport {
   private readonly heard = new Map<number, NodeAbilities>();
   /** The configuration index of the last member list that each peer got. */
   private readonly told = new WeakMap<MemoryTransport, number>();
+  /** When the hellos with each peer were last accepted. */
+  private readonly metAtMs = new WeakMap<PeerIdentity, number>();
 
   constructor(
     private readonly id: number,
@@ -160,7 +162,7 @@ export class MemoryTransport implements Transport {
     return this.peers
       .filter((peer) => peer.id !== this.id)
       .map(({ id, address }) => {
-        const obstacle = this.obstacle(id);
+        const obstacle = this.hasJustMet(id) ? undefined : this.obstacle(id);
         const other = obstacle === undefined ? this.network.ends.get(id)?.identity : undefined;
         if (other?.abilities !== undefined) this.heard.set(id, other.abilities);
         return {
@@ -206,7 +208,16 @@ export class MemoryTransport implements Transport {
     const [self, other] = [this.identity, this.network.ends.get(to)?.identity];
     if (self === undefined || other === undefined || !this.network.linked(this.id, to)) return 'cut';
     const verdicts = [checkHello(makeHello(self, to), other), checkHello(makeHello(other, this.id), self)];
-    return verdicts.flatMap((verdict) => (verdict.kind === 'refused' ? verdict.reason : []))[0];
+    const [reason] = verdicts.flatMap((verdict) => (verdict.kind === 'refused' ? verdict.reason : []));
+    if (reason === undefined) this.metAtMs.set(other, this.clock.nowMs);
+    else this.metAtMs.delete(other);
+    return reason;
+  }
+
+  /** Whether the link was up in this tick. A node reads its links many times a tick, and hellos are expensive. */
+  private hasJustMet(to: number): boolean {
+    const other = this.network.ends.get(to)?.identity;
+    return other !== undefined && this.network.linked(this.id, to) && this.metAtMs.get(other) === this.clock.nowMs;
   }
 
   private get isRunning(): boolean {

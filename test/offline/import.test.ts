@@ -32,16 +32,16 @@ const plan = (...args: string[]) =>
 const apply = (id: number, file = 'etcd.db') =>
   runCommand(Apply, 'snapshot:restore:apply', [
     ...[pathOf('plan.json'), `--snapshot=${pathOf(file)}`, '--confirm=prod'],
-    ...[`--data-dir=${pathOf(`n${id}`)}`, `--id=${id}`],
+    ...[`--data-dir=${running.dataDir(id)}`, `--id=${id}`],
   ]);
 
 /** Applies the plan to a node, and returns a snapshot of the result. */
 async function restored(id = 1, file?: string): Promise<string> {
   expect(await apply(id, file)).toMatchObject({ exitCode: 0 });
-  const { index, term } = await withStore(pathOf(`n${id}`), { nodeId: id, stateMachine: 'kv' }, (store) =>
+  const { index, term } = await withStore(running.dataDir(id), { nodeId: id, stateMachine: 'kv' }, (store) =>
     store.snapshots.create(),
   );
-  return pathOf(`n${id}/snapshots/${index}-${term}.snap`);
+  return join(running.dataDir(id), `snapshots/${index}-${term}.snap`);
 }
 
 async function started() {
@@ -59,7 +59,7 @@ test.each([
   expect(await plan(`--peer=2=${addresses[1]}`)).toMatchObject({ exitCode: 0, stdout });
   const first = await restored(1);
   await restored(2, 'etcd.db.gz');
-  expect((await offlineHash(pathOf('n2'))).state).toEqual((await offlineHash(pathOf('n1'))).state);
+  expect((await offlineHash(running.dataDir(2))).state).toEqual((await offlineHash(running.dataDir(1))).state);
   const [before, after] = [await readStore(pathOf('etcd.db')), await readStore(first)];
   expect(after.changes).toEqual(before.changes.filter(({ isCurrent }) => isCurrent));
   expect(after).toMatchObject({ leases: before.leases, compactedRevision: after.revision });

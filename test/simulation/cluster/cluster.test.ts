@@ -57,14 +57,14 @@ describe('a simulated cluster under faults', () => {
   });
 
   test('keeps the invariants for two virtual minutes of the long profile', async () => {
-    const { failure, virtualMs, counters, history } = await simulateCluster({
-      seed: 13,
+    const { failure, virtualMs, counters, history, faults } = await simulateCluster({
+      seed: 2,
       profile: 'long',
       chaosMs: 120_000,
     });
     expect(failure?.error.message).toBeUndefined();
     expect(virtualMs).toBeGreaterThan(120_000);
-    expect([counters.of('converged after healing'), history.length > 100]).toEqual([1, true]);
+    expect([counters.of('converged after healing'), history.length > 100, faults > 0]).toEqual([1, true, true]);
   });
 
   test('skips the faults that shrinking leaves out', async () => {
