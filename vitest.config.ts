@@ -76,7 +76,7 @@ export default defineConfig({
         test: { ...shared, name: 'short', include: ['test/**/*.test.ts'], exclude: [...alone, ...long, ...campaigns] },
       },
       { test: { ...shared, name: 'alone', include: alone, isolate: true } },
-      // These run last and with fewer workers, because their nodes need the processors.
+      // More workers or concurrent tests only make these slower: their servers then compete for the two cores.
       {
         test: { ...shared, name: 'long', include: long, maxConcurrency: 2, sequence: { groupOrder: 1 } },
       },

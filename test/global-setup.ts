@@ -1,4 +1,4 @@
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cleanEnvironment } from './harness/environment.js';
@@ -15,6 +15,7 @@ export default function setUp(): () => void {
   const folder = mkdtempSync(join(tmpdir(), 'raftctl-'));
   // Some tests run a node as another user.
   chmodSync(folder, 0o711);
+  mkdirSync(join(folder, 'home'));
   const clean = { ...cleanEnvironment(join(folder, 'home')), TMPDIR: folder };
   for (const name of Object.keys(process.env)) if (!kept.test(name)) delete process.env[name];
   Object.assign(process.env, clean);

@@ -46,7 +46,7 @@ describe('the check commands', () => {
   test('fit a terminal of 80 columns', async () => {
     const at = ['-e', cluster.address(1)];
     for (const args of [
-      ['check', 'disk', '--dir', dir, '--duration', '100ms'],
+      ['check', 'disk', '--dir', 'disk', '--duration', '100ms'],
       ['check', 'net', '--duration', '0', ...at],
       ['doctor', ...at],
       ['bench', 'run', '--duration', '100ms', ...at],

@@ -47,7 +47,7 @@ describe('doctor --out', () => {
     expect(json('status.json').config.voters).toEqual([1, 2]);
     expect(json('history.json')).toContainEqual(expect.objectContaining({ type: 'leader' }));
     expect(json('audit.json')).toContainEqual(expect.objectContaining({ reason: 'nightly' }));
-    expect(json('node-2/settings.json')).toMatchObject({ id: '2', tickMs: '50', clientTokens: 'true' });
+    expect(json('node-2/settings.json')).toMatchObject({ id: '2', tickMs: '20', clientTokens: 'true' });
     expect(files.get('node-2/log.txt')).toContain(`serving address=${cluster.address(2)}`);
     const all = [...files.values()].join('\n');
     expect(all).toContain('call denied');

@@ -10,16 +10,25 @@ import type { WireEnd } from './wire-client.js';
 
 const detailOf = (code: string) => ErrorDetail.fromPartial({ code });
 
-/** A short run of each target with a fixed seed. `npm run fuzz` runs longer, with other seeds. */
-const seconds = 1;
+/** The inputs of each target, about a second of work. A limit of time would give a fast machine other inputs. */
+const inputs: Readonly<Record<string, number>> = {
+  arguments: 50,
+  control: 100,
+  directory: 5,
+  documents: 400,
+  frames: 20,
+  peer: 400,
+};
 
 test.each(Object.entries(targets))(
   'the target %s survives hostile input and returns only known errors',
   async (name, target) => {
-    const report = await target(seed, new Budget(seconds)).catch((thrown: unknown) => {
-      if (thrown instanceof FuzzFailure) throw new Error(`${thrown.message}\nagain: ${replayOf(name, thrown)}`);
-      throw thrown;
-    });
+    const report = await target(seed, new Budget(Number.POSITIVE_INFINITY, inputs[name] ?? 20)).catch(
+      (thrown: unknown) => {
+        if (thrown instanceof FuzzFailure) throw new Error(`${thrown.message}\nagain: ${replayOf(name, thrown)}`);
+        throw thrown;
+      },
+    );
     expect(report.inputs).toBeGreaterThan(0);
   },
 );

@@ -21,12 +21,12 @@ test('a process of a test cannot connect to a server outside the ports of the te
   let connections = 0;
   const server = createServer((socket) => socket.destroy()).on('connection', () => connections++);
   afterThisTest(() => server.close());
-  await once(server.listen(10_999, '127.0.0.1'), 'listening');
-  const refusal = expect.stringContaining('127.0.0.1 port 10999, which is not one of its servers');
+  await once(server.listen(9999, '127.0.0.1'), 'listening');
+  const refusal = expect.stringContaining('127.0.0.1 port 9999, which is not one of its servers');
 
   // The command gets a new environment, and the script inherits the test's own.
-  expect((await raftctl(['status', '-e', '127.0.0.1:10999'], tmpdir())).stderr).toEqual(refusal);
-  const script = promisify(execFile)(process.execPath, ['--eval', "fetch('http://127.0.0.1:10999')"]);
+  expect((await raftctl(['status', '-e', '127.0.0.1:9999'], tmpdir())).stderr).toEqual(refusal);
+  const script = promisify(execFile)(process.execPath, ['--eval', "fetch('http://127.0.0.1:9999')"]);
   await expect(script).rejects.toMatchObject({ stderr: refusal });
   expect(connections).toBe(0);
 });

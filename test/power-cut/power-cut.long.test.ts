@@ -4,7 +4,7 @@ import { seed } from '../harness/environment.js';
 import { transpiledSources } from '../storage/child-process.js';
 import { missingForPowerCuts, playPowerCuts } from './power-cut.js';
 
-const missing = missingForPowerCuts();
+const missing = process.env['REQUIRE_PROGRAMS'] ? undefined : missingForPowerCuts();
 const [cycles, operationsMax] = [20, 200];
 const play = (seed: number, isLying = false) => {
   const writer = join(transpiledSources(), 'test', 'power-cut', 'turn-writer.js');

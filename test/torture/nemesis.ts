@@ -82,10 +82,15 @@ export class Nemesis {
     this.#kinds = possible.flatMap((kind) => Array.from({ length: weights[kind] }, () => kind));
   }
 
-  /** Runs until `signal`. Does not heal the last fault. */
-  async run(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted && this.#kinds.length > 0) {
-      const kinds = new Set([oneOf(this.random, this.#kinds), oneOf(this.random, this.#kinds)]);
+  /**
+   * Runs until `signal`. Does not heal the last fault.
+   * @param isEachOnce whether to inject each kind once, in order, and then end
+   */
+  async run(signal: AbortSignal, isEachOnce = false): Promise<void> {
+    const left = [...new Set(this.#kinds)];
+    const draw = () => oneOf(this.random, this.#kinds);
+    while (!signal.aborted && left.length > 0) {
+      const kinds = new Set(isEachOnce ? left.splice(0, 2) : [draw(), draw()]);
       for (const kind of kinds) {
         this.injected.faults.set(kind, (this.injected.faults.get(kind) ?? 0) + 1);
         await this.#inject(kind);

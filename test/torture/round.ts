@@ -19,6 +19,8 @@ export interface RoundOptions {
   readonly seconds: number;
   readonly machine: MachineName;
   readonly faults: readonly FaultKind[];
+  /** Injects each fault once, and then ends the round, instead of drawing faults until its time is over. */
+  readonly isEachOnce?: boolean;
   /** Folder for data and logs. It is removed if the round passes. */
   readonly folder: string;
   readonly keyPrefix: string;
@@ -192,7 +194,7 @@ class Round {
     ]);
     clients.catch(() => {});
     const over = AbortSignal.any([faults.signal, this.cluster.broken, ...(early === undefined ? [] : [early])]);
-    const injecting = this.#nemesis.run(over);
+    const injecting = this.#nemesis.run(over, this.options.isEachOnce);
     try {
       await Promise.race([pause(seconds * 1000, undefined, { signal: over }).catch(() => {}), injecting]);
       faults.abort();

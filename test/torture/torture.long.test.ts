@@ -11,21 +11,20 @@ import { machineOf, playRound } from './round.js';
 const folder = temporaryFolder();
 afterEach(folder.remove);
 
-test('three real nodes under all faults lose no acknowledged write, and end in the same state', {
-  timeout: 240_000,
-}, async () => {
-  const seconds = 8;
-  const { failure, acknowledged, compared, injected, leaders } = await playRound({
-    ...{ seed, seconds, faults: faultKinds, nodes: 3, machine: machineOf(seed) },
+test('three real nodes lose no acknowledged write under each kind of fault, and end in the same state', {
+  timeout: 300_000,
+}, async ({ skip }) => {
+  const { failure, acknowledged, compared, injected, leaders, missing } = await playRound({
+    ...{ seed, seconds: 180, faults: faultKinds, isEachOnce: true, nodes: 3, machine: machineOf(seed) },
     ...{ folder: folder.path, keyPrefix: '', processesBefore: 0 },
   });
-  const again = `again: npm run torture -- --minutes 0 --seed ${seed} --round-seconds ${seconds}`;
-  expect(failure, again).toBeUndefined();
+  expect(failure).toBeUndefined();
   // An empty run would prove nothing.
-  expect(acknowledged, again).toBeGreaterThan(0);
-  expect([...injected.faults.keys()]).not.toEqual([]);
+  expect(acknowledged).toBeGreaterThan(0);
   expect(leaders).toBeGreaterThan(0);
   expect(compared).toBe(3);
+  skip(missing.length > 0, `the other faults passed, but this machine has ${missing.join('; ')}`);
+  expect([...injected.faults.keys()]).toEqual(faultKinds);
 });
 
 test.each(plantedBugs)('the planted bug still matches the code: $what', ({ changes }) => {

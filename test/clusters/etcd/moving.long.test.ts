@@ -50,7 +50,7 @@ describeWith('etcd', 'data that moves from etcd to our nodes and back', () => {
 
     await sh(`etcdctl snapshot save first.db
       raftctl snapshot restore plan first.db --name prod --peer 1=${node} --out plan.json --confirm prod
-      raftctl snapshot restore apply plan.json --snapshot first.db --data-dir ${running.folder}/n1 --id 1 --confirm prod`);
+      raftctl snapshot restore apply plan.json --snapshot first.db --data-dir ${running.dataDir(1)} --id 1 --confirm prod`);
     await running.startNode(1, { listen: node });
     expect(await keysAt(node)).toBe(original);
 

@@ -86,7 +86,8 @@ test('a follower renews, reports and watches a lease through a change of the lea
   while (!hasStopped) await renew();
   await renew();
 
-  expect(await unary(leases, LeaseService.leaseGrant, { ID: '0', TTL: '-5' })).toMatchObject({ TTL: 1 });
+  // The shortest TTL is 1.5 election timeouts, rounded up.
+  expect(await unary(leases, LeaseService.leaseGrant, { ID: '0', TTL: '-5' })).toMatchObject({ TTL: 2 });
   await expect.poll(() => unary(leases, LeaseService.leaseLeases, {})).toMatchObject({ leases: [{ ID }] });
   await unary(leases, LeaseService.leaseRevoke, { ID });
   expect([await nextEvents(), await nextEvents()]).toMatchObject([
