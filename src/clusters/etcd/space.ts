@@ -42,19 +42,21 @@ export class EtcdSpace implements Space {
   }
 
   /**
-   * etcd counts a page as free only one or two commits after the one that freed it, and an idle member commits
-   * nothing. A refused compaction forces a commit. etcd 3.4 skips an empty one, so there a lease comes and goes.
+   * etcd counts a page as free only after further commits, and an idle member commits nothing. It takes up to three,
+   * because etcd closes its old read transaction in the background, and a compaction may still be running.
+   * A refused compaction forces a commit. etcd 3.4 skips an empty one, so there a lease comes and goes.
    */
   async refreshSizes(ids: readonly string[], timeoutMs: number): Promise<void> {
     const commit = async () => {
       for (const id of ids) await this.compact(id, beforeAllRevisions, timeoutMs);
     };
+    await commit();
     const { members } = await this.connection.lastSurvey();
     const lease = members.some(({ status }) => status?.version.startsWith('3.4.'))
       ? await this.connection.change('voter', LeaseService.leaseGrant, { ID: '0', TTL: leaseSeconds })
       : undefined;
     await commit();
-    // The lease may have expired, if the commit had to wait for a long compaction.
+    // The lease may have expired, if the commit had to wait for another compaction.
     if (lease) await optional(this.connection.change('voter', LeaseService.leaseRevoke, { ID: lease.ID }));
     await commit();
   }
