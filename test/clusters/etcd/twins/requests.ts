@@ -131,7 +131,7 @@ export class Requests {
       key: this.pick(keys),
       rangeEnd: this.#span(0.7).rangeEnd,
       // The old etcd loses a deletion at the compacted revision (etcd#18089), and accepts a negative start.
-      startRevision: String(this.isOld && (start === compacted || start < 0) ? 0 : start),
+      startRevision: String((this.isOld && start === compacted) || (this.minor < 7 && start < 0) ? 0 : start),
       filters: this.pick([[], [], [0], [1]]),
       prevKv: this.chance(0.5),
       watchId: this.chance(0.2) ? this.pick(['3', '40', int64Max]) : '0',
