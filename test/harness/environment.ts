@@ -13,7 +13,7 @@ export function seededPart<Case>(cases: readonly Case[], every: number): readonl
   return process.env['ALL_CASES'] ? cases : cases.filter((_, at) => at % every === seed % every);
 }
 
-/** The whole environment of a process that a test starts. It has none of the user's variables, except the path. */
+/** The whole environment of a process that a test starts. Of the user's variables, only PATH is kept. */
 export function cleanEnvironment(home: string): NodeJS.ProcessEnv {
   const guard = join(checkout, 'test/harness/own-servers-only.cjs');
   return { PATH: process.env['PATH'], HOME: home, NODE_OPTIONS: `--require=${JSON.stringify(guard)}` };

@@ -161,7 +161,7 @@ describe('a short disk', () => {
     await put(leader, 'last', 'small');
     await until(() => levelOf(follower) !== SpaceLevel.FULL && cluster.at(follower).store.snapshots.stateBytes < MiB);
     // The database file may have grown into the journal's reserve, and never shrinks. Give that reserve back.
-    // It is far less than writes need, so the rest must come from the freed pages.
+    // The reserve is far less than writes need, so the rest must come from the freed pages.
     cluster.diskBytes.set(follower, 56 * MiB + reserves.appendReserveBytes);
     await until(() => levelOf(follower) === SpaceLevel.AMPLE);
     expect(await get(cluster.at(follower), 'last', Consistency.LINEARIZABLE)).toBe('small');
