@@ -14,6 +14,11 @@ if (major < 26 || (major === 26 && minor < 10)) {
   );
   process.exit(1);
 }
+// Node would call its reader of zip files experimental, on the operator's terminal.
+const printWarning = process.listeners('warning');
+process.removeAllListeners('warning').on('warning', (warning) => {
+  if (warning.name !== 'ExperimentalWarning') for (const print of printWarning) print(warning);
+});
 // Without a listener, this signal opens Node's debugger to every user of the machine.
 process.on('SIGUSR1', () => {});
 // PID 1, as in a container, gets these signals only if it handles them. Any other handler takes precedence.

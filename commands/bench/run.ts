@@ -1,3 +1,4 @@
+import { Flags } from '@oclif/core';
 import { RaftctlError } from '../../src/base/errors.js';
 import { formatDuration } from '../../src/base/words.js';
 import {
@@ -12,11 +13,12 @@ import {
 import { writeDocumentFile } from '../../src/cli/files/write-file.js';
 import { benchText, checkBenchFile, toBenchData } from '../../src/cli/measure/bench.js';
 import { LoadCommand } from '../../src/cli/measure/load.js';
+import { lowDisk, whileHealthy } from '../../src/cli/measure/perf-check.js';
 
 export default class BenchRun extends LoadCommand<typeof BenchRun> {
   static override summary = 'measure throughput and latency';
   static override description =
-    'Each client writes and reads its own key. The keys are removed afterwards, also after Ctrl-C. Old values stay in the history of the store, and in backups, until that expires. Without --rate the clients send as fast as the cluster answers, which slows down other users. With --rate, latency counts from the time a request was due.';
+    'Each client writes and reads its own key. The keys are removed afterwards, also after Ctrl-C. Old values stay in the history of the store, and in backups, until that expires. Without --rate the clients send as fast as the cluster answers, which slows down other users. With --rate, latency counts from the time a request was due. Refuses to start on a cluster that is unhealthy (exit 9), and stops if a disk runs low.';
   static override examples = [
     'raftctl bench run --clients 64 --out before.json',
     'raftctl bench run --rate 500 --read-ratio 90% --duration 1m',
@@ -35,16 +37,30 @@ export default class BenchRun extends LoadCommand<typeof BenchRun> {
     'read-ratio': shareFlag({ description: 'share of linearizable reads', default: 0 }),
     out: fileFlag({ description: 'save the result for raftctl bench compare' }),
     overwrite: overwriteFlag,
+    force: Flags.boolean({ description: 'load the cluster even if it is unhealthy, or its context is protected' }),
   };
   static override kind = 'Bench';
 
   async execute() {
-    const { clients, size: valueBytes, rate = null, 'read-ratio': readRatio, duration, out } = this.flags;
+    const { clients, size: valueBytes, rate = null, 'read-ratio': readRatio, duration, out, force } = this.flags;
     if (out !== undefined) await checkBenchFile(out, this.flags.overwrite);
     const settings = { clients, valueBytes, rate, readRatio };
-    this.progress(`loading the cluster for ${formatDuration(duration)}; Ctrl-C stops it`);
+    await this.chosenCluster();
+    if (this.context?.protected && !force) {
+      throw new RaftctlError('E_REFUSED', `context ${this.context.name} is protected`, {
+        hint: 'to load it anyway, add --force',
+      });
+    }
+    const run = (stop?: AbortSignal) => {
+      this.progress(`loading the cluster for ${formatDuration(duration)}; Ctrl-C stops it`);
+      return this.runLoad(settings, duration, stop && { stop });
+    };
     const startedAt = new Date();
-    const { report } = await this.runLoad(settings, duration);
+    const neededBytes = ((rate ?? 0) * (1 - readRatio) * valueBytes * duration) / 1000;
+    const { report, stopped } = force
+      ? { ...(await run()), stopped: null }
+      : await whileHealthy(() => this.view(), neededBytes, run, lowDisk);
+    if (stopped) throw new RaftctlError('E_UNHEALTHY', `the load was stopped: ${stopped}`, { hint: 'raftctl doctor' });
     if (report.answered === 0) {
       const facts = Object.entries(report.errors).map(([code, count]) => `${count} failed with ${code}`);
       if (facts.length > 0 || report.latencies.summary().count === 0) {

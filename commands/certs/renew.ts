@@ -1,17 +1,20 @@
 import { Flags } from '@oclif/core';
+import { optional, orError, RaftctlError } from '../../src/base/errors.js';
 import { renewalText, renewCerts } from '../../src/cli/access/certificate-renewal.js';
-import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { dirFlag, numberFlag } from '../../src/cli/command/flags.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { chooseCluster, isOtherKind } from '../../src/cli/command/connection.js';
+import { dirFlag, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 
-export default class CertsRenew extends BaseCommand<typeof CertsRenew> {
+export default class CertsRenew extends ClusterCommand<typeof CertsRenew> {
   static override summary = 'renew the certificates of certs create, in place';
   static override description =
-    'Keys, names and roles stay. Copy each new file to its holder: a running node takes it up within ten seconds. An expired client is renewed only if --only names it. Files that the CA in --dir has not signed are skipped. Each file is replaced in one step, and keeps its owner and mode. Without --days, no certificate is shortened.';
+    'Keys, names and roles stay. Copy each new file to its holder: a running node takes it up within ten seconds. An expired client is renewed only if --only names it. Files that the CA in --dir has not signed are skipped. Each file is replaced in one step, and keeps its owner and mode. Without --days, each certificate lasts as long as before. If a cluster is named and answers, nodes that are not its members are skipped; otherwise it works offline.';
   static override examples = [
     'raftctl certs renew --dir certs',
     'raftctl certs renew --dir certs --only node-1,ops --days 90',
     'raftctl certs renew --dir certs --authority --dry-run',
   ];
+  static override baseFlags = wholeClusterFlags;
   static override flags = {
     dir: dirFlag({ description: 'folder with the CA and the certificates', required: true }),
     only: Flags.string({
@@ -20,7 +23,11 @@ export default class CertsRenew extends BaseCommand<typeof CertsRenew> {
       multiple: true,
       delimiter: ',',
     }),
-    days: numberFlag({ description: 'how long they are valid from now [default: 365]', min: 1, max: 3650 }),
+    days: numberFlag({
+      description: 'how long they are valid from now [default: as long as before]',
+      min: 1,
+      max: 3650,
+    }),
     authority: Flags.boolean({ description: 'also renew ca.pem, for ten years', default: false }),
     'dry-run': Flags.boolean({ description: 'show what would be renewed, and write nothing', default: false }),
   };
@@ -28,7 +35,19 @@ export default class CertsRenew extends BaseCommand<typeof CertsRenew> {
 
   async execute() {
     const { dir, only, days, authority: withAuthority, 'dry-run': dryRun } = this.flags;
-    const data = await renewCerts({ dir, only, days, withAuthority, dryRun }, new Date());
+    const data = await renewCerts(
+      { dir, only, days, cluster: only ? undefined : await this.#members(), withAuthority, dryRun },
+      new Date(),
+    );
     return { data, text: () => renewalText(data, this.tableOptions), paths: data.renewed.map(({ cert }) => cert) };
+  }
+
+  async #members() {
+    const chosen = await optional(chooseCluster(this.flags));
+    if (chosen === undefined || isOtherKind(chosen)) return undefined;
+    const list = await orError(this.ownCluster().then((nodes) => nodes.listMembersOfLeader()));
+    if (!(list instanceof RaftctlError)) return { id: list.clusterId, members: list.members.map(({ id }) => id) };
+    this.caution({ code: 'W_UNREACHABLE', message: `removed nodes are renewed too, because ${list.message}` });
+    return undefined;
   }
 }

@@ -6,12 +6,13 @@ import { runMaintenance } from '../../src/cli/health/maintain.js';
 import { isShortOfRoom, planCompaction, planMaintenance, servingMembers } from '../../src/cli/health/maintain-plan.js';
 import { planText, resultText, toSizes } from '../../src/cli/health/maintain-text.js';
 import { confirm } from '../../src/cli/terminal/confirm.js';
+import { takeClaim } from '../../src/clusters/claim.js';
 import type { Space } from '../../src/clusters/upkeep.js';
 
 export default class ClusterMaintain extends ClusterCommand<typeof ClusterMaintain> {
   static override summary = 'compact and defragment etcd, and clear NOSPACE';
   static override description =
-    'Deletes old revisions, but leaves those of Kubernetes to it. Then defragments one voter at a time, the leader last, if that pays: the file is mostly free space, or close to its quota. Under NOSPACE it skips neither. It is safe to stop and to repeat, and suits cron with --yes -q. Other kinds of cluster have nothing to do, and exit with 0. Mostly free is half of the file, and 100 MiB or a quarter of the quota. Above 80% of the quota, a gain of 1% of it pays. Watchers that still need a deleted revision must start again. A member answers no requests while it is defragmented, and all must serve reads before the next one begins. Learners and members that are down are skipped. NOSPACE is cleared only if every member has room.';
+    'Deletes old revisions, but leaves those of Kubernetes to it. Then defragments one voter at a time, the leader last, if that pays: the file is mostly free space, or close to its quota. Under NOSPACE it skips neither. It is safe to stop and to repeat, and suits cron with --yes -q. Other kinds of cluster have nothing to do, and exit with 0. Mostly free is half of the file, and 100 MiB or a quarter of the quota. Above 80% of the quota, a gain of 1% of it pays. Watchers that still need a deleted revision must start again. A member answers no requests while it is defragmented, and all must serve reads before the next one begins. Learners and members that are down are skipped. NOSPACE is cleared only if every member is known to have room. A second maintenance or restart of the same cluster is refused.';
   static override examples = [
     'raftctl cluster maintain --dry-run',
     'raftctl cluster maintain --yes -q',
@@ -25,7 +26,7 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     'keep-revisions': numberFlag({ description: 'old revisions to keep [default: 0; Kubernetes: all]' }),
     'no-compact': Flags.boolean({ description: 'keep all revisions', exclusive: ['keep-revisions'] }),
     'defragment-all': Flags.boolean({ description: 'defragment even if it would not pay' }),
-    force: Flags.boolean({ description: 'run even if no more voters may fail' }),
+    force: Flags.boolean({ description: 'run even if no more voters may fail, or a quota is unknown' }),
     'wait-timeout': durationFlag({ description: 'time to wait for each member', default: 600_000 }),
   };
   static override kind = 'Maintenance';
@@ -53,7 +54,8 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     if (yes) this.progress(`${text}\n`);
     else this.showAlways(`${text}\n`);
     if (!yes) await confirm('Run these steps?');
-    const run = await runMaintenance(plan, { cluster, space, timeoutMs, progress: this.progress });
+    await using claim = await takeClaim(cluster.claims, (message) => this.caution({ code: 'W_NO_CLAIM', message }));
+    const run = await runMaintenance(plan, { cluster, space, claim, force, timeoutMs, progress: this.progress });
     const members = toSizes(seen, { ...run, after: await this.observe().catch(rethrowAfterChanges) });
     const data = { result: 'done', steps: run.taken, members, notes };
     return { data, text: () => resultText(members, this.tableOptions) };
@@ -68,8 +70,8 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     if (!isFull && compaction.revision && !(await space.hasHistoryBefore(compaction.revision))) compaction = {};
     let seen = await this.observe();
     // Without a compaction the plan is final, so it must count the pages that an earlier one has freed.
-    // The refresh of the sizes sends writes, so a dry run skips it.
-    const hasStaleSizes = flags['dry-run'];
+    // The refresh of the sizes sends writes, so it needs the operator's consent.
+    const hasStaleSizes = flags['dry-run'] || !flags.yes;
     if (!hasStaleSizes && compaction.revision === undefined && !isShortOfRoom(seen, isFull)) {
       const ids = servingMembers(seen).map(({ id }) => id);
       const result = await orError(space.refreshSizes(ids, flags['wait-timeout']));

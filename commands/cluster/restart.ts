@@ -18,13 +18,14 @@ import { RestartRun } from '../../src/cli/restart/run.js';
 import { confirm } from '../../src/cli/terminal/confirm.js';
 import { beforeFatalSignal } from '../../src/cli/terminal/interrupted.js';
 import { escapeControl } from '../../src/cli/terminal/style.js';
+import { takeClaim } from '../../src/clusters/claim.js';
 import type { Member, Observation } from '../../src/clusters/observation.js';
 import { membersOf, ofOneCluster, requireMembers } from '../../src/diagnosis/members.js';
 
 export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart> {
   static override summary = 'restart the members one at a time, the leader last';
   static override description =
-    'Runs your command for each member, and waits until that member has restarted and caught up. At the first failure it stops, and prints the command that continues. Before each step it checks as node ok-to-stop does, and moves the leadership away. It refuses if a member is down, unless --only names that one. {host} is the host of the address for peers. The command runs in sh without a time limit, and its output goes to stderr. A sealed Vault waits for you to unseal it. A new start time proves a restart. A member that tells none must be seen to stop.';
+    'Runs your command for each member, and waits until that member has restarted, caught up, and stayed up for some time. A second restart or maintenance of the same cluster is refused. At the first failure it stops, and prints the command that continues. Before each step it checks as node ok-to-stop does, and moves the leadership away. It refuses if a member is down, unless --only names that one. {host} is the host of the address for peers. The command runs in sh without a time limit, and its output goes to stderr. A sealed Vault waits for you to unseal it. A new start time proves a restart. A member that tells none must be seen to stop.';
   static override examples = [
     "raftctl cluster restart --exec 'ssh {host} systemctl restart raftnode'",
     "raftctl cluster restart --exec 'ssh {name} systemctl restart raftnode' --only n2,n3 --yes",
@@ -37,6 +38,7 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
     'dry-run': Flags.boolean({ description: 'only show the plan; exit with 9 if refused' }),
     yes: Flags.boolean({ char: 'y', description: 'do not ask' }),
     'wait-timeout': durationFlag({ description: 'time to wait for each member', default: 600_000 }),
+    'stay-up': durationFlag({ description: 'time that each member must stay up', default: 30_000 }),
     'require-tolerance': numberFlag({ description: 'failures that must still be tolerated', default: 0 }),
     'accept-risk': riskFlag({ description: 'restart one or two voters', options: [OUTAGE] }),
     reason: Flags.string({ description: 'reason; a protected context needs one', helpValue: 'TEXT' }),
@@ -70,10 +72,20 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
     if (!(yes && this.quiet)) process.stderr.write(`${text}\n\n`);
     if (!yes) await confirm('Run these steps?');
 
+    await using claim = await takeClaim(rules.cluster.claims, (message) =>
+      this.caution({ code: 'W_NO_CLAIM', message }),
+    );
     const log = (line: string) => this.quiet || process.stderr.write(`${escapeControl(line)}\n`);
     const typed = { tokens: this.raw, values: this.values, chosen: await this.chosenCluster() };
     const { endpoints } = typed.chosen;
-    const run = new RestartRun(plan.steps, seen, { ...rules, timeoutMs, endpoints, log });
+    const run = new RestartRun(plan.steps, seen, {
+      ...rules,
+      timeoutMs,
+      stayUpMs: this.flags['stay-up'],
+      claim,
+      endpoints,
+      log,
+    });
     const resume = () => resumeHint(idsOf(run.remaining), seen.members, typed);
     const removeHandler = beforeFatalSignal(() =>
       this.showAlways(`interrupted: a restart that has begun may still go on\nhint: ${resume()}`),

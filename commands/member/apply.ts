@@ -3,18 +3,18 @@ import { RaftctlError, usageError } from '../../src/base/errors.js';
 import { fileArg, inputFlag } from '../../src/cli/command/flags.js';
 import { changeCommandFlags, refusePlanFlags } from '../../src/cli/member/change-flags.js';
 import { readDeclaration } from '../../src/cli/member/declaration.js';
-import type { Change } from '../../src/cli/member/engine.js';
+import type { Change, Plan } from '../../src/cli/member/engine.js';
 import { MemberCommand } from '../../src/cli/member/member-command.js';
 import { readPlanFile } from '../../src/cli/member/plan-file.js';
 
 export default class MemberApply extends MemberCommand<typeof MemberApply> {
   static override summary = 'make the members match a file, or run a saved plan';
   static override description =
-    'With -f, shows one plan for all differences, asks, and runs it: omitted members are removed, and a new one needs id and address (on other products: name and address, no id). If it is interrupted, run it again. A saved plan runs exactly as it is: it exits with 10 if the configuration or the plan would be different now, and with 2 if it was edited. A second run changes nothing.';
+    'With -f, shows one plan for all differences, asks, and runs it: omitted members are removed (with --yes, only if you add --prune), and a new one needs id and address (on other products: name and address, no id). If it is interrupted, run it again. A saved plan runs exactly as it is: it exits with 10 if the configuration or the plan would be different now, and with 2 if it was edited. A second run changes nothing.';
   static override examples = [
     'raftctl member apply -f members.yaml',
     'raftctl member apply plan.json --yes --reason OPS-412',
-    'raftctl member apply -f - --yes < members.yaml',
+    'raftctl member apply -f - --yes --prune < members.yaml',
     'raftctl member apply plan.json --dry-run',
   ];
   static override args = {
@@ -22,6 +22,7 @@ export default class MemberApply extends MemberCommand<typeof MemberApply> {
   };
   static override flags = {
     file: inputFlag({ char: 'f', description: 'the wanted members, from raftctl member export' }),
+    prune: Flags.boolean({ description: 'with --yes, allow removals and demotions', dependsOn: ['file'] }),
     'detailed-exitcode': Flags.boolean({ description: 'exit with 13 unless there is nothing to change' }),
   };
   static override baseFlags = changeCommandFlags;
@@ -40,7 +41,9 @@ export default class MemberApply extends MemberCommand<typeof MemberApply> {
     const [{ plan }, { file }] = [this.args, this.flags];
     if (file !== undefined && plan === undefined) {
       const declaration = await readDeclaration(file, this.caution.bind(this));
-      return (await this.engine()).declare(declaration, false);
+      const change = await (await this.engine()).declare(declaration, false);
+      if (this.flags.yes && !this.flags.prune) refuseLosses(await change.plan());
+      return change;
     }
     if (file !== undefined || plan === undefined) {
       throw usageError('give either -f with a member file, or a saved plan', 'raftctl member apply --help');
@@ -49,4 +52,17 @@ export default class MemberApply extends MemberCommand<typeof MemberApply> {
     refusePlanFlags(this.flags);
     return (await this.engine()).load(saved, plan);
   }
+}
+
+/** A file that is outdated or cut off looks like one that is meant to shrink the cluster. */
+function refuseLosses({ members }: Plan): void {
+  const facts = members.flatMap(({ name, now, after }) => {
+    if (now !== null && after === null) return `it would remove ${name}`;
+    return now === 'voter' && after === 'learner' ? `it would demote ${name}` : [];
+  });
+  if (facts.length === 0) return;
+  throw new RaftctlError('E_REFUSED', 'the file takes members away, which --yes alone does not allow', {
+    facts,
+    hint: 'check that the file is current and complete; then add --prune, or leave out --yes',
+  });
 }

@@ -2,7 +2,7 @@ import { RaftctlError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { memberArg, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { resolveMember } from '../../src/cli/command/node-names.js';
-import { notCheckedText } from '../../src/cli/health/not-checked.js';
+import { notCheckedRemark, notCheckedText } from '../../src/cli/health/not-checked.js';
 import { escapeControl } from '../../src/cli/terminal/style.js';
 import { usualWidth } from '../../src/cli/terminal/table.js';
 import { ofOneCluster } from '../../src/diagnosis/members.js';
@@ -31,7 +31,10 @@ export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
     const ids = seen.isPartial ? [] : this.args.ids.map((word) => resolveMember(word, seen.members));
     const data = toOkToStopData(seen, (await this.open()).advice, ids, this.flags['require-tolerance']);
     if (!data.ok) this.answer(new RaftctlError('E_UNHEALTHY', 'not ok to stop', { facts: data.reasons }));
-    const verdict = [data.ok ? 'ok to stop' : 'NOT ok to stop', ...data.reasons.map(escapeControl)].join('\n  ');
+    const verdict = [
+      data.ok ? `ok to stop${notCheckedRemark(data.notChecked)}` : 'NOT ok to stop',
+      ...data.reasons.map(escapeControl),
+    ].join('\n  ');
     const skipped = notCheckedText(data.notChecked, this.tableOptions.width ?? usualWidth);
     return { data, text: [verdict, skipped].filter(Boolean).join('\n') };
   }

@@ -30,7 +30,7 @@ export default class SnapshotExport extends BaseCommand<typeof SnapshotExport> {
     using bar = progressBar('exporting', 'bytes');
     await using keys = await openKeyFile(await openSnapshot(snapshot), bar.update);
     const chunks = (await planEtcdSnapshot(keys)).chunks();
-    const saved = { path: file, snapshot: await saveSnapshotFile(file, { chunks, cancel() {} }), stale: null };
+    const saved = { path: file, ...(await saveSnapshotFile(file, { chunks, cancel() {} })), stale: null };
     const text = snapshotFileText(saved, 'written and verified', this.tableOptions.width);
     return { data: snapshotFileData(saved), text, paths: [file] };
   }

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { usageError } from '../../src/base/errors.js';
+import { RaftctlError, usageError } from '../../src/base/errors.js';
 import type { Output } from '../../src/cli/command/base-command.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import {
@@ -13,19 +13,25 @@ import {
 } from '../../src/cli/command/flags.js';
 import { resolveMember } from '../../src/cli/command/node-names.js';
 import { refuseToOverwrite, standardOutput } from '../../src/cli/files/write-file.js';
+import { listBackups } from '../../src/cli/snapshot/backup-folder.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
 import { addBackup, prepareBackupFolder, type Rotation, removeExpired } from '../../src/cli/snapshot/rotation.js';
-import { refuseTerminal, saveSnapshotFile, streamSnapshot, withRestarts } from '../../src/cli/snapshot/save.js';
+import {
+  refuseTerminal,
+  type SavedSnapshot,
+  saveSnapshotFile,
+  streamSnapshot,
+  withRestarts,
+} from '../../src/cli/snapshot/save.js';
 import { escapeControl } from '../../src/cli/terminal/style.js';
-import type { InFormat } from '../../src/clusters/snapshot-formats.js';
-import type { Download, VerifiedSnapshot } from '../../src/clusters/snapshots.js';
+import type { Download } from '../../src/clusters/snapshots.js';
 
 const keepFlag = (description: string) => numberFlag({ description, min: 1, dependsOn: ['dir'] });
 
 export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   static override summary = 'save a verified backup of the cluster';
   static override description =
-    'The snapshot contains every write that was acknowledged before the call. You get a complete, verified file, or none. With --dir, the file is named after the cluster and the time. The --keep flags then remove older backups of that cluster, and no other files. With - as the file, it streams to stdout and prints the result on stderr; check the exit code. --stale also works without a leader. For etcd, Vault, Nomad and Consul, the file is the one that their own tools save. An etcd member whose data has diverged is never the source. Vault has neither --stale nor --from, and Nomad and Consul take --from only with --stale.';
+    'The snapshot contains every write that was acknowledged before the call. You get a complete, verified file, or none. With --dir, the file is named after the cluster and the time. The --keep flags then remove the older backups that it continues, and no other files. With - as the file, it streams to stdout and prints the result on stderr; check the exit code. --stale also works without a leader. For etcd, Vault, Nomad and Consul, the file is the one that their own tools save. An etcd member whose data has diverged is never the source. If the hashes of its members differ, the file is kept, nothing expires, and the exit code is 12. Vault has neither --stale nor --from, and Nomad and Consul take --from only with --stale.';
   static override examples = [
     'raftctl snapshot save prod.snap --overwrite --reason nightly',
     'raftctl snapshot save --dir backups --gzip --keep 24 --keep-daily 7',
@@ -62,9 +68,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   async #toFile(path: string): Promise<Output> {
     const { overwrite, gzip } = this.flags;
     await refuseToOverwrite(path, overwrite);
-    const saved = await this.#save(async (download) => ({
-      snapshot: await saveSnapshotFile(path, download, { gzip }),
-    }));
+    const saved = await this.#save((download) => saveSnapshotFile(path, download, { gzip }));
     return this.#output(path, saved);
   }
 
@@ -72,7 +76,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     if (this.flags.gzip) throw usageError('--gzip is for files', 'raftctl snapshot save - | gzip >prod.snap.gz');
     refuseTerminal(process.stdout);
     this.resultStream = process.stderr;
-    const saved = await this.#save(async (download) => ({ snapshot: await streamSnapshot(process.stdout, download) }));
+    const saved = await this.#save((download) => streamSnapshot(process.stdout, download));
     return { ...this.#output(standardOutput, saved), paths: [] };
   }
 
@@ -80,17 +84,18 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     const { gzip, keep: last = 0, 'keep-daily': daily = 0, 'keep-weekly': weekly = 0 } = this.flags;
     await prepareBackupFolder(folder);
     const snapshots = await this.ability('snapshots');
-    const timeMs = Date.now();
+    const run = { timeMs: Date.now(), isStale: this.flags.stale, before: await listBackups(folder) };
     const saved = await this.#save(async (download) =>
-      addBackup(folder, { ...(await snapshots.identify()), timeMs }, download, { gzip }),
+      addBackup(folder, { ...(await snapshots.identify()), ...run }, download, gzip),
     );
-    const { removed, warning, error }: Rotation =
+    if (saved.warning !== undefined) this.caution(saved.warning);
+    const { removed, warnings, error }: Rotation =
       last + daily + weekly === 0
-        ? { removed: [] }
-        : await removeExpired(folder, saved.backup, { last, daily, weekly });
-    if (warning !== undefined) this.caution(warning);
+        ? { removed: [], warnings: [] }
+        : await removeExpired(folder, saved, { last, daily, weekly });
+    for (const warning of warnings) this.caution(warning);
     this.fail(error);
-    const { data, text, paths } = this.#output(saved.backup.path, saved);
+    const { data, text, paths } = this.#output(saved.path, saved);
     const lines = [text, ...removed.map((path) => `removed  ${escapeControl(path)}`)];
     return { data: { ...data, removed }, text: lines.join('\n'), paths };
   }
@@ -103,15 +108,26 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     // A pipe cannot take bytes back, and a named source has no substitute.
     const restartsMax = this.args.file === standardOutput || from !== undefined ? 0 : 2;
     return withRestarts(restartsMax, {
-      open: () => snapshots.download({ from: id, stale, reason }),
+      open: () =>
+        snapshots.download({ from: id, stale, reason, warn: (code, message) => this.caution({ code, message }) }),
       save: async (download) => ({ ...(await save(download)), source: download.source }),
       report: this.progress,
     });
   }
 
-  #output(path: string, { snapshot, source }: { snapshot: InFormat<VerifiedSnapshot>; source: string | undefined }) {
+  #output(path: string, { snapshot, source, mismatch }: SavedSnapshot & { source: string | undefined }) {
+    if (mismatch !== undefined) {
+      const { message, ...details } = mismatch;
+      this.fail(
+        new RaftctlError('E_PARTIAL', `the backup is saved and replaces no other, because ${message}`, details),
+      );
+    }
     const saved = { path, snapshot, stale: this.flags.stale, source };
-    const text = snapshotFileText(saved, 'saved and verified', this.tableOptions.width);
+    const text = snapshotFileText(
+      saved,
+      mismatch?.isSuspect ? 'saved, but suspect' : 'saved and verified',
+      this.tableOptions.width,
+    );
     return { data: snapshotFileData(saved), text, paths: [path] };
   }
 }

@@ -13,7 +13,7 @@ const ageFlag = flagType('DURATION', (text) => durationMsOf(text) ?? parseDurati
 export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   static override summary = 'verify snapshot files, or the newest backups in a folder';
   static override description =
-    "Reads each file to its end, and says what it has checked and what it could not. It takes snapshots of raftctl, etcd, Vault, Nomad and Consul, and a copy of etcd's member/snap/db. Exits with 14 at the first damaged or truncated file, and with 2 at a file of another format. In a folder of snapshot save --dir, it reads the newest backup of each cluster; with --max-age, it exits with 5 if a backup is missing or too old. Needs no cluster. If you compress a snapshot with gzip, its size and SHA-256 stay those of the saved file.";
+    "Reads each file to its end, and says what it has checked and what it could not. It takes snapshots of raftctl, etcd, Vault, Nomad and Consul, and a copy of etcd's member/snap/db. Exits with 14 at the first damaged or truncated file, and with 2 at a file of another format. In a folder of snapshot save --dir, it reads the newest backup of each series; with --max-age, it exits with 5 if a backup is missing or too old. Needs no cluster. If you compress a snapshot with gzip, its size and SHA-256 stay those of the saved file.";
   static override examples = [
     'raftctl snapshot verify prod.snap',
     'raftctl snapshot verify backups --max-age 26h',
@@ -33,18 +33,18 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   static override kind = 'SnapshotFileList';
 
   async execute() {
-    const paths = [];
+    const wanted = [];
     for (const given of this.args.files) {
       const found = await filesToVerify(given, this.flags['max-age']);
-      paths.push(...found.paths);
+      wanted.push(...found.files);
       this.fail(found.error);
     }
     const files = [];
-    for (const path of paths) {
+    for (const file of wanted) {
       using bar = progressBar('verifying', 'bytes');
-      files.push({ path, snapshot: await verifySnapshot(await openSnapshot(path), bar.update), stale: null });
+      files.push({ ...file, snapshot: await verifySnapshot(await openSnapshot(file.path), bar.update), stale: null });
     }
     const text = files.map((file) => snapshotFileText(file, 'verified', this.tableOptions.width)).join('\n');
-    return { data: { files: files.map(snapshotFileData) }, text, paths };
+    return { data: { files: files.map(snapshotFileData) }, text, paths: files.map(({ path }) => path) };
   }
 }

@@ -12,6 +12,22 @@ spec:
     - { name: grpc, port: 7400 }
     - { name: metrics, port: 9400 }
 ---
+# The metrics have neither TLS nor authentication. The kubelet's probes pass any policy.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: raftctl
+spec:
+  podSelector:
+    matchLabels: { app.kubernetes.io/name: raftctl }
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{ port: 7400 }]
+    - ports: [{ port: 9400 }]
+      from:
+        - namespaceSelector:
+            matchLabels: { kubernetes.io/metadata.name: monitoring }
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -78,6 +94,8 @@ spec:
               value: 0.0.0.0:9400
             - name: RAFTCTL_NODE_TLS_CA
               value: /etc/raftctl/tls/ca.pem
+            - name: RAFTCTL_NODE_TLS_KEY
+              value: /etc/raftctl/key.pem
             - name: RAFTCTL_NODE_LOG_FORMAT
               value: json
           ports:
@@ -109,12 +127,16 @@ spec:
             - { name: data, mountPath: /var/lib/raftctl }
             - { name: settings, mountPath: /etc/raftctl/settings, readOnly: true }
             - { name: tls, mountPath: /etc/raftctl/tls, readOnly: true }
+            # Only the pod's own key. Such a mount is not updated, but a renewal keeps the key.
+            - { name: keys, mountPath: /etc/raftctl/key.pem, subPathExpr: $(POD), readOnly: true }
       volumes:
         - name: settings
           configMap: { name: raftctl }
         - name: tls
+          secret: { secretName: raftctl-nodes }
+        - name: keys
           # 288 is 0440. A node refuses a key that other users can read.
-          secret: { secretName: raftctl-nodes, defaultMode: 288 }
+          secret: { secretName: raftctl-keys, defaultMode: 288 }
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -8,12 +8,9 @@ data:
   raftctl-1: |
     id: 1
     tls-cert: /etc/raftctl/tls/node-1.pem
-    tls-key: /etc/raftctl/tls/node-1-key.pem
   raftctl-2: |
     id: 2
     tls-cert: /etc/raftctl/tls/node-2.pem
-    tls-key: /etc/raftctl/tls/node-2-key.pem
   raftctl-3: |
     id: 3
     tls-cert: /etc/raftctl/tls/node-3.pem
-    tls-key: /etc/raftctl/tls/node-3-key.pem

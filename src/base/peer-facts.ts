@@ -59,6 +59,8 @@ export const features = [
   'revert-marks',
   /** The kind of entry whose commands may cover `KV_COMMAND_KEYS_MAX` keys. */
   'large-commands',
+  /** The entry that moves the revisions on after a restore or a recovery. */
+  'revision-jumps',
 ] as const;
 
 export type Feature = (typeof features)[number];

@@ -68,7 +68,7 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
   'raftctl.v1.LeaseClockService': { CheckLeases: 'node' },
   'raftctl.v1.AuthService': { WhoAmI: 'known', CanI: 'known', GetMemberIds: 'anyone' },
   'raftctl.v1.TransportService': { Connect: 'node', SendSnapshot: 'node' },
-  'etcdserverpb.Auth': { Authenticate: 'anyone', AuthStatus: 'viewer' },
+  'etcdserverpb.Auth': { Authenticate: 'anyone', AuthStatus: 'viewer', AuthDisable: 'admin' },
   'etcdserverpb.Cluster': {
     MemberList: 'viewer',
     MemberAdd: 'admin',

@@ -55,6 +55,7 @@ export type { OnOutage } from './member-changes.js';
 export type { ClientOptions, TlsOptions } from './routing/options.js';
 export { hasHungUp, isTokenWithheld, seemsDown } from './routing/status-error.js';
 export { isJoining } from './routing/survey.js';
+export { grantLeaseWithId, renewLease, revokeLease } from './store/lease-calls.js';
 export type {
   KvComparison,
   KvEvent,

@@ -2,14 +2,14 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { normalizeMemberAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import { formatMismatch, ID_REUSE, isNamesake, namesakeText, sameReleaseHint } from '../base/peer-facts.js';
-import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
+import { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import { type ListMembersResponse, type Member, MemberServiceService } from '../gen/raftctl/v1/member.js';
 import { viewCluster } from './cluster-view.js';
 import { callAny, unary } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
 import { foundersOf, mayShareBootstrap } from './routing/directory.js';
 import { defaultTimeoutMs } from './routing/options.js';
-import { seemsDown } from './routing/status-error.js';
+import { isTokenWithheld, seemsDown } from './routing/status-error.js';
 import { getStatus } from './routing/survey.js';
 
 /** Time for two announcements of a waiting node, which are 2 s apart. */
@@ -21,17 +21,29 @@ const pollMs = 100;
 /** A node that a request expects at an address. */
 export type Joiner = Pick<Member, 'id' | 'address'>;
 
+/** If it `isHidden`, only its id is known: it tells its status only for a token, and is not a member. */
+type JoinerStatus = NodeStatus & { readonly isHidden?: boolean };
+
 /**
- * The status of the node at an address; undefined if nothing is running there.
- * @param id the node that the caller expects there. It may have taken the address of a member.
+ * The status of the node at an address; undefined if nothing is running there. Only a member gets the token.
+ * @param id the node that the caller expects there
  * @throws RaftctlError E_USAGE if no member could have this address
  */
-export async function statusIfUp(context: ClientContext, given: string, id?: number): Promise<NodeStatus | undefined> {
+export async function statusIfUp(
+  context: ClientContext,
+  given: string,
+  id?: number,
+): Promise<JoinerStatus | undefined> {
   const address = normalizeMemberAddress(given);
-  context.directory.expectJoiner(address, id ?? 'any');
-  return getStatus(context.connect(address), context.dialDeadline(context.deadline())).catch((thrown: unknown) => {
+  const [node, deadlineMs] = [context.connect(address), context.dialDeadline(context.deadline())];
+  const witness = context.settings.token === undefined ? undefined : await node.askMemberIds(deadlineMs);
+  const isOfCluster = witness?.clusterId === (context.directory.clusterId ?? witness?.clusterId);
+  if (witness?.report?.newcomer && isOfCluster) return { ...witness.report.newcomer, id: witness.nodeId };
+  return getStatus(node, context.dialDeadline(context.deadline())).catch((thrown: unknown) => {
     if (thrown instanceof RaftctlError && seemsDown(thrown)) return undefined;
-    throw thrown;
+    if (witness === undefined || !isOfCluster || !isTokenWithheld(thrown)) throw thrown;
+    if (id !== undefined) return { ...NodeStatus.create({ id: witness.nodeId }), isHidden: true };
+    throw thrown.with({ hint: `to make this node a member, name it as ${witness.nodeId}=${address}` });
   });
 }
 
@@ -66,6 +78,8 @@ async function checkJoiner(
   if (status.id !== id) {
     throw new RaftctlError('E_WRONG_NODE', `node ${status.id} answers at ${address}, not node ${id}`);
   }
+  // The leader checks it when they connect.
+  if (status.isHidden) return true;
   if (status.clusterId !== '' && status.clusterId !== clusterId) {
     throw new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} belongs to another cluster`, {
       facts: [`its cluster is ${status.clusterId}`, `this one is ${clusterId}`],
@@ -140,7 +154,7 @@ async function checkSeeds(context: ClientContext, first: NodeStatus, clusterId: 
       });
     }
     await pause(pollMs, undefined, { signal: context.signal });
-    status = await getStatus(context.connect(address), context.dialDeadline());
+    status = (await statusIfUp(context, address, id)) ?? status;
   }
 }
 

@@ -1,8 +1,9 @@
 /** Members and their changes. An empty id of a change means the running one, or else the last one. */
-import { setTimeout as sleep } from 'node:timers/promises';
+
+import { setTimeout as pause, setTimeout as sleep } from 'node:timers/promises';
 import { normalizeMemberAddress } from '../base/address.js';
 import { Subcode } from '../base/error-codes.js';
-import { optional, RaftctlError, rethrowAfterChanges } from '../base/errors.js';
+import { orError, RaftctlError, rethrowAfterChanges } from '../base/errors.js';
 import { untilAborted } from '../base/until-aborted.js';
 import type * as member from '../gen/raftctl/v1/member.js';
 import {
@@ -17,7 +18,7 @@ import type { Connection } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
 import type { KnownLeader } from './routing/directory.js';
 import { streamOfLeader } from './routing/lookout.js';
-import { timeoutError } from './routing/status-error.js';
+import { isTokenWithheld, timeoutError } from './routing/status-error.js';
 import { answersOf, survey } from './routing/survey.js';
 
 /** A joining node announces itself every 2 s, and a new leader has heard of none. */
@@ -179,21 +180,34 @@ export async function* changeMembers(
   request: member.ChangeMembersRequest,
   caller: Caller,
 ): ChangeEvents {
-  if (!request.dryRun && context.settings.tls !== undefined) await introduce(context, request.peers);
+  let strangers = !request.dryRun && context.settings.tls !== undefined ? await introduce(context, request.peers) : [];
+  async function* send() {
+    for await (const event of sendChange(context, request, caller)) {
+      // A new node gets the token only once the change has made it a learner.
+      for (let tries = 0; strangers.length > 0 && tries < introductionsMax; tries++) {
+        await pause(introductionPauseMs);
+        strangers = await introduce(context, strangers);
+      }
+      yield event;
+    }
+  }
   try {
-    yield* sendChange(context, request, caller);
+    yield* send();
   } catch (thrown) {
     if (!isMissingAddress(thrown) || !(await awaitAddresses(context, request, caller.signal))) throw thrown;
-    yield* sendChange(context, request, caller);
+    yield* send();
   }
 }
+
+const [introductionsMax, introductionPauseMs] = [5, 100];
 
 /**
  * Sends the members to new nodes, because a certificate alone does not prove membership. A node that misses this still
  * learns it from its `--join`, or from two members.
+ * @returns the nodes that must not get the token yet
  */
-async function introduce(context: ClientContext, peers: readonly member.Member[]): Promise<void> {
-  if (peers.length === 0) return;
+async function introduce(context: ClientContext, peers: readonly member.Member[]): Promise<member.Member[]> {
+  if (peers.length === 0) return [];
   const members = (await listMembers(context)).members.map(({ id }) => id);
   const tell = async ({ id, address }: member.Member) => {
     const status = await statusIfUp(context, address, id);
@@ -202,7 +216,8 @@ async function introduce(context: ClientContext, peers: readonly member.Member[]
       .connect(normalizeMemberAddress(address))
       .unary(Members.introduce, { members }, context.dialDeadline());
   };
-  await Promise.all(peers.map((peer) => optional(tell(peer))));
+  const results = await Promise.all(peers.map((peer) => orError(tell(peer))));
+  return peers.filter((_, at) => isTokenWithheld(results[at]));
 }
 
 /** Whether the leader has refused a change because it knows no address of a new node. */

@@ -37,7 +37,8 @@ export interface StoredLease {
 export interface SnapshotMember {
   readonly id: string;
   readonly name: string | null;
-  readonly role: 'voter' | 'learner';
+  /** `unknown`: the file cannot be trusted to tell it. */
+  readonly role: 'voter' | 'learner' | 'unknown';
   readonly peerAddresses: readonly string[];
 }
 

@@ -1,7 +1,8 @@
 /** The ability to change the members. A kind chooses one of two engines, and declares what it supports. */
+
 import { RaftctlError } from '../base/errors.js';
 import type { MemberRequest } from '../planning/members/request.js';
-import type { Roster, RosterMember, StepRules } from '../planning/members/single-steps/roster.js';
+import type { Role, Roster, RosterMember, StepRules } from '../planning/members/single-steps/roster.js';
 import type { Member, Observation } from './observation.js';
 import type { RaftctlAdapter } from './raftctl/adapter.js';
 
@@ -33,6 +34,8 @@ export interface StepMembership {
   rename?(from: string, to: string): string;
   /** Absent if new members join by themselves. */
   readonly learners?: Learners;
+  /** Present if the cluster can be told to keep a member as a learner. It then promotes or demotes by itself. */
+  setRole?(id: string, role: Role): Promise<void>;
   /** Absent if a member cannot get another address. */
   readonly addresses?: Addresses;
 }
@@ -73,9 +76,13 @@ export function clusterIdOf({ cluster }: Observation): string {
 export function rosterOf(seen: Observation, rules: Omit<StepRules, 'removesDead'>): Roster {
   if (seen.twoClustersError) throw seen.twoClustersError;
   const { leader, quorum, outage, automation } = seen;
-  const members = seen.members.flatMap(toRosterMember);
+  const members = seen.members.flatMap((member) => toRosterMember(member, seen));
   if (quorum !== 'proven' || !members.some(({ id }) => id === leader?.id)) {
-    const details = { retryable: true, facts: outage ? [outage.what] : [], hint: 'raftctl doctor' };
+    const details = {
+      retryable: true,
+      facts: outage ? [outage.what, ...(outage.evidence ?? [])] : [],
+      hint: 'raftctl doctor',
+    };
     throw leader === undefined
       ? new RaftctlError('E_NO_LEADER', 'there is no leader', details)
       : new RaftctlError('E_NO_QUORUM', 'a change needs a quorum, and none could be proven', details);
@@ -91,8 +98,8 @@ export function rosterOf(seen: Observation, rules: Omit<StepRules, 'removesDead'
   };
 }
 
-function toRosterMember(member: Member): RosterMember[] {
-  const { id, name, role, state, liveness, address, lag, dataProblem, restartProblem } = member;
+function toRosterMember(member: Member, { findings }: Observation): RosterMember[] {
+  const { id, name, role, state, liveness, address, lag, dataProblem, restartProblem, staysLearner } = member;
   if (role === 'none') return [];
   return [
     {
@@ -107,7 +114,9 @@ function toRosterMember(member: Member): RosterMember[] {
       answers: member.seenBy === 'itself' && member.error === undefined,
       lag,
       dataProblem,
-      restartProblem,
+      restartProblem:
+        findings.find(({ nodes, peerProblem }) => peerProblem && nodes?.includes(id))?.peerProblem ?? restartProblem,
+      staysLearner,
     },
   ];
 }

@@ -1,6 +1,8 @@
 /** The interface between commands and clusters. A command asks for an ability, and never for a kind. */
+
 import type { RaftctlError } from '../base/errors.js';
 import type { TlsOptions } from '../client/index.js';
+import type { Claims } from './claim.js';
 import type { Keys } from './keys.js';
 import type { Membership } from './membership.js';
 import type { Advice, Member, MemberId, Observation } from './observation.js';
@@ -52,6 +54,7 @@ export interface Cluster extends Disposable, Partial<Records> {
   /** raftctl's own nodes lack it, because their plans are files that `recover apply` runs. */
   readonly recovery?: Recovery;
   readonly membership?: Membership;
+  readonly claims?: Claims;
   readonly stateHashes?: StateHashes;
   /** `automatic`: the members reclaim space by themselves. */
   readonly space?: Space | 'automatic';

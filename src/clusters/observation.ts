@@ -90,6 +90,8 @@ export interface Member<Id extends MemberId = MemberId> {
   readonly name: string;
   /** `none`: it has been removed, and still answers. */
   readonly role: 'voter' | 'learner' | 'none';
+  /** The cluster keeps it without a vote on purpose, as the standby of a redundancy zone. */
+  readonly staysLearner?: boolean | undefined;
   /** Its address for clients. A live member without an address cannot be asked, which is not a fault. */
   readonly address?: string | undefined;
   /** Its addresses for peers, as the configuration lists them. */
@@ -204,6 +206,8 @@ export interface Finding {
   readonly explains?: readonly Finding['code'][];
   /** Like `explains`, but such general findings are dropped from JSON too, because this one says the same. */
   readonly replaces?: readonly Finding['code'][];
+  /** Why a peer may fail to connect to its `nodes`. A plan that starts a member shows this. */
+  readonly peerProblem?: string;
   /** The checks of `cluster health` that do not pass because of this finding. */
   readonly checks?: Readonly<Partial<Record<CheckId, 'warn' | 'fail'>>>;
   /** How long this has been the case. */
@@ -230,6 +234,8 @@ export interface Advice {
   renew(certificate: Certificate, owner: Member | undefined): readonly string[];
   /** Move the leadership away from a leader that is about to stop. */
   handOver(leader: Member, seen: Observation): string;
+  /** What the next start of a member needs, if the operator must provide it. */
+  startNeeds?(member: Member, seen: Observation): string | undefined;
   /** Adds what only this kind knows to a general finding, such as evidence or better steps. Undefined drops it. */
   refine?(finding: Finding, seen: Observation): Finding | undefined;
 }

@@ -12,6 +12,8 @@ export interface PortProbe {
   readonly certificates: readonly Certificate[];
   /** Set if the chain ends before a root, because the server does not send it and the context does not have it. */
   readonly lacksRoot?: true | undefined;
+  /** Set if the port has answered a handshake in plain text. */
+  readonly isPlain?: true | undefined;
   /** Why the port is not open, or presented no certificate. It follows the address: `refused the connection`. */
   readonly problem?: string | undefined;
 }
@@ -44,17 +46,19 @@ export function probePort(address: Address, options: ProbeOptions): Promise<Port
   let state: PortProbe['state'] = 'silent';
   let certificates: Certificate[] = [];
   let lacksRoot: true | undefined;
+  let isPlain: true | undefined;
   let socket = connect(address);
   const finish = (problem?: string) => {
     clearTimeout(timer);
     signal?.removeEventListener('abort', giveUp);
     socket.destroy();
-    resolve({ state, certificates, lacksRoot, problem: certificates.length > 0 ? undefined : problem });
+    resolve({ state, certificates, lacksRoot, isPlain, problem: certificates.length > 0 ? undefined : problem });
   };
   const giveUp = () => finish(state === 'open' ? 'did not answer a TLS handshake' : 'did not answer');
   const fail = ({ code }: NodeJS.ErrnoException) => {
     if (code === 'ECONNREFUSED') state = 'refused';
-    if (state === 'open') finish('presented no certificate');
+    if (code === 'ERR_SSL_WRONG_VERSION_NUMBER' || code === 'ERR_SSL_PACKET_LENGTH_TOO_LONG') isPlain = true;
+    if (state === 'open') finish(isPlain ? 'speaks plain text' : 'presented no certificate');
     else finish(state === 'refused' ? 'refused the connection' : `cannot be reached (${code})`);
   };
   // If this process was busy, the answer may be waiting already. It is handled before an immediate.

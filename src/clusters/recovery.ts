@@ -1,5 +1,7 @@
 /** Restores and recoveries that the operator runs with the product's own tools. Nothing here runs them. */
+
 import type { OnProgress } from '../input/snapshot-input.js';
+import type { SnapshotMember } from './key-file.js';
 
 /** Both methods change nothing. @throws RaftctlError E_REFUSED if a check fails; E_USAGE; E_CORRUPT */
 export interface Recovery {
@@ -67,8 +69,8 @@ export interface NewMember {
 
 export interface OldMember extends NewMember {
   readonly id: string;
-  readonly role: 'voter' | 'learner';
-  /** `stopped` needs a refused connection. A member that is silent is `unknown`. */
+  readonly role: SnapshotMember['role'];
+  /** `stopped` needs a refused connection on this machine. Elsewhere, a firewall may have refused it. */
   readonly state: 'running' | 'stopped' | 'unknown';
   readonly evidence: string;
 }

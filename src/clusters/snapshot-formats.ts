@@ -13,13 +13,18 @@ const formats: readonly SnapshotFormat[] = [ownFormat, etcdFormat, archiveFormat
 /** A result with the name of its format. */
 export type InFormat<Result> = Result & { readonly format: string };
 
-/** Reads a whole snapshot of any kind. @throws RaftctlError E_CORRUPT */
+/**
+ * Reads a whole snapshot of any kind.
+ * @param revisions those whose writes the lineage should mark
+ * @throws RaftctlError E_CORRUPT
+ */
 export async function verifySnapshot(
   input: SnapshotInput,
   onProgress?: OnProgress,
+  revisions?: readonly number[],
 ): Promise<InFormat<VerifiedSnapshot>> {
   const { name, verify } = formatOf(input);
-  return { format: name, ...(await verify(await reporting(input, onProgress))) };
+  return { format: name, ...(await verify(await reporting(input, onProgress), revisions)) };
 }
 
 /** Like `verifySnapshot`, with a summary of the content. */

@@ -1,7 +1,9 @@
 /** Backups in terms that fit every kind: the ability to download one, and the formats of the files. */
+
 import type { Format } from '../input/formats.js';
 import type { SnapshotInput } from '../input/snapshot-input.js';
 import type { KeySource, SnapshotMember } from './key-file.js';
+import type { FullLineage } from './lineage.js';
 import type { Details, MemberId, NotChecked } from './observation.js';
 
 export type { SnapshotMember };
@@ -28,6 +30,8 @@ export interface SnapshotRequest {
   readonly stale: boolean;
   /** For the cluster's audit trail, if it has one. */
   readonly reason: string;
+  /** Reports a change that the backup has needed. */
+  warn(code: `W_${string}`, message: string): void;
 }
 
 export const STALE_HINT = 'without a quorum, add --stale; recent writes may be missing';
@@ -44,8 +48,20 @@ export interface Download {
   readonly sha256?: string | undefined;
   /** Checks what this kind needs beyond a sound file. @throws RaftctlError E_CORRUPT */
   accept?(snapshot: VerifiedSnapshot): void;
+  /** Compares the source with the other members, for a kind that stores no checksums. Call it after the last chunk. */
+  compare?(): Promise<Partial<Pick<VerifiedSnapshot, 'checked' | 'notChecked'>> & { readonly mismatch?: Mismatch }>;
   /** What to do if the snapshot is damaged. */
   readonly damageHint?: string | undefined;
+}
+
+/** Members have different data at the same revision. */
+export interface Mismatch {
+  /** A clause: `the data of m2 differs from that of m1`. */
+  readonly message: string;
+  readonly facts: readonly string[];
+  readonly hint: string;
+  /** No majority agrees with the source. */
+  readonly isSuspect: boolean;
 }
 
 /** One kind's file. The methods read all of it, load their reader on demand, and throw E_CORRUPT at damage. */
@@ -54,7 +70,8 @@ export interface SnapshotFormat {
   readonly name: string;
   /** How its first bytes are recognised. */
   readonly signature: Format;
-  verify(input: SnapshotInput): Promise<VerifiedSnapshot>;
+  /** @param revisions for `lineage.writes` */
+  verify(input: SnapshotInput, revisions?: readonly number[]): Promise<VerifiedSnapshot>;
   /** @param depth how many slash-separated parts of a key form its group */
   describe(input: SnapshotInput, depth: number): Promise<SnapshotDescription>;
   /** Absent if the content of the file is not keys and values. */
@@ -71,6 +88,7 @@ export interface VerifiedSnapshot {
   /** The main facts for people, such as `revision 12`. */
   readonly summary: readonly string[];
   readonly members?: readonly SnapshotMember[] | undefined;
+  readonly lineage: FullLineage;
   /** The checks that "verified" rests on. */
   readonly checked: readonly string[];
   readonly notChecked: readonly NotChecked[];

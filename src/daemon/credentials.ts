@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { messageOf, RaftctlError } from '../base/errors.js';
+import { codeOf, messageOf, RaftctlError } from '../base/errors.js';
 import { refuseOpenFile } from '../base/file-access.js';
 import type { Logger } from '../base/logger.js';
 import { CREDENTIAL_BYTES_MAX, readInputFile } from '../input/read-input.js';
@@ -30,6 +30,9 @@ interface CredentialsObserver {
   onPoll(): void;
 }
 
+/** After the token file has been missing or forbidden for this long, no token is valid. */
+const tokensGoneMsMax = 60_000;
+
 interface TokenFile {
   readonly path: string;
   readonly stats: Stats;
@@ -43,6 +46,7 @@ interface Loaded {
 
 /** The TLS files and tokens of a node, reloaded when they change. Unusable files are reported, and not used. */
 export class Credentials {
+  #tokensGoneSinceMs: number | undefined;
   #timer: NodeJS.Timeout | undefined;
   #problem: string | undefined;
   #observer: CredentialsObserver | undefined;
@@ -153,9 +157,19 @@ export class Credentials {
   async #loadTokens(): Promise<void> {
     const { tokens: path } = this.source;
     if (path === undefined) return;
-    const file = await readTokenFile(path);
+    const file = await readTokenFile(path).catch((thrown: unknown) => this.#withoutTokenFile(thrown));
+    this.#tokensGoneSinceMs = undefined;
     this.loaded = { ...this.loaded, tokens: this.tokens?.restrictedTo(file.text) };
     this.loaded = { ...this.loaded, tokens: tokensIn(file) };
+  }
+
+  /** An operator may delete the file to revoke all tokens. A short gap is only a tool that replaces it. */
+  #withoutTokenFile(thrown: unknown): never {
+    const isGone = ['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM'].includes(codeOf((thrown as Error).cause) ?? '');
+    this.#tokensGoneSinceMs = isGone ? (this.#tokensGoneSinceMs ?? performance.now()) : undefined;
+    if (performance.now() - (this.#tokensGoneSinceMs ?? Infinity) < tokensGoneMsMax) throw thrown;
+    this.loaded = { ...this.loaded, tokens: TokenTable.unavailable };
+    throw new RaftctlError('E_USAGE', `${messageOf(thrown)}, so no token is valid`, { cause: thrown });
   }
 
   async #loadTls(): Promise<void> {

@@ -59,7 +59,7 @@ export function describeSettings(options: CheckedOptions): Record<string, string
     runtime: `Node.js ${process.version}`,
     system: `${process.platform} ${release()} ${process.arch}`,
     processors: availableParallelism(),
-    memoryBytes: totalmem(),
+    memoryBytes: Math.min(totalmem(), process.constrainedMemory() || Infinity),
   };
   const given = Object.entries(settings).filter(([, value]) => value !== undefined);
   return Object.fromEntries(given.map(([key, value]) => [key, String(value)]));

@@ -4,7 +4,7 @@ import { counted, quorumShortage } from '../base/words.js';
 import type { Member, Observation, Outage } from '../clusters/observation.js';
 import { evenVotersWarning, quorumSets, STOPPED, tolerance } from '../planning/members/tolerance.js';
 import type { Facts, Rules } from './facts.js';
-import { answers, namesOf, votersOf } from './members.js';
+import { answers, membersOf, namesOf, votersOf } from './members.js';
 import { situationOf } from './quorum.js';
 import type { StatusData } from './status-data.js';
 
@@ -55,10 +55,10 @@ export const clusterRules: Rules = {
   *shrunk({ seen, members, advice }) {
     if (!hasShrunk(seen)) return;
     const { votersExpected = 0, removesDead } = seen.automation ?? {};
-    const learners = members.filter(({ role, liveness }) => role === 'learner' && liveness !== 'down');
+    const learners = members.filter((one) => one.role === 'learner' && one.liveness !== 'down' && !one.staysLearner);
     const next = [
       ...(learners.length > 0 ? [`wait for the promotion of ${namesOf(learners, seen)}: raftctl wait healthy`] : []),
-      ...(votersOf(seen).length + learners.length < votersExpected ? advice.grow(seen) : []),
+      ...(settledCount(seen) + learners.length < votersExpected ? advice.grow(seen) : []),
     ];
     yield {
       id: 'shrunk',
@@ -105,7 +105,12 @@ export const clusterRules: Rules = {
 };
 
 function hasShrunk(seen: Observation): boolean {
-  return votersOf(seen).length < (seen.automation?.votersExpected ?? 0);
+  return settledCount(seen) < (seen.automation?.votersExpected ?? 0);
+}
+
+/** The number that a cluster is set up for includes the members that are meant to have no vote. */
+function settledCount(seen: Observation): number {
+  return membersOf(seen).filter(({ role, staysLearner }) => role === 'voter' || staysLearner).length;
 }
 
 /** `tolerates 1 more failure`, or `tolerates at least …` if a voter is of unknown liveness. */
@@ -127,7 +132,12 @@ function causeOfOutage({ seen, advice }: Facts): Outage {
   const voters = votersOf(seen);
   const missing = voters.filter(({ id }) => !live.has(id));
   const short = quorumSets(sets, live).filter((set) => set.live < set.needed);
-  const shortage = short.map((set) => quorumShortage(set.live, set.voters.length)).join('; ');
+  // A voter that answers is reachable, whether or not it replicates.
+  const shortageOf = ({ live: count, voters: all, needed }: (typeof short)[number]) =>
+    missing.some((one) => all.includes(one.id) && answers(one) && one.state === undefined)
+      ? `only ${count} of ${all.length} voters ${count === 1 ? 'is' : 'are'} known to replicate, and ${needed} are needed`
+      : quorumShortage(count, all.length);
+  const shortage = short.map(shortageOf).join('; ');
   const mayBeCut = missing.some(
     ({ liveness, address = '', error }) => liveness === 'unknown' || mayBeCutOff({ address, error }),
   );

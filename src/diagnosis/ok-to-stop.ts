@@ -47,6 +47,9 @@ export function toOkToStopData(seen: Observation, advice: Advice, ids: readonly 
       `node ${memberWord(leader.id, seen.members)} leads; hand over first: ${advice.handOver(leader, seen)}`,
     );
   }
+  reasons.push(
+    ...new Set(seen.members.flatMap((one) => (ids.includes(one.id) && advice.startNeeds?.(one, seen)) || [])),
+  );
   if (seen.alarms?.length) reasons.push('an alarm stops writes meanwhile: raftctl doctor');
   return answer(true, ...reasons);
 }

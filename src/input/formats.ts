@@ -19,6 +19,7 @@ export const ownSnapshot = signed(/^0000.{12}0a20/, 'a snapshot', 'raftctl snaps
 /** A bbolt database has this number after its first page header, in the byte order of its machine. */
 export const etcdSnapshot = signed(/^.{32}(?:edda0ced|ed0cdaed)/, 'a snapshot of etcd', 'raftctl snapshot inspect %');
 export const gzip = signed(/^1f8b08/, 'a gzip file', 'gzip -dc % > FILE');
+export const zip = signed(/^504b(?:0304|0506)/, 'a zip archive', 'unzip %');
 export const tar = signed(/^.{514}7573746172(?:00|202000)/, 'a tar archive', 'tar -xf %');
 /** A tar archive in gzip whose first entry is `meta.json`. */
 export const raftArchive: Format = {
@@ -32,7 +33,7 @@ const signatures = [
   etcdSnapshot,
   gzip,
   tar,
-  signed(/^504b(?:0304|0506)/, 'a zip archive', 'unzip %'),
+  zip,
   signed(/^377abcaf271c/, 'a 7z archive', '7z x %'),
   signed(/^(?:28b52ffd|502a4d18)/, 'compressed with zstd', 'zstd -dc % > FILE'),
   signed(/^fd377a585a00/, 'compressed with xz', 'xz -dc % > FILE'),

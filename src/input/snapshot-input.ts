@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { pipeline } from 'node:stream';
-import { createGunzip, type ZlibOptions } from 'node:zlib';
+import { createGunzip, ZipFile, type ZlibOptions } from 'node:zlib';
 import { codeOf, messageOf, RaftctlError, reasonOf, usageError } from '../base/errors.js';
 import { shellWord } from '../base/shell-word.js';
 import {
@@ -17,6 +17,7 @@ import {
   raftArchive,
   tar,
   wrongFormat,
+  zip,
 } from './formats.js';
 import { inputChunks, inputName, STANDARD_INPUT } from './read-input.js';
 import { namelessFile } from './temporary-file.js';
@@ -32,6 +33,8 @@ export interface SnapshotInput extends NamedChunks {
   readonly format: Format;
   /** Set if a regular file has exactly these bytes. */
   readonly file?: string | undefined;
+  /** The compression that was added to it. */
+  readonly packing?: 'gzip' | 'zip' | undefined;
   /** The path, as the user has typed it. */
   readonly path?: string | undefined;
   /** For a reader that reads by position. The chunks report themselves. */
@@ -42,7 +45,7 @@ export interface SnapshotInput extends NamedChunks {
 export type OnProgress = (done: number, total?: number) => void;
 
 /**
- * Opens a snapshot of any kind of cluster, and unpacks gzip as it is read.
+ * Opens a snapshot of any kind of cluster, and unpacks gzip, or a zip file with one entry, as it is read.
  * @throws RaftctlError E_USAGE if the file is unreadable or has another format; E_CORRUPT
  */
 export async function openSnapshot(path: string, name = inputName(path)): Promise<SnapshotInput> {
@@ -60,21 +63,28 @@ export async function recogniseSnapshot(
   path?: string,
 ): Promise<SnapshotInput> {
   const stored = await peek(input);
-  const isCompressed = binaryFormatOf(stored.head) === gzip;
-  const { head, chunks } = isCompressed ? await peek(gunzipped({ name, chunks: stored.chunks })) : stored;
+  const outer = binaryFormatOf(stored.head);
+  const isFile = path !== undefined && !(await isStream(path));
+  // A zip file is read from its end, so it cannot come from a pipe.
+  const packing = outer === gzip ? 'gzip' : outer === zip && isFile ? 'zip' : undefined;
+  if (packing === 'zip') await stored.chunks.return?.();
+  const unpacked = () => (packing === 'zip' ? unzipped(name, path!) : gunzipped({ name, chunks: stored.chunks }));
+  const { head, chunks } = packing === undefined ? stored : await peek(unpacked());
   // One of our snapshots with one bad bit keeps its first byte or its cluster id. The decoder then finds the damage.
   const format =
     binaryFormatOf(head) ?? textFormatOf(head) ?? (head[0] === 0 || head[8] === 0x0a ? ownSnapshot : undefined);
   if (format === ownSnapshot || (format !== undefined && restoreCommands.has(format))) {
-    const isFile = path !== undefined && !isCompressed && !(await isStream(path));
-    return { name, format, chunks, path, file: isFile ? path : undefined };
+    return { name, format, chunks, path, packing, file: isFile && !packing ? path : undefined };
   }
   await chunks.return?.();
   // Only damage in the first bytes of its gzip keeps such an archive from being recognised.
-  if (isCompressed && isRaftTar(head)) throw damagedInput({ name, chunks }, 'its gzip data is invalid');
+  if (packing === 'gzip' && isRaftTar(head)) throw damagedInput({ name, chunks }, 'its gzip data is invalid');
   if (format !== undefined) {
-    const inner = { ...(format === tar ? tar : gzip), name: `${format.name} (inside gzip)` };
-    throw wrongFormat(path ?? STANDARD_INPUT, isCompressed ? inner : format, 'a snapshot', name);
+    const inner = {
+      ...(packing === 'zip' ? zip : format === tar ? tar : gzip),
+      name: `${format.name} (inside ${packing})`,
+    };
+    throw wrongFormat(path ?? STANDARD_INPUT, packing ? inner : format, 'a snapshot', name);
   }
   if (head.length === 0) throw new RaftctlError('E_CORRUPT', `${name} is empty`);
   throw new RaftctlError('E_CORRUPT', `${name} is not a snapshot`, {
@@ -151,6 +161,20 @@ export async function* gunzipped({ name, chunks }: NamedChunks, options?: ZlibOp
     if (cause instanceof RaftctlError) throw cause;
     const reason = codeOf(cause) === 'Z_BUF_ERROR' ? 'it is cut short' : messageOf(cause);
     throw new RaftctlError('E_CORRUPT', `${name}: the gzip file is damaged: ${reason}`, { cause });
+  }
+}
+
+/** The only file in a zip archive, as k3s and RKE2 write it. */
+async function* unzipped(name: string, path: string): AsyncGenerator<Buffer> {
+  try {
+    await using owner = new AsyncDisposableStack();
+    const archive = owner.adopt(await ZipFile.open(path), (opened) => opened.close());
+    const [entry, ...others] = archive.keys().filter((key) => !key.endsWith('/'));
+    if (entry === undefined || others.length > 0) throw wrongFormat(path, zip, 'a single snapshot', name);
+    yield* (await archive.get(entry)).contentIterator();
+  } catch (cause) {
+    if (cause instanceof RaftctlError) throw cause;
+    throw new RaftctlError('E_CORRUPT', `${name}: the zip file is damaged: ${messageOf(cause)}`, { cause });
   }
 }
 

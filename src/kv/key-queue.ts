@@ -94,8 +94,10 @@ export class KeyQueue {
   /**
    * Removes the key of a call that has failed. The client may have repeated the call on another node, and may hold the
    * lock by now. So the key stays if a later call has written it, or if it is first and an earlier call created it.
+   * @param isLate the call had ended before its write. Then the call that created the key may be the later one.
    */
-  async leave({ key, createRevision, modRevision }: Place): Promise<void> {
+  async leave({ key, createRevision, modRevision }: Place, isLate = false): Promise<void> {
+    if (isLate && createRevision !== modRevision) return;
     const isFirst = Compare.create({
       ...this.#range,
       target: Target.CREATE,

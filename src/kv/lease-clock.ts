@@ -9,6 +9,7 @@ import type { CallOptions } from '../node/api.js';
 import type { MonotonicClock, StateView } from '../node/ports.js';
 import type { RaftNode } from '../node/raft-node.js';
 import { isOrphaned, readLease, readLeases, readRevisions, revokedLease } from './machine/index.js';
+import { isRestoredLease } from './machine/records.js';
 
 /** A lease expires up to two ticks late. */
 const tickMs = 100;
@@ -104,14 +105,18 @@ export class LeaseClock {
     const term = node.term();
     // Renewing first keeps a lease from expiring while a slow quorum answers.
     const before = this.#countdowns();
-    for (const { id, renew } of checks) if (renew) before?.find(node.machineView(), id, true);
+    const isRefused = ({ id, renew }: LeaseCheck) => renew && isRestoredLease(node.machineView(), id);
+    for (const check of checks) if (check.renew && !isRefused(check)) before?.find(node.machineView(), check.id, true);
     const wait = { sinceMs: this.clock() };
     this.#waiting.add(wait);
     const index = await node.readIndex(call).finally(() => this.#waiting.delete(wait));
     const countdowns = this.#countdowns();
     if (countdowns?.term !== term) throw notLeader();
     const revoked = this.#revokedUpTo(index);
-    return checks.map(({ id, renew }) => {
+    return checks.map((check) => {
+      const { id, renew } = check;
+      // Its owner learns that it is lost. The lease keeps its keys until it runs out.
+      if (isRefused(check)) return { ttlSeconds: 0, remainingMs: 0, expiring: false };
       const found = countdowns.find(node.machineView(), id, renew);
       // An unapplied entry may also grant the lease.
       const isUndecided = index > node.appliedIndex() && (found === undefined || revoked.has(id));

@@ -20,6 +20,7 @@
  */
 
 export type { NodeApi } from './api.js';
+export { BEGUN, begunId } from './history/begun-calls.js';
 export { defaultNodeConfig } from './options.js';
 export type * from './ports.js';
 export { RaftNode } from './raft-node.js';

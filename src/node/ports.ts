@@ -120,6 +120,10 @@ export interface StateMachine {
   problemOf?(kind: 'machine' | 'raw', payload: Uint8Array): string | undefined;
   /** Whether a command only removes data. The leader accepts such a command although its disk is low. */
   freesSpace?(payload: Uint8Array): boolean;
+  /** Whether the result of a command may be large. It then gets its own entry, because a batch shares one limit. */
+  mayReturnMuch?(payload: Uint8Array): boolean;
+  /** Moves the revisions of the machine's own records on, if they are below this one. */
+  jumpTo?(txn: StateTxn, revision: number): void;
   /** Begins an estimate from the applied state. @param putsAhead of the commands that are appended, but not applied */
   estimate?(view: StateView, putsAhead: number): SizeEstimate;
   /** Applies a command and returns its result. Report an invalid command in the result: throwing stops the node. */

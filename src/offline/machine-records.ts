@@ -41,6 +41,7 @@ function decodeKvRecord({ key, value }: StateRecord): MachineRecord {
     case Table.grants:
     case Table.leased:
     case Table.marks:
+    case Table.restored:
       return { type: 'kv-index' };
     default:
       return { type: 'machine', key, value };

@@ -32,7 +32,7 @@ import {
 } from '../storage/offline/index.js';
 import { collectFrom } from './collect.js';
 import { backupPath } from './reset.js';
-import { continueKvRevisions, firstHeader, originOf } from './restored-snapshot.js';
+import { continueKvRevisions, endKvLeases, firstHeader, originOf } from './restored-snapshot.js';
 import { upgradeDirectory as upgrade } from './upgrade/index.js';
 
 /** The steps of a recovery, in order. Each is reported before it starts. */
@@ -233,7 +233,7 @@ async function writeBaseSnapshot(
     const event = { ...plan, atMs: header.createdMs, text: eventText(plan, planId) };
     return writeOfflineSnapshot(view, path, header, (txn) => {
       recoverRecords(txn, applied, header, { ...event, laterRevision: (last) => laterRevision(last, plan) });
-      if (machine.name === 'kv') continueKvRevisions(txn, plan);
+      if (machine.name === 'kv') endKvLeases(txn, continueKvRevisions(txn, plan));
     });
   });
 }

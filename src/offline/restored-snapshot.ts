@@ -7,7 +7,7 @@ import { BootstrapSpec } from '../gen/raftctl/v1/cluster.js';
 import { etcdSnapshot } from '../input/formats.js';
 import { type OnProgress, openStoredSnapshot, reporting, withSha256 } from '../input/snapshot-input.js';
 import { skipKvRevisions } from '../kv/machine/index.js';
-import { readRevisions, Table } from '../kv/machine/records.js';
+import { markRestoredLeases, readRevisions, Table } from '../kv/machine/records.js';
 import type { PlanOrigin, StateRecord, StateTxn } from '../node/ports.js';
 import { KeyspacePrefix, scopedTxn } from '../node/state/keyspace.js';
 import { decodeStoredRecord, restoreRecords } from '../node/state/offline-records.js';
@@ -30,10 +30,14 @@ import { SnapshotDecoder, writeSnapshot } from '../storage/snapshots/snapshot-fi
 import { namedNode } from './collect.js';
 import { importedChunks, importFacts, openImport } from './imported-keys.js';
 
-/** A restore changes only these two ranges. The data and the sessions lie between them. */
+/** A restore changes only these three ranges. The data and the sessions lie between them. */
 const KV_REVISIONS = {
   start: Uint8Array.of(KeyspacePrefix.machine, Table.revisions),
   end: Uint8Array.of(KeyspacePrefix.machine, Table.revisions + 1),
+};
+const KV_RESTORED = {
+  start: Uint8Array.of(KeyspacePrefix.machine, Table.restored),
+  end: Uint8Array.of(KeyspacePrefix.machine, Table.restored + 1),
 };
 const CLUSTER_RECORDS = { start: Uint8Array.of(KeyspacePrefix.members) };
 
@@ -122,12 +126,18 @@ export async function restoredSha256(
     members,
     laterRevision: (last: number) => laterRevision(last, plan),
   };
-  const skip = (txn: StateTxn) => continueKvRevisions(txn, plan);
+  let leaseChanges = 0;
+  const skip = (txn: StateTxn) => {
+    leaseChanges = continueKvRevisions(txn, plan);
+  };
+  const endLeases = (txn: StateTxn) => endKvLeases(txn, leaseChanges);
   const input = await openRestorable(path, onProgress);
   await using keys = imported && (await openImport(input));
   const read = keys ? importedChunks(keys, start.index) : readUpgraded(input);
   const skipped = plan.stateMachine === 'kv' ? rewrittenChunks(read, KV_REVISIONS, skip) : read;
-  const chunks = rewrittenChunks(skipped, CLUSTER_RECORDS, (txn) => restoreRecords(txn, before, header, event));
+  // After a move from etcd nothing is lost, so the clients keep their leases.
+  const ended = plan.stateMachine === 'kv' && !imported ? rewrittenChunks(skipped, KV_RESTORED, endLeases) : skipped;
+  const chunks = rewrittenChunks(ended, CLUSTER_RECORDS, (txn) => restoreRecords(txn, before, header, event));
   const hash = createHash('sha256');
   const appendFile = async (bytes: Uint8Array) => {
     hash.update(bytes);
@@ -142,11 +152,17 @@ function firstMembers({ members, start }: RestorePlan): BootstrapSpec {
   return BootstrapSpec.fromPartial({ ...start.confState, members: [...members] });
 }
 
-/** Moves the key-value store to the revision at which it continues after the plan. */
-export function continueKvRevisions(txn: StateTxn, plan: Plan): void {
+/** Moves the key-value store to the revision at which it continues after the plan. @returns its count of lease changes */
+export function continueKvRevisions(txn: StateTxn, plan: Plan): number {
   const store = scopedTxn(txn, KeyspacePrefix.machine);
-  const { revision } = readRevisions(store);
+  const { revision, leaseChanges } = readRevisions(store);
   skipKvRevisions(store, laterRevision(revision, plan) - revision);
+  return leaseChanges;
+}
+
+/** Keeps the present leases from being renewed. etcd's protocol has no other way to tell their owners of a loss. */
+export function endKvLeases(txn: StateTxn, leaseChanges: number): void {
+  markRestoredLeases(scopedTxn(txn, KeyspacePrefix.machine), leaseChanges);
 }
 
 /** The record of a plan in a data directory that has not run yet. */

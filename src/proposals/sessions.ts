@@ -36,6 +36,11 @@ export class Sessions {
     return this.#isRenewed ? undefined : this.clientId;
   }
 
+  /** Until then, the cluster takes a retry for a new session if it has evicted this one meanwhile. */
+  get isKnown(): boolean {
+    return this.#known;
+  }
+
   /** The number of proposals that are not done. */
   get pending(): number {
     return this.#pending.size;

@@ -28,6 +28,10 @@ export class RegisterMachine implements StateMachine {
     return encode(RegisterResult, (result.prev?.value.length ?? 0) > resultBytesMax ? withoutValue(result) : result);
   }
 
+  mayReturnMuch(): boolean {
+    return true;
+  }
+
   shorten(result: Uint8Array): Uint8Array {
     return encode(RegisterResult, withoutValue(RegisterResult.decode(result)));
   }

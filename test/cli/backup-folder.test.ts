@@ -7,7 +7,8 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import SnapshotSave from '../../commands/snapshot/save.js';
 import SnapshotVerify from '../../commands/snapshot/verify.js';
-import { backupName, parseBackupName, seriesOf } from '../../src/cli/snapshot/backup-folder.js';
+import { listBackups } from '../../src/cli/snapshot/backup-folder.js';
+import { clusterLabel, backupName as nameOf, parseBackupName } from '../../src/cli/snapshot/backup-name.js';
 import { expiredBackups, type Retention } from '../../src/cli/snapshot/retention.js';
 import { addBackup, prepareBackupFolder, removeExpired } from '../../src/cli/snapshot/rotation.js';
 import type { Download, SnapshotOrigin } from '../../src/clusters/snapshots.js';
@@ -29,6 +30,9 @@ afterEach(() => {
   fs.rmSync(folder, { recursive: true, force: true });
 });
 
+/** A short name, as version 0.1.0 wrote it. */
+const backupName = (cluster: string, timeMs: number, isCompressed: boolean) =>
+  nameOf({ cluster, timeMs }, isCompressed);
 const names = () => fs.readdirSync(folder).sort();
 
 /** A download whose end waits for `go`. */
@@ -44,8 +48,14 @@ function downloadOf(content: Buffer, go?: Promise<void>): Download {
 /** One run that keeps one backup. */
 async function save(cluster: SnapshotOrigin, timeMs: number, download = downloadOf(sound), gzip = false) {
   await prepareBackupFolder(folder);
-  const { backup } = await addBackup(folder, { ...cluster, timeMs }, download, { gzip });
-  return { ...backup, name: basename(backup.path), ...(await removeExpired(folder, backup, keepOne)) };
+  const added = await addBackup(
+    folder,
+    { ...cluster, timeMs, isStale: false, before: await listBackups(folder) },
+    download,
+    gzip,
+  );
+  const { warnings, ...rotation } = await removeExpired(folder, added, keepOne);
+  return { path: added.path, name: basename(added.path), warning: added.warning ?? warnings[0], ...rotation };
 }
 
 function place(name: string, content: Buffer = sound): string {
@@ -90,14 +100,16 @@ describe('retention', () => {
 
 test('a name gives back its series and time, and no changed name gives the same', () => {
   for (const id of ['a', randomUUID(), '../x', 'F'.repeat(99)]) {
-    const parts = { series: seriesOf('vault', id), timeMs: Date.UTC(2027, 1, 28, 23, 59, 59, 999) };
-    const name = backupName(parts.series, parts.timeMs, false);
+    const lineage = { position: 7, lastWrite: '0b17e3', founding: undefined, members: ['1c9f00', 'a41b27'] };
+    const place = { run: 12, family: '5f2a9c', generation: 1, lineage };
+    const parts = { cluster: clusterLabel('vault', id), timeMs: Date.UTC(2027, 1, 28, 23, 59, 59, 999), place };
+    const name = nameOf(parts, false);
     expect([parseBackupName(name), parseBackupName(`${name}.gz`)]).toEqual([parts, parts]);
     for (let at = 0; at <= name.length; at++) {
       for (const other of '039az-. \n') {
         const changed = name.slice(0, at) + other + name.slice(at + 1);
         const parsed = parseBackupName(changed);
-        if (parsed !== undefined) expect(backupName(parsed.series, parsed.timeMs, false)).toBe(changed);
+        if (parsed !== undefined) expect(nameOf(parsed, false)).toBe(changed);
       }
     }
   }
@@ -121,11 +133,30 @@ describe('a run', () => {
     expect(names()).toEqual([...others, own(3), own(4), name].sort());
   });
 
+  test('keeps a file with a short name that it cannot read, or that is of a twin', async () => {
+    const twin = Buffer.from(snapshotFile({ index: 1, incarnation: 7 }, []));
+    place(backupName('raftctl-aa', 3, false));
+    const kept = [
+      place(backupName('raftctl-aa', 1, false), Buffer.from('damaged')),
+      place(backupName('raftctl-aa', 2, false), twin),
+    ];
+    const { name, warning } = await save(prod, 10);
+    expect([warning?.code, names()]).toEqual(['W_OTHER_BACKUP', [...kept, name]]);
+  });
+
+  test('keeps all files with short names if one has newer data, also after it has caught up', async () => {
+    const withIndex = (index: number) => Buffer.from(snapshotFile({ index }, []));
+    const kept = [9, 1].map((index, at) => place(backupName('raftctl-aa', at, false), withIndex(index)));
+    expect((await save(prod, 10, downloadOf(withIndex(2)))).warning?.code).toBe('W_NEW_SERIES');
+    const { name } = await save(prod, 11, downloadOf(withIndex(20)));
+    expect(names()).toEqual([...kept, name]);
+  });
+
   test('creates a private folder and a private file, compressed on request', async () => {
     const inner = join(folder, 'a/b');
     await prepareBackupFolder(inner);
-    const { backup } = await addBackup(inner, { ...prod, timeMs: 0 }, downloadOf(sound), { gzip: true });
-    expect(backup.path).toBe(join(inner, 'raftctl-aa-19700101T000000.000Z.snap.gz'));
+    const backup = await addBackup(inner, { ...prod, timeMs: 0, isStale: false, before: [] }, downloadOf(sound), true);
+    expect(basename(backup.path)).toMatch(/^raftctl-aa-19700101T000000\.000Z-n1-\S+\.snap\.gz$/);
     expect([inner, backup.path].map((path) => fs.statSync(path).mode & 0o777)).toEqual([0o700, 0o600]);
     expect(gunzipSync(fs.readFileSync(backup.path))).toEqual(sound);
   });
@@ -184,12 +215,11 @@ describe('a run', () => {
       expect(fs.readFileSync(saved.path)).toEqual(archive);
       return saved;
     }
-    const first = await saveWith(1, 'a', 'b');
+    await saveWith(1, 'a', 'b');
     const other = await saveWith(2, 'x', 'y');
     await saveWith(3, 'b', 'c');
-    place(backupName(first.series, 4, true), Buffer.from('damaged'));
     const last = await saveWith(5, 'c', 'd');
-    expect([last.series, names()]).toEqual([first.series, [other.name, last.name].sort()]);
+    expect([last.warning, names()]).toEqual([undefined, [other.name, last.name].sort()]);
   });
 
   async function handlePrototype(): Promise<FileHandle> {

@@ -32,6 +32,7 @@ const restarted = { startedMs: 60_000 };
 
 /** A cluster of no product, in which a leads. */
 class Fake implements Cluster {
+  stayUpMs = 0;
   leader: MemberId = 'a';
   readonly members: Map<string, Member>;
   readonly advice = {
@@ -84,7 +85,14 @@ class Fake implements Cluster {
       lines.push(line);
       if (events[0] && line.includes(events[0][0])) events.shift()?.[1]();
     };
-    const run = new RestartRun(steps, this.seen, { ...rules, timeoutMs, endpoints: [], log });
+    const run = new RestartRun(steps, this.seen, {
+      ...rules,
+      timeoutMs,
+      stayUpMs: this.stayUpMs,
+      claim: { confirm: async () => {} },
+      endpoints: [],
+      log,
+    });
     const failure = await orError(run.finish());
     expect(events, lines.join('\n')).toEqual([]);
     const begun = lines.flatMap((line) => /^step .*restart (\w)/.exec(line)?.[1] ?? []).join('');

@@ -76,8 +76,6 @@ test('at the address of a member, only that member gets the token', () => {
   expect(at('10.0.0.2:7400', 2)).toBeUndefined();
   expect(at('10.0.0.2:7400', 9)).toBe('it is node 9, and node 2 is expected there');
   expect(at('10.0.0.9:7400', 9)).toBeUndefined();
-  directory.expectJoiner('10.0.0.2:7400', 4);
-  expect([at('10.0.0.2:7400', 4), at('10.0.0.2:7400', 9)]).toEqual([undefined, expect.any(String)]);
   // Node 9 has replaced a node at its address.
   expect(at('10.0.0.1:7400', 9)).toBeUndefined();
   directory.learnHint({ id: 9, address: '10.0.0.2:7400', term: 1 }, '10.0.0.1:7400');

@@ -25,7 +25,7 @@ const protobuf = '@bufbuild/protobuf';
 const grpc = `@grpc/grpc-js ${protobuf} node:*`;
 const ofMachines = { types: 'node', packages: `${protobuf} node:buffer node:zlib`, forbids: pure };
 const ofCommands =
-  'base cli client clusters clusters/raftctl/diagnosis clusters/snapshot-formats.ts diagnosis input planning/recovery';
+  'base cli client clusters clusters/claim.ts clusters/raftctl/diagnosis clusters/snapshot-formats.ts diagnosis input planning/recovery';
 
 /** From the bottom up: no area imports one that stands after it, except for types. */
 export const areas: readonly Area[] = [
@@ -49,7 +49,7 @@ export const areas: readonly Area[] = [
   { path: 'src/planning/recovery', imports: 'base gen raft', packages: 'node:crypto', forbids: `${pure} Buffer` },
   {
     path: 'src/node',
-    imports: 'base gen planning/members raft wire',
+    imports: 'base gen planning/members planning/recovery raft wire',
     packages: `${protobuf} node:crypto node:zlib`,
     forbids: `${outside} ${clockAndChance}`,
   },
@@ -88,13 +88,14 @@ export const areas: readonly Area[] = [
   { path: 'src/client', imports: 'base credentials gen proposals wire', packages: grpc },
   {
     path: 'src/clusters/raftctl',
-    imports: 'base client clusters/port-probe.ts clusters/raftctl/diagnosis gen',
+    imports: 'base client clusters/claim.ts clusters/port-probe.ts clusters/raftctl/diagnosis gen',
     types: 'clusters',
     packages: 'node:timers/promises',
   },
   {
     path: 'src/clusters',
-    imports: 'base base/poll.ts client clusters/port-probe.ts credentials etcd-file gen input planning/members',
+    imports:
+      'base base/poll.ts client clusters/claim.ts clusters/port-probe.ts credentials etcd-file gen input planning/members planning/recovery',
     types: 'clusters/raftctl',
     packages: `${grpc} modern-tar`,
   },
@@ -105,6 +106,7 @@ export const areas: readonly Area[] = [
     packages: 'node:*',
   },
   { path: 'src/clusters/port-probe.ts', imports: 'base', types: 'clusters', packages: 'node:*' },
+  { path: 'src/clusters/claim.ts', imports: 'base', packages: 'node:crypto' },
   { path: 'src/clusters/kinds.ts', imports: 'clusters clusters/raftctl' },
   {
     path: 'src/clusters/snapshot-formats.ts',
@@ -112,8 +114,8 @@ export const areas: readonly Area[] = [
   },
   {
     path: 'src/clusters/raftctl/snapshot-format.ts',
-    imports: 'base input',
-    types: 'clusters offline',
+    imports: 'base clusters input',
+    types: 'offline',
     onDemand: 'clusters/raftctl/diagnosis diagnosis offline',
   },
   // The rules of raftctl's own nodes need no gRPC, so commands may load them at their start.
@@ -133,7 +135,7 @@ export const areas: readonly Area[] = [
   {
     path: 'src/cli',
     imports:
-      'base base/poll.ts client clusters clusters/kinds.ts clusters/raftctl/diagnosis clusters/snapshot-formats.ts credentials diagnosis input planning/members planning/recovery',
+      'base base/poll.ts client clusters clusters/claim.ts clusters/kinds.ts clusters/raftctl/diagnosis clusters/snapshot-formats.ts credentials diagnosis input planning/members planning/recovery',
     types: 'clusters/raftctl daemon offline',
     onDemand: 'clusters/raftctl',
     packages: '@oclif/core chalk cli-table3 modern-tar yaml node:*',

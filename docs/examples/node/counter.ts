@@ -20,7 +20,8 @@ const node = await startNode({
   id: 1,
   dataDir: './data',
   listen: '127.0.0.1:0',
-  bootstrap: true,
+  // Only on the first run. Otherwise a lost disk would found an empty cluster.
+  bootstrap: process.argv.includes('--init'),
   stateMachine: counters,
 });
 await node.propose({ name: 'runs', amount: 1 });

@@ -1,5 +1,5 @@
 // A job queue. A job that is not finished in time is handed out again. POST a command as JSON, or GET all jobs.
-// Usage: node job-queue.js ID HOST:PORT HTTP_PORT [HOST:PORT of a member]
+// Usage: node job-queue.js ID HOST:PORT HTTP_PORT [--init for a new cluster | HOST:PORT of a member]
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { type StateMachine, startNode } from 'raftctl/node';
@@ -41,8 +41,9 @@ const stateMachine: StateMachine<Command, Job | null, void, Job[]> = {
   read: (view) => Array.from(view.table<Job>('jobs').entries(), ([, job]) => job),
 };
 
-const [id, listen = '', httpPort, ...join] = process.argv.slice(2);
-const bootstrap = join.length === 0;
+const [id, listen = '', httpPort, ...rest] = process.argv.slice(2);
+const bootstrap = rest.includes('--init');
+const join = bootstrap ? [] : rest;
 const node = await startNode({ id: Number(id), dataDir: `jobs-${id}`, listen, join, bootstrap, stateMachine });
 
 createServer(async (request, response) => {

@@ -1,5 +1,5 @@
 // Locks that expire, with fencing tokens. POST a command as JSON to any node, or GET the last holder of each lock.
-// Usage: node lock-service.js ID HOST:PORT HTTP_PORT [HOST:PORT of a member]
+// Usage: node lock-service.js ID HOST:PORT HTTP_PORT [--init for a new cluster | HOST:PORT of a member]
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { type StateMachine, startNode } from 'raftctl/node';
@@ -35,8 +35,9 @@ const stateMachine: StateMachine<Command, Lock | null, void, Record<string, Lock
   read: (view) => Object.fromEntries(view.table<Lock>('locks').entries()),
 };
 
-const [id, listen = '', httpPort, ...join] = process.argv.slice(2);
-const bootstrap = join.length === 0;
+const [id, listen = '', httpPort, ...rest] = process.argv.slice(2);
+const bootstrap = rest.includes('--init');
+const join = bootstrap ? [] : rest;
 const node = await startNode({ id: Number(id), dataDir: `locks-${id}`, listen, join, bootstrap, stateMachine });
 
 createServer(async (request, response) => {

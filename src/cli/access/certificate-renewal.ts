@@ -23,14 +23,16 @@ import {
   validFor,
 } from './authority-folder.js';
 
-const defaultDays = 365;
+const DAY_MS = 86_400_000;
 
 interface RenewalPlan {
   readonly dir: string;
   /** Names of files, with or without `.pem`. Default: all. */
   readonly only?: readonly string[] | undefined;
-  /** Without it, certificates last a year, and one that lasts longer is skipped. */
+  /** Without it, each certificate lasts as long as it did before. */
   readonly days?: number | undefined;
+  /** The present members, if a cluster has told them. Its other nodes are skipped. */
+  readonly cluster?: { readonly id: string; readonly members: readonly number[] } | undefined;
   readonly withAuthority: boolean;
   readonly dryRun: boolean;
 }
@@ -54,22 +56,22 @@ export interface Skipped {
  * user, E_PARTIAL if only some files could be written
  */
 export async function renewCerts(plan: RenewalPlan, now: Date) {
-  const { dir, days = defaultDays, dryRun } = plan;
+  const { dir, dryRun } = plan;
   const only = plan.only?.map((name) => `${basename(name, '.pem')}.pem`);
   const withAuthority = plan.withAuthority || only?.includes('ca.pem') === true;
   const authority = openAuthority(dir, withAuthority);
-  if (!withAuthority) requireLasting(authority, dir, now, days);
   const ca = { path: join(dir, 'ca.pem'), text: authority.cert, certificate: new X509Certificate(authority.cert) };
-  const validity = validFor(days, now);
   const found = chosenNames(dir, only).map((name) => {
     const file = readSigned(join(dir, name), ca.certificate);
     if (only && 'reason' in file) throw usageError(`${file.file} cannot be renewed: ${file.reason}`);
-    return 'reason' in file ? file : (objection(file, plan, now, validity.notAfter) ?? file);
+    return 'reason' in file ? file : (objection(file, plan, now) ?? file);
   });
+  const chosen = found.flatMap((file) => ('reason' in file ? [] : { ...file, days: plan.days ?? daysOf(file) }));
+  if (!withAuthority) requireLasting(authority, dir, now, Math.max(0, ...chosen.map(({ days }) => days)));
   // The authority comes first, so that no certificate outlasts it after a crash.
   const renewals = [
     ...(withAuthority ? [{ ...ca, ...validFor(authorityDays, now) }] : []),
-    ...found.flatMap((file) => ('reason' in file ? [] : { ...file, ...validity })),
+    ...chosen.map((file) => ({ ...file, ...validFor(file.days, now) })),
   ];
   const written: string[] = [];
   for (const renewal of dryRun ? [] : renewals) {
@@ -148,19 +150,21 @@ function readSigned(path: string, authority: X509Certificate): CertificateFile |
 }
 
 /** Certificates cannot be revoked, so an operator ends the access of a client by letting its certificate expire. */
-function objection(
-  { path, certificate }: CertificateFile,
-  plan: RenewalPlan,
-  now: Date,
-  ends: Date,
-): Skipped | undefined {
+function objection({ path, certificate }: CertificateFile, plan: RenewalPlan, now: Date): Skipped | undefined {
   const { validToDate, subjectAltName } = certificate;
   const date = validToDate.toISOString().slice(0, 10);
-  if (plan.days === undefined && validToDate > ends) return { file: path, reason: `it already lasts until ${date}` };
-  if (plan.only || validToDate > now || identityIn(subjectAltName)?.kind === 'node') return undefined;
+  const [identity, { cluster }] = [identityIn(subjectAltName), plan];
+  const isOutsider =
+    identity?.kind === 'node' && identity.clusterId === cluster?.id && !cluster.members.includes(identity.nodeId);
+  if (plan.only || (!isOutsider && (validToDate > now || identity?.kind === 'node'))) return undefined;
   const days = plan.days === undefined ? '' : ` --days ${plan.days}`;
   const command = `raftctl certs renew --dir ${shellWord(plan.dir)} --only ${shellWord(basename(path, '.pem'))}${days}`;
+  if (isOutsider) return { file: path, reason: `this node is not a member. If it is about to join: ${command}` };
   return { file: path, reason: `this client has expired on ${date}. To let it in again: ${command}` };
+}
+
+function daysOf({ certificate: { validFromDate, validToDate } }: CertificateFile): number {
+  return Math.max(1, Math.round((validToDate.getTime() - validFromDate.getTime()) / DAY_MS));
 }
 
 function replaceFile(path: string, text: string): Promise<void> {
@@ -180,7 +184,7 @@ export async function renewalText(data: RenewalData, options: TableOptions): Pro
     const holder = identity?.split('/').slice(-2).join(' ') ?? kind;
     return [cert, holder, oldExpires.slice(0, 10), expires.slice(0, 10)];
   });
-  const table = await renderTable(['CERTIFICATE', 'HOLDER', 'OLD END', 'NEW END'], rows, options, ['HOLDER']);
+  const table = await renderTable(['CERTIFICATE', 'HOLDER', 'OLD END', 'NEW END'], rows, options, ['OLD END']);
   const count = counted(rows.length, 'certificate');
   const blocks = [
     rows.length > 0 && table,

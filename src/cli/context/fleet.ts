@@ -78,11 +78,14 @@ const failures: Readonly<Record<number, string>> = {
   [ExitCode.auth]: 'denied',
 };
 
+/** The work of this process for the other clusters counts against the timeout of each. */
+const clustersAtOnceMax = 24;
+
 type Timing = Pick<ConnectionFlags, 'timeout' | 'dial-timeout' | 'no-discover'>;
 type Answer = Awaited<ReturnType<typeof ask>>;
 
 /**
- * Asks all clusters at once. A failure of one is a part of the result.
+ * Asks the clusters, some dozens at a time. A failure of one is a part of the result.
  * @returns the output, and the error of the worst cluster
  * @throws RaftctlError E_USAGE if there is no context, or a configuration file is invalid
  */
@@ -93,7 +96,12 @@ export async function askFleet(
 ): Promise<Output & { readonly error: RaftctlError | undefined }> {
   const { contexts } = await listContexts(configFiles(process.env, undefined));
   if (contexts.length === 0) throw usageError('there is no context', 'to save one: raftctl context add --help');
-  const all = await Promise.all(contexts.map((context) => ask(context, questions[command], timing)));
+  const all = new Array<Answer>(contexts.length);
+  const waiting = contexts.entries();
+  const work = async () => {
+    for (const [at, context] of waiting) all[at] = await ask(context, questions[command], timing);
+  };
+  await Promise.all(Array.from({ length: clustersAtOnceMax }, work));
   return {
     data: { contexts: all.map(({ line, document }) => ({ ...line, result: document })) },
     text: () => tableOf(all, options),

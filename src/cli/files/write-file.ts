@@ -56,7 +56,7 @@ export async function writeWholeFile<Result>(
   path: string,
   mode: 0o600 | 0o644,
   fill: (file: FileHandle, partialPath: string) => Promise<Result>,
-  finalPath?: (result: Result) => Promise<string>,
+  finalPath?: (result: Result, partialPath: string) => Promise<string>,
 ): Promise<Result> {
   await refuseSpecialFile(path);
   // A unique name keeps concurrent writers from corrupting each other's file.
@@ -73,7 +73,7 @@ export async function writeWholeFile<Result>(
     await file.sync();
     // A network file system may report a failed write only here.
     await file.close();
-    written = (await finalPath?.(result)) ?? path;
+    written = (await finalPath?.(result, partial)) ?? path;
     await rename(partial, written);
   } catch (thrown) {
     await Promise.allSettled([file.close(), rm(partial, { force: true })]);

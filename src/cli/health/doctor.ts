@@ -3,7 +3,7 @@ import { counted } from '../../base/words.js';
 import type { DoctorData } from '../../diagnosis/assess.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
-import { notCheckedText } from './not-checked.js';
+import { notCheckedRemark, notCheckedText } from './not-checked.js';
 
 /** Each finding with its evidence and next steps. */
 export function doctorText(data: DoctorData, style: Style, width: number | undefined): string {
@@ -18,7 +18,7 @@ export function doctorText(data: DoctorData, style: Style, width: number | undef
       ...next.map((step, at) => stepText(`   ${at === 0 ? 'next:' : '     '} ${escapeControl(step)}`, width)),
     ].join('\n');
   });
-  const last = findings.length === 0 ? `nothing found: ${summary}` : summary;
+  const last = findings.length === 0 ? `nothing found: ${summary}${notCheckedRemark(data.notChecked)}` : summary;
   return [...blocks, last, notCheckedText(data.notChecked, width)].filter(Boolean).join('\n\n');
 }
 

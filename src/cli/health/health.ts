@@ -4,7 +4,7 @@ import { cannotTellText } from '../../diagnosis/cluster-rules.js';
 import type { HealthData } from '../../diagnosis/health.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
-import { notCheckedText } from './not-checked.js';
+import { notCheckedRemark, notCheckedText } from './not-checked.js';
 
 /** The checks as a table, followed by the verdict. */
 export async function healthText(
@@ -25,6 +25,7 @@ export async function healthText(
   });
   const color = { healthy: style.bold, degraded: style.yellow, unavailable: style.red }[verdict];
   const skipped = notCheckedText(data.notChecked, options.width ?? usualWidth);
-  const last = color(isUncertain ? cannotTellText : verdict);
+  const last =
+    color(isUncertain ? cannotTellText : verdict) + (verdict === 'healthy' ? notCheckedRemark(data.notChecked) : '');
   return [await renderTable(heads, rows, options), skipped, last].filter(Boolean).join('\n\n');
 }

@@ -93,14 +93,14 @@ export function planMaintenance(seen: Observation, request: Request): Maintenanc
   if (spared.length > 0) {
     notes.push(`Defragmenting ${spared.sort().join(', ')} would not pay. --defragment-all forces it.`);
     if (hasStaleSizes)
-      notes.push('The sizes of an idle member may be stale. A real run refreshes them, and may do more.');
+      notes.push('The sizes of an idle member may be stale. A run with --yes refreshes them, and may do more.');
   }
   const warnings = seen.members
     .filter((member) => !serving.includes(member))
     .map((member) => `${memberName(member.id, seen.members)} is skipped: ${whySkipped(member)}`);
   if (warning !== undefined) warnings.push(warning);
   if (isFull && serving.some(({ figures }) => !figures?.quotaBytes)) {
-    warnings.push('a quota is not known, so the room is not checked; a member that is still full raises NOSPACE again');
+    warnings.push('a quota is not known, so the room cannot be checked; only --force clears NOSPACE then');
   }
 
   const plan = { steps, serving: serving.map(({ id }) => id), isShortOfRoom: isShort, notes, warnings };

@@ -1,7 +1,9 @@
 /** Runs the plan of `cluster maintain`. */
+
 import { RaftctlError } from '../../base/errors.js';
 import { memberWord } from '../../base/member-id.js';
 import { formatBytes } from '../../base/words.js';
+import type { Claim } from '../../clusters/claim.js';
 import type { Cluster } from '../../clusters/model.js';
 import type { MemberId, Observation } from '../../clusters/observation.js';
 import { defragmentationPays, freeBytesOf, type Space } from '../../clusters/upkeep.js';
@@ -13,6 +15,9 @@ import { skipText, stepText } from './maintain-text.js';
 interface Run {
   readonly cluster: Pick<Cluster, 'observe' | 'leadership'>;
   readonly space: Omit<Space, 'inspect' | 'hasHistoryBefore'>;
+  readonly claim: Pick<Claim, 'confirm'>;
+  /** Clear NOSPACE even if a quota is not known. */
+  readonly force?: boolean | undefined;
   readonly timeoutMs: number;
   readonly progress: (line: string) => void;
 }
@@ -36,6 +41,7 @@ export async function runMaintenance(work: Work, run: Run) {
     const position = `step ${at + 1} of ${steps.length}`;
     const tell = (text: string) => run.progress(`${position}: ${escapeControl(text)}`);
     try {
+      await run.claim.confirm();
       const seen = await run.cluster.observe();
       let step = planned;
       if (step.action === 'defragment') {
@@ -64,7 +70,12 @@ export async function runMaintenance(work: Work, run: Run) {
   return { taken, freeBytes };
 }
 
-async function runStep(step: Step, seen: Observation, work: Work, { cluster, space, timeoutMs }: Run): Promise<void> {
+async function runStep(
+  step: Step,
+  seen: Observation,
+  work: Work,
+  { cluster, space, timeoutMs, force }: Run,
+): Promise<void> {
   const { serving, isShortOfRoom } = work;
   if (step.action === 'compact') {
     for (const id of serving) await space.compact(id, BigInt(step.revision), timeoutMs);
@@ -72,7 +83,7 @@ async function runStep(step: Step, seen: Observation, work: Work, { cluster, spa
     return;
   }
   if (step.action === 'clear-alarm') {
-    requireRoom(seen);
+    requireRoom(seen, force);
     return space.clearAlarms();
   }
   // The first member has had its turn, so it need not hand over again.
@@ -82,7 +93,7 @@ async function runStep(step: Step, seen: Observation, work: Work, { cluster, spa
 }
 
 /** One full member would raise the alarm again. A member that has never started has no data. */
-function requireRoom({ members }: Observation): void {
+function requireRoom({ members }: Observation, force = false): void {
   const stays = (reason: string, hint: string) => new RaftctlError('E_NO_SPACE', `NOSPACE stays: ${reason}`, { hint });
   for (const member of members.filter(({ state }) => state !== 'not started')) {
     const { id, role, liveness, figures } = member;
@@ -94,6 +105,9 @@ function requireRoom({ members }: Observation): void {
           ? `start it, or remove it: raftctl member remove ${name}`
           : 'if it runs, add a URL that reaches it to the endpoints';
       throw stays(`${name} does not answer, and may be full`, hint);
+    }
+    if (!quotaBytes && !force) {
+      throw stays(`the quota of ${name} is not known`, `if it is above ${formatBytes(dbBytes)}, add --force`);
     }
     if (!quotaBytes || !lacksRoom(member)) continue;
     throw stays(

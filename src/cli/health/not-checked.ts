@@ -21,3 +21,9 @@ export function notCheckedLine(notChecked: readonly NotChecked[], width = Infini
   if (lines.length === 0) return '';
   return lines.findLast(({ length }) => length <= width) ?? 'some checks could not run: see raftctl doctor';
 }
+
+/** The end of a verdict's line, so that it claims no more than was checked. */
+export function notCheckedRemark(notChecked: readonly NotChecked[]): string {
+  const { size } = new Set(notChecked.map(({ check }) => check));
+  return size === 0 ? '' : ` (${size} not checked)`;
+}

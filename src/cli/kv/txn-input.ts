@@ -27,7 +27,7 @@ export function parseTxn(text: string): KvTxn {
   const success: KvOperation[] = [];
   const failure: KvOperation[] = [];
   let [part, number] = [0, 0];
-  for (const [line, index] of linesOf(text)) {
+  for (const [line, index] of linesOf(text.replaceAll(/\r\n?/g, '\n'))) {
     part += index - number - 1;
     number = index;
     try {

@@ -27,7 +27,7 @@ export interface LoadSettings {
 /** Base class of commands that put load on a cluster. */
 export abstract class LoadCommand<C extends typeof Command> extends ClusterCommand<C> {
   /** Runs a load and removes its keys, also after an error or Ctrl-C. `leftBehind` is the prefix of remaining keys. */
-  protected async runLoad(settings: LoadSettings, durationMs: number, options?: { stop: AbortSignal; keep: boolean }) {
+  protected async runLoad(settings: LoadSettings, durationMs: number, options?: { stop: AbortSignal; keep?: boolean }) {
     const load = new KvLoad(await this.connectMany(Math.ceil(settings.clients / callersPerConnection)), settings);
     let leftBehind = options?.keep ? load.prefix : null;
     const warnOfKeys = (thrown: unknown) => {

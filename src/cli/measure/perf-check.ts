@@ -44,12 +44,14 @@ export function judgeLoad(
 /**
  * Runs a load, and stops it as soon as the cluster is unhealthy or has a new leader. `stopped` then gives the reason.
  * @param valueBytes the size of all values that the load will write
+ * @param stopsFor other reasons to stop than these
  * @throws RaftctlError E_REFUSED if the cluster is unhealthy at the start, or lacks the space
  */
 export async function whileHealthy<Result>(
   getView: () => Promise<ClusterView>,
   valueBytes: number,
   run: (stop: AbortSignal) => Promise<Result>,
+  stopsFor = reasonToStop,
 ) {
   const start = await getView();
   const refusal = reasonToStop(start, start);
@@ -64,7 +66,10 @@ export async function whileHealthy<Result>(
     for (;;) {
       await pause(healthIntervalMs, stop.signal);
       if (stop.signal.aborted) return null;
-      const reason = await getView().then((view) => reasonToStop(view, start), messageOf);
+      const reason = await getView().then(
+        (view) => stopsFor(view, start),
+        (thrown) => (stopsFor === reasonToStop ? messageOf(thrown) : undefined),
+      );
       if (reason !== undefined && !stop.signal.aborted) return reason;
     }
   };
@@ -79,9 +84,14 @@ function requireSpace({ nodes }: ClusterView, neededBytes: number): void {
     if (spareBytes >= neededBytes) continue;
     const sizes = `about ${formatBytes(neededBytes)}, and ${name} has ${formatBytes(Math.max(0, spareBytes))} to spare`;
     throw new RaftctlError('E_REFUSED', `the load needs ${sizes}`, {
-      hint: 'give a lighter --load or a shorter --duration',
+      hint: 'give a lighter load or a shorter --duration',
     });
   }
+}
+
+/** A benchmark may be meant to show a failover, so only the harm that it does itself ends it. */
+export function lowDisk(view: ClusterView): string | undefined {
+  return assessNodes(view).findings.find(({ code }) => code === 'W_NO_SPACE')?.what;
 }
 
 function reasonToStop(view: ClusterView, start: ClusterView): string | undefined {

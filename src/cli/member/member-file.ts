@@ -3,6 +3,7 @@ import { nameProblem } from '../../base/limits.js';
 import { findMember } from '../../base/member-id.js';
 import type { Membership } from '../../clusters/membership.js';
 import { documents } from '../../input/formats.js';
+import { safeJson } from '../command/documents.js';
 import { priorityRange, zoneProblem } from '../command/flag-values.js';
 import { endpointAt, fieldsOf, needsQuotes, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
 import type { MemberData, MemberListData } from '../status/member-list.js';
@@ -41,10 +42,12 @@ export async function specText({ clusterId, voters, learners }: MemberSpec): Pro
   const document = new Document({ apiVersion: 'raftctl/v1', kind: 'MemberSpec', clusterId, voters, learners });
   visit(document, {
     Scalar(_, scalar) {
-      if (needsQuotes(String(scalar.value))) scalar.type = 'QUOTE_DOUBLE';
+      const text = String(scalar.value);
+      if (needsQuotes(text) || safeJson(text) !== text) scalar.type = 'QUOTE_DOUBLE';
     },
   });
-  return document.toString();
+  // The library leaves some characters as they are that a terminal obeys. YAML has the escapes of JSON.
+  return safeJson(document.toString());
 }
 
 const hint = 'for a valid file: raftctl member export';

@@ -73,8 +73,8 @@ const tuning = inGroup('TUNING', {
     description: 'time between progress notices to idle watches; keep it well below --history [default: 5s]',
   }),
   'proposal-size-max': sizeFlag({
-    description: 'largest proposal, less than 4MiB [default: 1.5MiB]',
-    range: { least: '1KiB', most: '4MiB' },
+    description: 'largest proposal, at most 3968KiB [default: 1.5MiB]',
+    range: { least: '1KiB', most: '3968KiB' },
   }),
   'inbox-max': count('most queued proposals and peer messages [default: 16384]'),
   'inbox-size-max': sizeFlag({ description: 'most bytes of queued proposals and peer messages [default: 64MiB]' }),

@@ -2,11 +2,13 @@
  * Restarts one member at a time. A command may return before its member stops, or miss it. So the next step begins only
  * after evidence of the restart: a new start time, or else an outage that this client has seen.
  */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import { normalizeAddress } from '../../base/address.js';
 import { orError, RaftctlError } from '../../base/errors.js';
 import { memberName } from '../../base/member-id.js';
 import { formatDuration } from '../../base/words.js';
+import type { Claim } from '../../clusters/claim.js';
 import type { Member, MemberId, Observation } from '../../clusters/observation.js';
 import { assess } from '../../diagnosis/assess.js';
 import { answers, membersOf, ofOneCluster } from '../../diagnosis/members.js';
@@ -16,6 +18,7 @@ import { runInShell, type Step } from './exec.js';
 import { handsOver, inOrder, obstacleTo, type Rules, serves, troubleOf } from './plan.js';
 
 const pollMs = 250;
+const stayUpPollMs = 1000;
 /** The pause between two looks while only an outage can show a restart. */
 const quickPollMs = 50;
 /** The leadership may return by itself. Each move pauses writes, so the run gives up. */
@@ -24,6 +27,9 @@ const handOversMax = 3;
 interface Options extends Rules {
   /** For each wait before and after a command. A command has no limit: to kill it could leave its member down. */
   readonly timeoutMs: number;
+  /** How long each member must stay up after its restart. A bad setting may end it only after some time. */
+  readonly stayUpMs: number;
+  readonly claim: Pick<Claim, 'confirm'>;
   /** The addresses that the operator has given, in canonical form. */
   readonly endpoints: readonly string[];
   readonly log: (line: string) => void;
@@ -58,10 +64,10 @@ export class RestartRun {
       this.#options.log(`step ${this.restarted.length + 1} of ${length}: restart ${step.name}: ${step.command}`);
       const { look, proven } = await this.#restart(step, before);
       const ms = Math.round(look.endedMs - before.endedMs);
+      this.#options.log(`  ${step.name} is back after ${formatDuration(ms)}`);
+      last = await this.#seeStayUp(step, look);
       this.restarted.push({ id: step.id, name: step.name, proven, ms });
       this.remaining = this.remaining.slice(1);
-      this.#options.log(`  ${step.name} is back after ${formatDuration(ms)}`);
-      last = look;
     }
   }
 
@@ -70,6 +76,7 @@ export class RestartRun {
     const { cluster, log } = this.#options;
     const wait = this.#waiting();
     for (let handOvers = 0; ;) {
+      await this.#options.claim.confirm();
       const look = await this.#look();
       if (look instanceof RaftctlError) {
         await wait(look.message);
@@ -123,12 +130,40 @@ export class RestartRun {
         else await wait(`${name} was not seen to stop, and tells no start time`, quickPollMs);
       } else if (!serves(member) || look.seen.quorum !== 'proven') {
         await wait(`${name} is not back: ${troubleOf(id, assessment)}`);
-      } else if (old.role === 'voter' && member.role !== 'voter') {
+      } else if (old.role === 'voter' && member.role !== 'voter' && !member.staysLearner) {
         await wait(`${name} is not a voter yet`);
       } else if ((await hasCaughtUp(assessment, cluster)).met) {
         return { look, proven: isNew === true };
       } else {
         await wait(`${name} has not caught up`);
+      }
+    }
+  }
+
+  /** Watches a member that is back. @returns the look that has found it still in service */
+  async #seeStayUp({ id, name }: Step, back: Look): Promise<Look> {
+    const { stayUpMs, cluster, log } = this.#options;
+    if (stayUpMs === 0) return back;
+    log(`  watching that it stays up for ${formatDuration(stayUpMs)}`);
+    const others = this.#members.filter((member) => member.id !== id);
+    for (let wait: ((reason: string) => Promise<void>) | undefined; ;) {
+      const look = await this.#look();
+      const stopped = this.#stoppedIn(look, back);
+      const isNew = !(look instanceof RaftctlError) && hasRestarted(id, back, look, stopped.has(id));
+      if (isNew || stopped.has(id)) {
+        throw stop(
+          `${name} has ${isNew ? 'restarted' : 'stopped'} again, ${formatDuration(performance.now() - back.endedMs)} after it was back`,
+        );
+      }
+      if (!(look instanceof RaftctlError)) this.#requireUndisturbed(others, back, look, stopped);
+      const leftMs = back.endedMs + stayUpMs - (look instanceof RaftctlError ? performance.now() : look.beganMs);
+      if (leftMs > 0) await pause(Math.min(leftMs, stayUpPollMs));
+      else if (!(look instanceof RaftctlError) && serves(memberIn(look.seen, id))) return look;
+      else {
+        wait ??= this.#waiting();
+        await wait(
+          `${name} is not in service: ${look instanceof RaftctlError ? look.message : troubleOf(id, assess(look.seen, cluster.advice))}`,
+        );
       }
     }
   }

@@ -16,11 +16,20 @@ interface SnapshotFile {
   readonly stale: boolean | null;
   /** The member that has sent it. */
   readonly source?: string | undefined;
+  /** In a folder: whether a restore has replaced its series. */
+  readonly replaced?: boolean | undefined;
 }
 
 /** `data` of `snapshot save`, and of each file of `snapshot verify`. */
-export function snapshotFileData({ path, snapshot, stale, source }: SnapshotFile) {
-  return { path, ...snapshotData(snapshot), verified: true, stale, ...(source && { from: source }) };
+export function snapshotFileData({ path, snapshot, stale, source, replaced }: SnapshotFile) {
+  return {
+    path,
+    ...snapshotData(snapshot),
+    verified: true,
+    stale,
+    ...(source && { from: source }),
+    ...(replaced !== undefined && { replaced }),
+  };
 }
 
 function snapshotData(snapshot: InFormat<VerifiedSnapshot>) {
@@ -29,7 +38,7 @@ function snapshotData(snapshot: InFormat<VerifiedSnapshot>) {
 }
 
 export function snapshotFileText(
-  { path, snapshot, stale, source }: SnapshotFile,
+  { path, snapshot, stale, source, replaced }: SnapshotFile,
   done: string,
   width?: number,
 ): string {
@@ -40,6 +49,7 @@ export function snapshotFileText(
     `sha256 ${sha256}`,
     ...checkLines(snapshot),
     ...(stale ? ['stale: newer writes may be missing'] : []),
+    ...(replaced ? ['replaced: the cluster was restored after it; its series stays until you move it away'] : []),
   ];
   return [`${done}  ${path}`, ...lines.map((line) => fitSentence(`  ${escapeControl(line)}`, width, '    '))].join(
     '\n',

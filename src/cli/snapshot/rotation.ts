@@ -1,24 +1,20 @@
 /** `snapshot save --dir`: adds a backup to a folder, and removes the expired ones. */
+
 import { lstat, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { optional, orError, RaftctlError, reasonOf } from '../../base/errors.js';
 import { counted } from '../../base/words.js';
+import { continues, type FullLineage, type Lineage, relationOf } from '../../clusters/lineage.js';
 import { verifySnapshot } from '../../clusters/snapshot-formats.js';
 import type { Download, SnapshotOrigin, VerifiedSnapshot } from '../../clusters/snapshots.js';
 import { openSnapshot } from '../../input/snapshot-input.js';
 import type { Warning } from '../command/documents.js';
 import { cannotWrite, checkFileName, flushFolderOf, unfinishedName, writtenFiles } from '../files/write-file.js';
-import {
-  type BackupFile,
-  backupName,
-  CLOCK_SKEW_MS_MAX,
-  fileNamesIn,
-  listBackups,
-  parseBackupName,
-  seriesOf,
-} from './backup-folder.js';
+import { type BackupFile, CLOCK_SKEW_MS_MAX, fileNamesIn, listBackups } from './backup-folder.js';
+import { type BackupName, backupName, clusterLabel, parseBackupName, seriesOf } from './backup-name.js';
 import { expiredBackups, type Retention } from './retention.js';
-import { type SaveOptions, saveSnapshotFile } from './save.js';
+import { type SavedSnapshot, saveSnapshotFile } from './save.js';
+import { continuesShortNames, isPlaced, type PlacedBackup, type Placement, placeBackup, positionOf } from './series.js';
 
 /** A partial file that has not changed for this long belongs to a run that was killed. */
 const LEFTOVER_AGE_MS = 3_600_000;
@@ -41,83 +37,146 @@ export async function prepareBackupFolder(folder: string): Promise<void> {
   }
 }
 
-/** Saves a download under the name of its cluster and time. */
-export async function addBackup(
-  folder: string,
-  { product, id, timeMs }: SnapshotOrigin & { readonly timeMs: number },
-  download: Download,
-  options: SaveOptions,
-) {
-  const fileOf = (series: string): BackupFile => ({
-    ...{ series, timeMs },
-    path: join(folder, backupName(series, timeMs, options.gzip === true)),
-  });
-  let backup = fileOf(seriesOf(product, id ?? '0'));
-  const finalPath = async (snapshot: VerifiedSnapshot) => {
-    if (id === undefined) backup = fileOf(await seriesOfMembers(folder, product, snapshot));
-    return backup.path;
-  };
-  const snapshot = await saveSnapshotFile(backup.path, download, { ...options, finalPath });
-  return { backup, snapshot };
+/** The facts of one run that the snapshot does not have. */
+export interface BackupRun extends SnapshotOrigin {
+  readonly timeMs: number;
+  readonly isStale: boolean;
+  /** The backups that the folder had before the snapshot was requested. */
+  readonly before: readonly BackupFile[];
 }
 
-/**
- * The series of a cluster that has no id. Its members have random ids, so a hash of those names a new series. After a
- * change of the members, it continues the series whose newest readable backup has one of them.
- */
-async function seriesOfMembers(folder: string, product: string, snapshot: VerifiedSnapshot): Promise<string> {
-  const idsOf = ({ members = [] }: VerifiedSnapshot) => members.map(({ id }) => id).sort();
-  const ids = idsOf(snapshot);
-  const own = seriesOf(product, JSON.stringify(ids));
-  const all = await listBackups(folder);
-  if (all.has(own)) return own;
-  for (const [series, files] of all) {
-    if (!series.startsWith(`${product}-`)) continue;
-    for (const { path } of files) {
-      const earlier = await optional(openSnapshot(path).then(verifySnapshot));
-      if (earlier === undefined) continue;
-      if (idsOf(earlier).some((id) => ids.includes(id))) return series;
-      break;
-    }
-  }
-  return own;
+/** A new backup in a folder. */
+export interface AddedBackup extends SavedSnapshot {
+  readonly path: string;
+  /** Undefined if it must not replace any other. */
+  readonly backup: (BackupFile & PlacedBackup) | undefined;
+  readonly warning: Warning | undefined;
+}
+
+/** Saves a download under the name of its cluster, time and series. */
+export async function addBackup(
+  folder: string,
+  run: BackupRun,
+  download: Download,
+  gzip: boolean,
+): Promise<AddedBackup> {
+  const { product, id, timeMs, before } = run;
+  const pathOf = (name: Omit<Parameters<typeof backupName>[0], 'timeMs'>) =>
+    join(folder, backupName({ ...name, timeMs }, gzip));
+  const cluster = clusterLabel(product, id ?? '0');
+  let placement: Placement | undefined;
+  let path = pathOf({ cluster });
+  const saved = await saveSnapshotFile(path, download, {
+    gzip,
+    revisions: before.map(positionOf),
+    async finalPath({ snapshot, mismatch }, partial) {
+      placement = mismatch?.isSuspect ? undefined : await choosePlace(folder, run, snapshot, partial);
+      path = pathOf(placement ?? { cluster, place: 'suspect' });
+      return path;
+    },
+  });
+  const mayReplace = saved.mismatch === undefined && placement?.reason !== 'stale';
+  const backup = placement && mayReplace ? { ...placement, timeMs, path } : undefined;
+  return { ...saved, path, backup, warning: placement && warningOf(placement) };
+}
+
+/** @param path has the snapshot */
+async function choosePlace(folder: string, run: BackupRun, snapshot: VerifiedSnapshot, path: string) {
+  const { product, id, isStale, before } = run;
+  const { lineage, members = [] } = snapshot;
+  const cluster = clusterLabel(product, id ?? JSON.stringify(members.map((member) => member.id).sort()));
+  const all = (await listBackups(folder)).filter((file) => file.cluster.startsWith(`${product}-`));
+  const known = new Set<BackupName>(all.filter((file) => before.some((earlier) => earlier.path === file.path)));
+  const backup = { cluster, hasId: id !== undefined, lineage, isStale };
+  const placement = placeBackup(backup, all.filter(isPlaced), (file) => !known.has(file));
+  if (placement.reason !== 'first' && placement.reason !== 'unrelated') return placement;
+
+  // The first backup with a long name decides whether its series continues the short ones.
+  const short = all.filter((file) => !isPlaced(file) && (id === undefined || file.cluster === cluster));
+  const compared = await compareShortNames(path, lineage, short);
+  const related = compared.filter(({ relation }) => relation !== undefined && relation !== 'unrelated');
+  const broken = related.find(({ relation }) => !continues(relation)) ?? (id && !related[0] ? compared[0] : undefined);
+  if (broken !== undefined) return { ...placement, reason: 'short', other: broken.file } as const;
+  if (related[0] === undefined) return placement;
+  const place = { ...placement.place, generation: 0 };
+  return { cluster: related[0].file.cluster, place, reason: 'continues' } as const;
+}
+
+/** Reads backups with short names, and compares a new one with each. The relation is undefined if one is unreadable. */
+async function compareShortNames(path: string, lineage: FullLineage, files: readonly BackupFile[]) {
+  const read = (file: string, revisions?: number[]) =>
+    optional(openSnapshot(file).then((input) => verifySnapshot(input, undefined, revisions)));
+  const earlier: (Lineage | undefined)[] = [];
+  for (const file of files) earlier.push((await read(file.path))?.lineage);
+  const revisions = earlier.flatMap((one) => (one?.lastWrite === undefined ? [] : one.position));
+  const now = revisions.length === 0 ? lineage : (await read(path, revisions))?.lineage;
+  return files.map((file, at) => ({ file, relation: now && earlier[at] && relationOf(now, earlier[at]) }));
+}
+
+function warningOf({ reason, other, place }: Placement): Warning | undefined {
+  if (other === undefined || reason === 'continues' || reason === 'first') return undefined;
+  const [series, from] = [seriesOf(other), positionOf(other)];
+  const fall = `its data ends at ${place.lineage.position}, and that of ${series} at ${from}`;
+  if (reason === 'stale') return { code: 'W_STALE_BACKUP', message: `this backup replaces no other: ${fall}` };
+  const cause = {
+    restored: `the cluster was restored since the backups of ${series}`,
+    older: `the cluster may have lost data: ${fall}`,
+    alike: `the stale backups of ${series} show a fall of its data`,
+    diverged: `the cluster may have lost data: it lacks the last write of ${series}`,
+    unrelated: `${series} has the same cluster id, but other members`,
+    short: `nothing shows that it continues the earlier backups of ${series}`,
+  }[reason];
+  const message = `this backup starts a new series, because ${cause}; those files stay until you move them away`;
+  return { code: 'W_NEW_SERIES', message };
 }
 
 /** The result of `removeExpired`. */
 export interface Rotation {
   readonly removed: readonly string[];
-  readonly warning?: Warning | undefined;
+  readonly warnings: readonly Warning[];
   /** E_PARTIAL */
   readonly error?: RaftctlError | undefined;
 }
 
 /**
- * Removes the expired backups of the series that `added` belongs to, if `added` is durable. Files with a later date
+ * Removes the expired backups that a new one continues, if it is durable. Files with a later date or newer data
  * neither count nor expire: they come from a concurrent run, or one of two clocks was wrong.
  */
-export async function removeExpired(folder: string, added: BackupFile, retention: Retention): Promise<Rotation> {
-  if (!writtenFiles.some(({ path, unflushed }) => path === added.path && unflushed === undefined)) {
-    return { removed: [], error: notRemoved(added, ['the new one may not survive a power cut']) };
+export async function removeExpired(folder: string, added: AddedBackup, retention: Retention): Promise<Rotation> {
+  const { backup, path, snapshot } = added;
+  const nothing = { removed: [], warnings: [] };
+  if (backup === undefined) return nothing;
+  if (!writtenFiles.some((file) => file.path === path && file.unflushed === undefined)) {
+    return { ...nothing, error: notRemoved(backup, ['the new one may not survive a power cut']) };
   }
   const all = await orError(listBackups(folder));
-  if (all instanceof RaftctlError) return { removed: [], error: notRemoved(added, [all.message]) };
-  const files = all.get(added.series) ?? [];
+  if (all instanceof RaftctlError) return { ...nothing, error: notRemoved(backup, [all.message]) };
+  const files = all.filter((file) => seriesOf(file) === seriesOf(backup) || continuesShortNames(backup, file));
+  const earlier = files.filter((file) => file.timeMs < backup.timeMs && positionOf(file) <= positionOf(backup));
+  // A short name may belong to a twin, so it takes the place of no long one.
+  const long = expiredBackups([backup, ...earlier.filter(isPlaced)], retention);
+  const short = expiredBackups([backup, ...earlier], retention).filter((file) => !isPlaced(file));
+  const compared = await compareShortNames(path, snapshot.lineage, short);
+  const doubtful = compared.flatMap(({ file, relation }) => (continues(relation) ? [] : file));
+
   const removed: string[] = [];
   const failures: string[] = [];
-  const earlier = files.filter(({ timeMs }) => timeMs < added.timeMs);
-  for (const { path } of expiredBackups([added, ...earlier], retention).reverse()) {
-    await rm(path, { force: true }).then(
-      () => removed.push(path),
-      (thrown: unknown) => failures.push(`${path}: ${reasonOf(thrown)}`),
+  for (const file of [...long, ...short].filter((one) => !doubtful.includes(one)).reverse()) {
+    await rm(file.path, { force: true }).then(
+      () => removed.push(file.path),
+      (thrown: unknown) => failures.push(`${file.path}: ${reasonOf(thrown)}`),
     );
   }
   const future = files.filter(({ timeMs }) => timeMs > Date.now() + CLOCK_SKEW_MS_MAX);
-  const message = `keeping ${counted(future.length, 'backup')} with a future date, such as ${future[0]?.path}; check the clock`;
-  return {
-    removed,
-    warning: future.length > 0 ? { code: 'W_FUTURE_BACKUP', message } : undefined,
-    error: failures.length > 0 ? notRemoved(added, failures) : undefined,
+  const keeping = (code: string, kept: readonly BackupFile[], which: string, advice: string) => {
+    const message = `keeping ${counted(kept.length, 'backup')} ${which}, such as ${kept[0]?.path}; ${advice}`;
+    return kept.length === 0 ? [] : [{ code, message }];
   };
+  const warnings = [
+    ...keeping('W_FUTURE_BACKUP', future, 'with a future date', 'check the clock'),
+    ...keeping('W_OTHER_BACKUP', doubtful, 'that this one may not continue', 'move such files away'),
+  ];
+  return { removed, warnings, error: failures.length > 0 ? notRemoved(backup, failures) : undefined };
 }
 
 function notRemoved({ path }: BackupFile, facts: readonly string[]): RaftctlError {

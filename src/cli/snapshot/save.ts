@@ -4,8 +4,8 @@ import { pipeline, type Writable } from 'node:stream';
 import { constants, createGzip } from 'node:zlib';
 import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError, reasonOf, usageError } from '../../base/errors.js';
-import { verifySnapshot } from '../../clusters/snapshot-formats.js';
-import type { Download, VerifiedSnapshot } from '../../clusters/snapshots.js';
+import { type InFormat, verifySnapshot } from '../../clusters/snapshot-formats.js';
+import type { Download, Mismatch, VerifiedSnapshot } from '../../clusters/snapshots.js';
 import { binaryFormatOf, peek, raftArchive } from '../../input/formats.js';
 import { type OnProgress, openSnapshot, recogniseSnapshot, type SnapshotInput } from '../../input/snapshot-input.js';
 import { writeWholeFile } from '../files/write-file.js';
@@ -15,8 +15,16 @@ import { escapeControl } from '../terminal/style.js';
 export interface SaveOptions {
   /** Compress the file, unless its source has done that. */
   readonly gzip?: boolean;
+  /** See `verifySnapshot`. */
+  readonly revisions?: readonly number[];
   /** See `writeWholeFile`. */
-  readonly finalPath?: (snapshot: VerifiedSnapshot) => Promise<string>;
+  readonly finalPath?: (saved: SavedSnapshot, partialPath: string) => Promise<string>;
+}
+
+/** A snapshot that is verified, and compared with the other members if its kind needs that. */
+export interface SavedSnapshot {
+  readonly snapshot: InFormat<VerifiedSnapshot>;
+  readonly mismatch?: Mismatch | undefined;
 }
 
 /** Saves a snapshot atomically. It gets its name after it has been read back and verified. */
@@ -27,10 +35,10 @@ export function saveSnapshotFile(path: string, download: Download, options: Save
       await file.appendFile(chunk).catch(cannotWriteSnapshot);
     }
     using bar = progressBar('verifying', 'bytes');
-    const verified = verifyDownload(download, openSnapshot(partial, nameOf(download)), bar.update);
+    const verified = verifyDownload(download, openSnapshot(partial, nameOf(download)), bar.update, options.revisions);
     // The disk writes while the processor verifies.
     const [snapshot] = await Promise.all([verified, file.datasync()]);
-    return snapshot;
+    return compared(snapshot, download);
   };
   return writeWholeFile(path, 0o600, fill, options.finalPath);
 }
@@ -64,7 +72,13 @@ export async function streamSnapshot(out: Writable, download: Download) {
   }
   const snapshot = await verifyDownload(download, recogniseSnapshot(nameOf(download), copied()));
   await write(withheld);
-  return snapshot;
+  return compared(snapshot, download);
+}
+
+async function compared(snapshot: InFormat<VerifiedSnapshot>, download: Download): Promise<SavedSnapshot> {
+  const { checked = [], notChecked = [], mismatch } = (await download.compare?.()) ?? {};
+  const checks = { checked: [...snapshot.checked, ...checked], notChecked: [...snapshot.notChecked, ...notChecked] };
+  return { snapshot: { ...snapshot, ...checks }, mismatch };
 }
 
 function nameOf({ source }: Download): string {
@@ -75,9 +89,14 @@ function cannotWriteSnapshot(cause: unknown): never {
   throw new RaftctlError('E_DISK', `the snapshot cannot be written: ${reasonOf(cause)}`, { cause });
 }
 
-async function verifyDownload(download: Download, input: Promise<SnapshotInput>, onProgress?: OnProgress) {
+async function verifyDownload(
+  download: Download,
+  input: Promise<SnapshotInput>,
+  onProgress?: OnProgress,
+  revisions?: readonly number[],
+) {
   try {
-    const snapshot = await verifySnapshot(await input, onProgress);
+    const snapshot = await verifySnapshot(await input, onProgress, revisions);
     download.accept?.(snapshot);
     return snapshot;
   } catch (thrown) {

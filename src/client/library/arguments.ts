@@ -103,7 +103,8 @@ export const readFields = { consistency: oneOf('quorum', 'leader', 'local') };
 /** Checks the value, and encodes a string as UTF-8. */
 export function toBytes(value: string | Uint8Array, name: string): Uint8Array {
   textOrBytes(value, name);
-  return typeof value === 'string' ? Buffer.from(value) : value;
+  // The caller may reuse its buffer while the call waits or retries.
+  return Buffer.from(value);
 }
 
 /** An object that has exactly one of `choices`, the fields `required`, and any other of `fields`. */
@@ -145,3 +146,11 @@ const comparison = variant(
 );
 
 export const txn = object({ compare: listOf(comparison), success: operations, failure: operations });
+
+/** A copy of an argument and of all bytes in it, as of now. The caller may change them while the call waits or retries. */
+export function copyOf<Value>(value: Value): Value {
+  if (value instanceof Uint8Array) return Buffer.from(value) as Value;
+  if (Array.isArray(value)) return value.map(copyOf) as Value;
+  if (describe(value) !== 'an object') return value;
+  return Object.fromEntries(Object.entries(value as object).map(([name, field]) => [name, copyOf(field)])) as Value;
+}

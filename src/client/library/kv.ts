@@ -1,4 +1,4 @@
-import { usageError } from '../../base/errors.js';
+import { optional, usageError } from '../../base/errors.js';
 import type * as kv from '../../gen/raftctl/v1/kv.js';
 import { KvServiceService as KvService } from '../../gen/raftctl/v1/kv.js';
 import { type RegisterExpectation, RegisterServiceService as RegisterService } from '../../gen/raftctl/v1/register.js';
@@ -61,12 +61,21 @@ export class Kv {
       checkWrite(key, value, options);
       const { lease, ttlSeconds, withPrevious } = options;
       if (lease !== undefined) {
-        const { swapped: _, ...written } = await putWithLease(context, [], { op: 'put', key, value, lease }, options);
+        const { swapped: _, ...written } = await putWithLease(
+          context,
+          [],
+          { op: 'put', key, value: check.copyOf(value), lease },
+          options,
+        );
         return written;
       }
       const fields = { key, ...valueFields(value), omitPrev: withPrevious ? undefined : true, ttlSeconds };
       const response = await writeKey(context, KvService.put, putKey, fields);
-      return { version: response.version, ...toApplied(response), ...previousOf(response, options) };
+      return {
+        version: response.version,
+        ...toApplied(response),
+        ...(options.withPrevious && (await previousOf(context, response))),
+      };
     });
   }
 
@@ -75,7 +84,11 @@ export class Kv {
     return this.#runner.call(options, { withPrevious: check.boolean }, async (context) => {
       check.text(key, 'key');
       const response = await writeKey(context, KvService.delete, deleteKey, { key });
-      return { deleted: response.deleted, ...toApplied(response), ...previousOf(response, options) };
+      return {
+        deleted: response.deleted,
+        ...toApplied(response),
+        ...(options.withPrevious && (await previousOf(context, response))),
+      };
     });
   }
 
@@ -97,17 +110,22 @@ export class Kv {
   ): Promise<CasResult> {
     return this.#runner.call(options, writeFields, async (context) => {
       checkWrite(key, value, options);
-      const expected = toExpected(condition);
+      const expected = check.copyOf(toExpected(condition));
       const { lease, ttlSeconds } = options;
       if (lease !== undefined) {
         const version = expected.$case === 'version' ? expected.value : 0;
         const comparison = expected.$case === 'value' ? { key, value: expected.value } : { key, version };
-        return putWithLease(context, [comparison], { op: 'put', key, value, lease }, options);
+        return putWithLease(context, [comparison], { op: 'put', key, value: check.copyOf(value), lease }, options);
       }
       const fields = { key, expect: { condition: expected }, ...valueFields(value), ttlSeconds };
       const response = await writeKey(context, KvService.compareAndSet, compareAndSetKey, fields);
       const { swapped, version } = response;
-      return { swapped, version, ...toApplied(response), ...previousOf(response, options) };
+      return {
+        swapped,
+        version,
+        ...toApplied(response),
+        ...(options.withPrevious && (await previousOf(context, response))),
+      };
     });
   }
 
@@ -115,7 +133,7 @@ export class Kv {
   txn(txn: KvTxn, options: CallOptions = {}): Promise<KvTxnResult> {
     return this.#runner[hasWrites(txn) ? 'call' : 'read'](options, {}, async (context) => {
       check.txn(txn, 'txn');
-      return transact(context, txn);
+      return transact(context, check.copyOf(txn));
     });
   }
 
@@ -181,7 +199,7 @@ export class Register {
   /** Replaces the value if the condition holds. A mismatch is not an error: `swapped` is false. */
   cas(condition: RegisterCondition, value: string | Uint8Array, options: CallOptions = {}): Promise<CasResult> {
     return this.#runner.call(options, {}, async (context) => {
-      const fields = { expect: toRegisterExpectation(condition), value: check.toBytes(value, 'value') };
+      const fields = { expect: check.copyOf(toRegisterExpectation(condition)), value: check.toBytes(value, 'value') };
       const response = await proposeOnce(context, RegisterService.compareAndWrite, fields);
       return { swapped: response.swapped, version: response.version, ...toApplied(response) };
     });
@@ -214,17 +232,26 @@ async function putWithLease(
 }
 
 function valueFields(value: string | Uint8Array) {
-  return typeof value === 'string' ? { value } : { value: '', rawValue: value };
+  return typeof value === 'string' ? { value } : { value: '', rawValue: Buffer.from(value) };
 }
 
 function toApplied({ index, term, duplicate }: { index: number; term: number; duplicate: boolean }) {
   return { index, term, duplicate };
 }
 
-function previousOf({ prev }: { prev?: kv.KvPair | undefined }, { withPrevious }: KvDeleteOptions) {
-  return withPrevious && prev
-    ? { previous: { ...toPair(prev), ...(prev.valueOmitted && { valueOmitted: true }) } }
-    : {};
+/** A retry returns no value of over 1 KiB. The history still has it, unless that was compacted meanwhile. */
+async function previousOf(context: ClientContext, { prev }: { prev?: kv.KvPair | undefined }) {
+  if (!prev) return {};
+  if (!prev.valueOmitted) return { previous: toPair(prev) };
+  const read = await optional(transact(context, { success: [{ op: 'get', key: prev.key, revision: prev.version }] }));
+  const [result] = read?.results ?? [];
+  const [pair] = result?.op === 'get' ? result.pairs : [];
+  return {
+    previous:
+      pair?.version === prev.version
+        ? { ...toPair(prev), ...pair, modifiedIndex: prev.modifiedIndex }
+        : { ...toPair(prev), valueOmitted: true },
+  };
 }
 
 function toPair({ key, value, version, modifiedIndex, rawKey, rawValue }: kv.KvPair): KvPair {

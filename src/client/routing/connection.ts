@@ -2,7 +2,7 @@ import type { EventEmitter } from 'node:events';
 import type { SecureContext } from 'node:tls';
 import type { ChannelOptions, ClientDuplexStream, ClientReadableStream, ServiceError } from '@grpc/grpc-js';
 import { Client, connectivityState, Metadata } from '@grpc/grpc-js';
-import { isLocalAddress } from '../../base/address.js';
+import { isLocalAddress, parseAddress } from '../../base/address.js';
 import { identityIn } from '../../base/certificate-identity.js';
 import { RaftctlError } from '../../base/errors.js';
 import { TIMEOUT_MS_MAX } from '../../base/limits.js';
@@ -14,6 +14,7 @@ import { GuardedToken, type TokenGuard, type Witness } from '../security/token-g
 import type { Directory } from './directory.js';
 import { downloadOptions, whileServerAnswers } from './download.js';
 import type { Settings, TlsOptions } from './options.js';
+import { OwnSockets } from './sockets.js';
 import { fromStatus, timeoutError, tokenWithheld } from './status-error.js';
 
 /** A gRPC method, as the generated code defines it. */
@@ -77,6 +78,7 @@ export class Connection {
   readonly #calls = new Set<Cancellable>();
   /** The open streams, and the calls that wait for the channel to connect. */
   readonly #waits = new Set<Cancellable>();
+  readonly #sockets: OwnSockets;
   /** Carries the large requests. Created for the first one. */
   #large: Connection | undefined;
 
@@ -87,6 +89,7 @@ export class Connection {
     private readonly guard: TokenGuard,
   ) {
     const { tls, insecure, token, origin } = settings;
+    this.#sockets = new OwnSockets(parseAddress(address)?.port);
     this.#secured = !insecure && (tls !== undefined || !isLocalAddress(address));
     if (token !== undefined && this.#secured) guard.start();
     if (token !== undefined && !this.#secured) {
@@ -164,7 +167,13 @@ export class Connection {
       this.#isOutdated = false;
       this.#freshMs = nowMs;
     }
+    if (state !== connectivityState.READY || isRefused) this.#connect(this.#client);
     return this.#client;
+  }
+
+  /** Begins to connect, if the channel is idle. */
+  #connect(client: Client): connectivityState {
+    return this.#sockets.dial(() => client.getChannel().getConnectivityState(true));
   }
 
   /**
@@ -173,8 +182,8 @@ export class Connection {
    */
   async settle(deadlineMs: number, client?: Client): Promise<void> {
     for (;;) {
-      const channel = (client ?? this.#current()).getChannel();
-      const state = channel.getConnectivityState(true);
+      const current = client ?? this.#current();
+      const [channel, state] = [current.getChannel(), this.#connect(current)];
       if (state !== connectivityState.IDLE && state !== connectivityState.CONNECTING) return;
       const { promise, resolve } = Promise.withResolvers<boolean>();
       const wait = { cancel: () => resolve(true) };
@@ -330,6 +339,7 @@ export class Connection {
   close(): void {
     for (const call of this.#calls) call.cancel();
     this.#client.close();
+    this.#sockets.end();
     this.#large?.close();
   }
 }

@@ -1,4 +1,4 @@
-import { isEndpoint, isLocalAddress, normalizeAddress } from '../../base/address.js';
+import { isEndpoint, isLocalAddress, normalizeAddress, parseAddress } from '../../base/address.js';
 import { type EndpointCluster, RaftctlError, twoClusters } from '../../base/errors.js';
 import { isLinkAlive } from '../../base/limits.js';
 import { BOOTSTRAP_INDEX, FIRST_INCARNATION, isNamesake } from '../../base/peer-facts.js';
@@ -70,8 +70,8 @@ export class Directory {
   #hasTunnel = false;
   /** The addresses whose last status was of the client's cluster. */
   readonly #confirmed = new Set<string>();
-  /** By address, the new nodes that the caller has named and that no member list has shown yet. */
-  readonly #joiners = new Map<string, number | 'any'>();
+  /** Whether an endpoint is known to be a node on this machine, and not a tunnel. */
+  #isLocal = false;
 
   /** @throws RaftctlError E_USAGE for missing or malformed endpoints */
   constructor(private readonly settings: Settings) {
@@ -167,7 +167,7 @@ export class Directory {
     if (this.#addressOf.get(hint.id) === namedAt) this.#addressOf.delete(hint.id);
     const known = this.#addressOf.get(hint.id);
     if (known !== undefined && this.hasEndpoint(known)) return { ...hint, address: known };
-    if (!this.settings.discover) return this.hasEndpoint(hint.address) ? hint : undefined;
+    if (!this.#mayDial(hint.address)) return this.hasEndpoint(hint.address) ? hint : undefined;
     if (known === undefined) this.#add(hint.id, hint.address);
     return hint;
   }
@@ -183,21 +183,12 @@ export class Directory {
     this.leader = address === undefined ? undefined : { id: to, address, term: leader.term + 1 };
   }
 
-  /** Allows the token for a new node, although it is not a member. With its id, a member may still be listed there. */
-  expectJoiner(address: string, id: number | 'any'): void {
-    this.#joiners.set(address, id);
-  }
-
-  joinerAt(address: string): number | 'any' | undefined {
-    return this.#joiners.get(address);
-  }
-
   /** Why the certified node is not the expected one at this address; undefined if it is acceptable. */
   objectionTo(address: string, { clusterId, nodeId }: { clusterId: string; nodeId: number }): string | undefined {
     this.#certifiedId ??= clusterId;
     if (clusterId !== (this.#clusterId ?? this.#certifiedId)) return `it belongs to another cluster, ${clusterId}`;
     // Another node may have replaced the known one, and the client may have no other address to learn that from.
-    if (this.hasEndpoint(address) || this.#joiners.get(address) === nodeId) return undefined;
+    if (this.hasEndpoint(address)) return undefined;
     const expected = [...this.#addressOf].filter(([, known]) => known === address).map(([id]) => id);
     if (expected.length === 0 || expected.includes(nodeId)) return undefined;
     return `it is node ${nodeId}, and node ${expected.join(' or ')} is expected there`;
@@ -234,6 +225,9 @@ export class Directory {
     if (status.clusterId !== '' && status.incarnation < this.#incarnation) return false;
     if (this.hasEndpoint(address)) {
       if (status.leader !== 0) this.#ledEndpoints.add(address);
+      this.#isLocal ||=
+        isLocalAddress(address) &&
+        [undefined, parseAddress(status.address)?.port].includes(parseAddress(address)?.port);
       this.#hasTunnel ||= status.address !== address || isLocalAddress(address);
     } else if (status.incarnation > this.#incarnation && this.#ledEndpoints.size > 0) {
       // The endpoints may be tunnels, while a restored copy listens at the advertised addresses.
@@ -293,9 +287,8 @@ export class Directory {
     const index = log?.applied ?? 0;
     const isNewer = index > this.#listed.index;
     for (const { id, address } of listed) {
-      if (this.#joiners.get(address) === id) this.#joiners.delete(address);
       if (isNewer && isNamesake({ id, instance: this.#instanceOf.get(id) }, listed)) this.#forget(id);
-      if (!this.settings.discover) continue;
+      if (!this.#mayDial(address)) continue;
       const hasMoved = isNewer && (this.#listed.members.get(id)?.address ?? address) !== address;
       if (!this.#addressOf.has(id)) this.#add(id, address);
       else if (hasMoved) this.#addressOf.set(id, address);
@@ -315,8 +308,15 @@ export class Directory {
     for (const { id, dialError, saysAddress = '' } of links) {
       const known = this.#addressOf.get(id);
       const isGuess = known !== undefined && !this.#confirmed.has(known);
-      if (isGuess && dialError !== undefined && isEndpoint(saysAddress)) this.#addressOf.set(id, saysAddress);
+      if (isGuess && dialError !== undefined && isEndpoint(saysAddress) && this.#mayDial(saysAddress))
+        this.#addressOf.set(id, saysAddress);
     }
+  }
+
+  /** Through a tunnel, a loopback address may lead to a cluster with the same certificates, which must get no token. */
+  #mayDial(address: string): boolean {
+    const { discover, token } = this.settings;
+    return discover && (token === undefined || this.#isLocal || !isLocalAddress(address) || this.hasEndpoint(address));
   }
 
   #add(id: number, address: string): void {

@@ -208,9 +208,9 @@ export async function requireOneCluster({ root }: ClientContext, deadlineMs: num
  * @throws RaftctlError E_WRONG_CLUSTER
  */
 export async function refuseTwoClusters(context: ClientContext, deadlineMs: number): Promise<void> {
-  const { root, settings, directory } = context;
-  // There is no doubt if the caller has named the cluster, or if only empty nodes have answered.
-  if (root.hasCheckedEndpoints || settings.clusterId !== undefined || directory.clusterId === undefined) return;
+  const { root, directory } = context;
+  // There is no doubt if only empty nodes have answered. The caller's cluster id is no proof: two clusters may have it.
+  if (root.hasCheckedEndpoints || directory.clusterId === undefined) return;
   await waitUntil((performance.now() + deadlineMs) / 2, sharedCheck(root));
   const error = directory.twoClustersError();
   if (error !== undefined) throw error;

@@ -87,21 +87,15 @@ export class TokenGuard {
     const unexpected = directory.objectionTo(address, server);
     if (unexpected !== undefined) return withheld(address, unexpected, 'compare the address with: raftctl member list');
 
-    const joiner = directory.joinerAt(address);
-    if (joiner === nodeId) return undefined;
     const reporters = currentReporters(witnesses.filter((one) => one.clusterId === clusterId && one.nodeId !== nodeId));
-    // A new node is not a member yet. If the caller has not given its id, it must not be a removed one.
-    const objector = reporters.find(({ report }) =>
-      joiner === 'any' ? report.removed.includes(nodeId) : !report.members.includes(nodeId),
-    );
+    // Without a witness, only an address that the caller or a member has given can be trusted.
+    const isKnown =
+      directory.addresses().includes(address) || witnesses.some(({ report }) => report?.members.includes(nodeId));
+    const objector = reporters.find(({ report }) => !report.members.includes(nodeId));
     if (objector !== undefined) directory.outsiders.add(nodeId);
-    else if (reporters.length > 0 || joiner === 'any' || !directory.outsiders.has(nodeId)) return undefined;
+    else if (reporters.length > 0 || (!directory.outsiders.has(nodeId) && isKnown)) return undefined;
     const source = objector === undefined ? '' : `, says node ${objector.nodeId} at ${objector.address}`;
-    const hint =
-      joiner === 'any'
-        ? `to take this removed node back, name it as ${nodeId}=${address}`
-        : 'give only the endpoints of current members';
-    return withheld(address, `node ${nodeId} is not a member${source}`, hint);
+    return withheld(address, `node ${nodeId} is not a member${source}`, 'give only the endpoints of current members');
   }
 }
 

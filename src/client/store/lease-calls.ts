@@ -1,6 +1,7 @@
 /** Calls etcd's Lease service. All calls are idempotent, so they need no session. */
+
 import { randomBytes } from 'node:crypto';
-import { RaftctlError } from '../../base/errors.js';
+import { orError, RaftctlError } from '../../base/errors.js';
 import { LeaseService } from '../../gen/etcdserverpb/etcd.js';
 import { callLeader, unary } from '../routing/calls.js';
 import type { Connection } from '../routing/connection.js';
@@ -21,6 +22,16 @@ export function grantLease(context: ClientContext, ttlSeconds: number): Promise<
     }
   };
   return callLeader(context, attempt, { idempotent: true, hint: 'an unused lease expires by itself' });
+}
+
+/** Grants a lease with the caller's id. A retry could not tell its own lease from another's. @returns false if it exists */
+export async function grantLeaseWithId(context: ClientContext, id: string, ttlSeconds: number): Promise<boolean> {
+  const grant = unary(LeaseService.leaseGrant, { ID: id, TTL: String(ttlSeconds) });
+  const result = await orError(
+    callLeader(context, grant, { idempotent: false, hint: 'an unused lease expires by itself' }),
+  );
+  if (result instanceof RaftctlError && result.code !== 'E_CONFLICT') throw result;
+  return !(result instanceof RaftctlError);
 }
 
 /** @throws RaftctlError E_NOT_FOUND if the lease has ended */

@@ -10,6 +10,7 @@ import { agentSnapshots } from '../hashicorp/snapshots.js';
 import type { Dialect } from '../hashicorp/witnesses.js';
 import type { Cluster, LookOptions, Target } from '../model.js';
 import type { Member } from '../observation.js';
+import { consulClaims } from './claims.js';
 import { consulMembership } from './membership.js';
 import { consul } from './product.js';
 
@@ -18,7 +19,7 @@ const dialect: Dialect = {
     scope: textAt(json, 'Config', 'Datacenter'),
     member: fieldAt(json, 'Member'),
     raft: fieldAt(json, 'Stats', 'raft'),
-    leaderAddress: textAt(json, 'Stats', 'consul', 'leader_addr'),
+    leaderAddress: fieldAt(json, 'Stats', 'consul', 'leader_addr'),
     dataDir: textAt(json, 'DebugConfig', 'DataDir'),
     hasPeerTls: textAt(json, 'Member', 'Tags', 'use_tls') === '1',
   }),
@@ -37,13 +38,16 @@ const dialect: Dialect = {
 
 export function openCluster(target: Target): Cluster {
   const api = new Api(consul, target);
-  const observe = async (options: LookOptions = {}) => observationOf(await surveyAgents(api, dialect, options), target);
+  const observe = (options: LookOptions = {}) =>
+    api.failed.during(async () => observationOf(await surveyAgents(api, dialect, options), target));
   const handover: Handover = { observe, request: (to) => requestTransfer(api, to), timeoutMs: target.timeoutMs };
   return {
     observe,
     listNames: () => listPeers(api, dialect),
     advice: {
       ...agentAdvice,
+      start: (member, seen) => [...agentAdvice.start(member, seen), rejoinLimit(member) ?? []].flat(),
+      startNeeds: rejoinLimit,
       handOver: ({ version }) =>
         isBefore(version, '1.15') ? 'this version cannot, so writes pause for an election' : 'raftctl leader transfer',
     },
@@ -54,9 +58,15 @@ export function openCluster(target: Target): Cluster {
     },
     membership: consulMembership(api, handover),
     snapshots: agentSnapshots(api, observe, { path: '/v1/snapshot', needs: 'acl = "write"' }),
+    claims: consulClaims(api),
     space: 'automatic',
     [Symbol.dispose]() {},
   };
+}
+
+function rejoinLimit({ version }: Member): string | undefined {
+  if (isBefore(version, '1.15.3')) return undefined;
+  return 'a server refuses to start with its data once it has been down for server_rejoin_age_max, by default 7 days';
 }
 
 async function requestTransfer(api: Api, { id }: Member): Promise<void> {

@@ -4,6 +4,8 @@ import { identifyByPeers } from '../hashicorp/peers.js';
 /** Consul's API. Raft belongs to no namespace, so no call names one. */
 export const consul: Product = {
   name: 'Consul',
+  tool: 'consul',
+  rateLimits: 'limits.request_limits and limits.http_max_conns_per_client',
   tokenHeader: 'X-Consul-Token',
   tokenVariable: 'CONSUL_HTTP_TOKEN',
   metricsPath: '/v1/agent/metrics',

@@ -40,6 +40,8 @@ export interface EtcdOptions {
   /** Limits of one message. */
   readonly requestBytesMax?: number | undefined;
   readonly responseBytesMax?: number | undefined;
+  /** False if a member may be used although it denies its status, which some releases tell only to root. */
+  readonly needsStatus?: boolean | undefined;
   /** Refuse to talk to a cluster with another id. Hexadecimal. */
   readonly clusterId?: string | undefined;
 }

@@ -5,9 +5,11 @@
  *     look.ts ─► divergence.ts, peer-ports.ts      asks for more than a status: reads, metrics, revisions, peer ports
  *     connection.ts ─► survey.ts, channel.ts       finds the members, logs in, and checks which member has answered
  */
+
 import type { Cluster } from '../model.js';
 import { advice } from './advice.js';
 import type { EtcdOptions } from './channel.js';
+import { etcdClaims } from './claims.js';
 import { EtcdConnection } from './connection.js';
 import { EtcdKeys } from './keys.js';
 import { look } from './look.js';
@@ -23,8 +25,11 @@ import { transferLeader } from './transfer.js';
 export function openCluster(options: EtcdOptions): Cluster {
   const connection = new EtcdConnection(options);
   const ports = new PeerPorts(options);
-  const observe: Cluster['observe'] = async ({ isThorough } = {}) =>
-    toObservation(await look(connection, ports, isThorough), options, Date.now());
+  const observe: Cluster['observe'] = ({ isThorough } = {}) =>
+    connection.failed.during(async () => toObservation(await look(connection, ports, isThorough), options, Date.now()));
+  const forKeys = new EtcdConnection({ ...options, needsStatus: false });
+  // A renewal runs beside the looks, and must not change what they have seen.
+  const forClaims = new EtcdConnection(options);
   const recovery = async () => (await import('./recovery/recovery.js')).etcdRecovery(connection, ports);
   return {
     observe,
@@ -39,7 +44,8 @@ export function openCluster(options: EtcdOptions): Cluster {
     advice,
     leadership: { transfer: (to, maxLag) => transferLeader(connection, to?.toString(), maxLag) },
     membership: etcdMembership(connection, observe),
-    keys: new EtcdKeys(connection),
+    keys: new EtcdKeys(forKeys),
+    claims: etcdClaims(forClaims),
     snapshots: etcdSnapshots(connection),
     recovery: {
       planRestore: async (...request) => (await recovery()).planRestore(...request),
@@ -47,6 +53,8 @@ export function openCluster(options: EtcdOptions): Cluster {
     },
     stateHashes: stateHashesOf(connection),
     space: new EtcdSpace(connection),
-    [Symbol.dispose]: () => connection.close(),
+    [Symbol.dispose]() {
+      for (const one of [connection, forKeys, forClaims]) one.close();
+    },
   };
 }

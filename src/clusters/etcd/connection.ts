@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { orError, RaftctlError } from '../../base/errors.js';
 import type { Method } from '../../client/routing/connection.js';
+import { seemsDown } from '../../client/routing/status-error.js';
 import {
   AuthService,
   KVService,
@@ -8,6 +9,7 @@ import {
   RangeRequest,
   type ResponseHeader,
 } from '../../gen/wide/etcdserverpb/etcd.js';
+import { FailedCalls } from '../failed-calls.js';
 import type { Certificate } from '../observation.js';
 import { Channel, type EtcdOptions } from './channel.js';
 import { explainSilence, isEndedByElection, isFromEtcd, otherMemberError } from './errors.js';
@@ -26,6 +28,7 @@ const loginTries = 2;
  * have had an effect: then its error has `changed: 'unknown'`.
  */
 export class EtcdConnection {
+  readonly failed = new FailedCalls();
   readonly #channels = new Map<string, Channel>();
   #last: Survey | undefined;
   #token: string | undefined;
@@ -123,21 +126,33 @@ export class EtcdConnection {
   }
 
   /** Sends a request to a URL. */
-  callAt<Request, Response>(url: string, method: Method<Request, Response>, request: Request, timeoutMs: number) {
-    return this.#loggedIn(async (token) => this.#channel(url).unary(method, request, timeoutMs, token));
+  async callAt<Request, Response>(url: string, method: Method<Request, Response>, request: Request, timeoutMs: number) {
+    const result = await orError(
+      this.#loggedIn(async (token) => this.#channel(url).unary(method, request, timeoutMs, token)),
+    );
+    const error = result instanceof RaftctlError ? result : undefined;
+    // A URL that is out of reach is judged with its member. A learner never lists the members.
+    const isExpected = error && (seemsDown(error) || error.message.includes('for learner') || !this.#isInUse(url));
+    this.failed.note(url, method.path.replace(/^.*\./, ''), isExpected ? undefined : error);
+    if (result instanceof RaftctlError) throw result;
+    return result;
   }
 
   /**
    * Whether a voter completes a linearizable read in time. It then reaches a quorum, and has applied all that is
    * committed. This needs no login, because etcd waits for both before it checks the permission.
+   * @returns undefined if the read has failed for another reason, such as a rate limit
    */
-  async servesReads(url: string): Promise<boolean> {
+  async servesReads(url: string): Promise<boolean | undefined> {
     const request = RangeRequest.create({ key: Buffer.of(0), countOnly: true });
     const read = () => orError(this.#channel(url).unary(KVService.range, request, this.options.dialTimeoutMs));
     const first = await read();
     const result = isEndedByElection(first) ? await read() : first;
     if (!(result instanceof RaftctlError)) return true;
-    return isFromEtcd(result.cause) && ['E_PERMISSION', 'E_CORRUPT'].includes(result.code);
+    if (isFromEtcd(result.cause) && ['E_PERMISSION', 'E_CORRUPT'].includes(result.code)) return true;
+    if (result.code === 'E_CONN_TIMEOUT' || result.code === 'E_NO_LEADER') return false;
+    this.failed.note(url, 'a linearizable read', result);
+    return undefined;
   }
 
   close(): void {
@@ -163,6 +178,10 @@ export class EtcdConnection {
     if (member !== undefined) throw unreachable(member);
     if (isMember(to)) throw new RaftctlError('E_NOT_FOUND', `there is no member ${to}`);
     throw new RaftctlError('E_NO_LEADER', 'there is no leader', { retryable: true, hint: 'raftctl doctor' });
+  }
+
+  #isInUse(url: string): boolean {
+    return this.options.endpoints.includes(url) || (this.#last?.members.some((member) => member.url === url) ?? false);
   }
 
   #channel(url: string): Channel {
@@ -230,7 +249,7 @@ function urlIn(survey: Survey, to: Receiver): string | undefined {
 function receiverIn({ members, leader }: Survey, to: Receiver): SurveyedMember | undefined {
   if (isMember(to)) return members.find(({ id }) => id === to);
   if (to === 'leader' || leader?.url !== undefined) return leader;
-  return members.find(({ url, status, isLearner }) => url && status?.leader && !isLearner);
+  return members.find(({ url, status, isLearner }) => url && (status?.leader || status?.isDenied) && !isLearner);
 }
 
 /** The error for a member that does not answer this client. */

@@ -1,4 +1,5 @@
 /** The findings that only etcd has. Causes come before their effects. */
+import { isSecureUrl } from '../../base/address.js';
 import { MAX_LAG_DEFAULT } from '../../base/limits.js';
 import { majority } from '../../base/majority.js';
 import { memberName, memberWord } from '../../base/member-id.js';
@@ -40,7 +41,7 @@ const rules: Readonly<Record<string, (facts: Facts) => Iterable<Finding>>> = {
     const finding = { id: 'other-cluster', code: 'W_WRONG_CLUSTER', severity: 'acts-now' } as const;
     for (const { address, id, clusterId } of look.strangers) {
       if (clusterId === look.clusterId) {
-        const what = `split brain: ${address} has this cluster's id, but other members and another leader`;
+        const what = `split brain: ${address} has this cluster's id, but belongs to another cluster`;
         const next = ['both sides take writes: compare them with etcdctl member list, and stop one'];
         yield { ...finding, what, next, nodes: [id], explains: ['W_UNREACHABLE'], checks: { members: 'fail' } };
         continue;
@@ -88,7 +89,8 @@ const rules: Readonly<Record<string, (facts: Facts) => Iterable<Finding>>> = {
       if (asPeer !== undefined) {
         const url = shellWord(asPeer.replace(/\d+$/, (port) => (port === '2379' ? '2380' : 'PORT')));
         const what = `the peer URL of ${name} has a client port: ${asPeer}`;
-        yield { ...finding, what, evidence, next: moveAdvice(member, url, members), nodes: [id] };
+        const peerProblem = `its peer URL ${asPeer} has a client port`;
+        yield { ...finding, what, evidence, next: moveAdvice(member, url, members), nodes: [id], peerProblem };
       }
       const asClient = clientUrls.find((url) => url.endsWith(':2380'));
       if (asClient !== undefined) {
@@ -110,8 +112,7 @@ const rules: Readonly<Record<string, (facts: Facts) => Iterable<Finding>>> = {
       const member = members[at]!;
       // Only this client may be shut out, unless the port is on this machine or a peer fails too.
       const isConfirmed =
-        look.members.length > 1 &&
-        (seen.peerUrls.every(isLocal) || look.members.some((peer) => peer !== seen && reaches(peer, seen) === false));
+        seen.peerUrls.every(isLocal) || look.members.some((peer) => peer !== seen && reaches(peer, seen) === false);
       yield {
         id: 'peer-url',
         code: 'W_PEER_URL',
@@ -123,7 +124,33 @@ const rules: Readonly<Record<string, (facts: Facts) => Iterable<Finding>>> = {
           `or correct --listen-peer-urls of ${member.name}, or the firewall`,
         ],
         nodes: [seen.id],
+        peerProblem: `it does not listen at its peer URL ${seen.peerUrls}`,
         ...(isConfirmed && { checks: { members: 'warn' } }),
+      };
+    }
+  },
+
+  *peerScheme({ look, members }) {
+    for (const [at, { peerPorts }] of look.members.entries()) {
+      const member = members[at]!;
+      const { url } = peerPorts.find(({ hasWrongScheme }) => hasWrongScheme) ?? {};
+      if (url === undefined) continue;
+      const [speaks, right] = isSecureUrl(url)
+        ? ['plain text', url.replace('https:', 'http:')]
+        : ['TLS', url.replace('http:', 'https:')];
+      yield {
+        id: 'peer-scheme',
+        code: 'W_PEER_SCHEME',
+        severity: 'acts-now',
+        what: `${member.name} speaks ${speaks} at its peer URL ${url}`,
+        evidence: ['open connections go on, but a member that restarts cannot rejoin'],
+        next: [
+          ...moveAdvice(member, shellWord(right), members),
+          `or restart ${member.name} with that scheme in --listen-peer-urls`,
+        ],
+        nodes: [member.id],
+        peerProblem: `it speaks ${speaks} at its peer URL ${url}`,
+        checks: { members: 'warn' },
       };
     }
   },

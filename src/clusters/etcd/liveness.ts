@@ -44,9 +44,10 @@ export function judge(look: Look, endpoints: readonly string[]): Judgement {
   return { leader, quorum: 'proven', presence };
 }
 
-/** Whether one member's metrics show a connection to another. Undefined without metrics. */
+/** Whether one member's metrics show a connection to another. Undefined if they list no links. */
 export function reaches({ metrics }: SeenMember, { id, isFrozen }: SeenMember): boolean | undefined {
-  return metrics && !isFrozen && metrics.links.some((link) => link.id === id && link.connected);
+  if (metrics === undefined || metrics.links.length === 0) return undefined;
+  return !isFrozen && metrics.links.some((link) => link.id === id && link.connected);
 }
 
 function isLinked(member: SeenMember, members: readonly SeenMember[]): boolean {
@@ -84,7 +85,7 @@ function ofSilent(
   if (byLeader === false) return { liveness: 'down', seenBy: 'leader' };
   // A refused certificate, for example, comes from a running process.
   if (error !== undefined && !seemsDown(error) && error.code !== 'E_WRONG_NODE') return unknown;
-  if (!hasQuorum && members.some(({ metrics }) => metrics)) return { liveness: 'down', seenBy: 'peers' };
+  if (!hasQuorum && members.some(({ metrics }) => metrics?.links.length)) return { liveness: 'down', seenBy: 'peers' };
   // An open port proves nothing, because the kernel accepts connections for a frozen process too.
   if (peerPorts.some(({ state }) => state === 'open')) return unknown;
   const isRefused = isClosed || peerPorts.every((port) => port.state === 'refused' && isTelling(port.url, members));

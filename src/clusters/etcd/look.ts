@@ -21,6 +21,8 @@ export interface Look extends Omit<Survey, 'members'> {
 
 export interface SeenMember extends SurveyedMember {
   readonly metrics?: Metrics | undefined;
+  /** Why there are none. */
+  readonly metricsProblem?: string | undefined;
   /** Whether a voter has completed a linearizable read, or a learner has caught up. Undefined if it was not tried. */
   readonly keepsUp?: boolean | undefined;
   /** The member sends no Raft messages, though its peers list it as connected. */
@@ -48,7 +50,13 @@ export async function look(connection: EtcdConnection, ports: PeerPorts, isThoro
 
 async function complete(survey: Survey, connection: EtcdConnection, ports: PeerPorts, isThorough: boolean) {
   const { members, leader, balancedUrls } = survey;
-  const fetchPages = () => Promise.all(members.map((member) => metricsOf(member, connection)));
+  const problems = new Map<SurveyedMember, string>();
+  const pageOf = async (member: SurveyedMember) => {
+    const page = await metricsOf(member, connection);
+    if (typeof page === 'string') problems.set(member, page);
+    return typeof page === 'string' ? undefined : page;
+  };
+  const fetchPages = () => Promise.all(members.map(pageOf));
   const firstPages = fetchPages();
   const [pages, frozen, tests, balancedReads, peerPorts, divergence] = await Promise.all([
     firstPages,
@@ -61,6 +69,7 @@ async function complete(survey: Survey, connection: EtcdConnection, ports: PeerP
   const seen = members.map((member, at) => ({
     ...member,
     metrics: pages[at],
+    metricsProblem: problems.get(member),
     keepsUp: tests[at]?.result,
     isFrozen: frozen.includes(member.id),
     peerPorts: peerPorts[at] ?? [],
@@ -74,7 +83,7 @@ async function complete(survey: Survey, connection: EtcdConnection, ports: PeerP
 /** The page comes over a new connection, so it counts only if it names the member. */
 async function metricsOf({ id, url }: SurveyedMember, { options }: EtcdConnection) {
   const page = url === undefined ? undefined : await fetchMetrics(url, options);
-  return page?.id === id ? page : undefined;
+  return typeof page !== 'object' || page.id === id ? page : 'the page is that of another member';
 }
 
 /**

@@ -26,7 +26,6 @@ export function etcdMembership(connection: EtcdConnection, observe: Cluster['obs
       const members = roster.members.map((member) => ({
         ...member,
         dataProblem: member.dataProblem ?? (hasAlarm ? corrupt?.get(member.id) : undefined),
-        restartProblem: member.restartProblem ?? closedPeerUrl(member, seen),
       }));
       return { ...roster, members, hasDiverged: roster.hasDiverged || hasAlarm };
     },
@@ -76,11 +75,6 @@ function rulesOf({ members, findings }: Observation): Omit<StepRules, 'removesDe
 function addsWithMajority(version: string): boolean {
   const since = version.startsWith('3.5.') ? '3.5.30' : '3.6.11';
   return version.localeCompare(since, 'en', { numeric: true }) >= 0;
-}
-
-function closedPeerUrl({ id, peerUrls }: RosterMember, { findings }: Observation): string | undefined {
-  const isClosed = findings.some((finding) => finding.id === 'peer-url' && finding.nodes?.includes(id));
-  return isClosed ? `it does not listen at its peer URL ${peerUrls}` : undefined;
 }
 
 /**

@@ -3,6 +3,7 @@ import { type ClientRequest, get as getPlain, type IncomingMessage } from 'node:
 import { get as getSecure } from 'node:https';
 import { checkServerIdentity, type PeerCertificate, TLSSocket } from 'node:tls';
 import { isSecureUrl, normalizeAddress, parseAddress, serverNameFor, socketPathOf } from '../../base/address.js';
+import { codeOf, messageOf } from '../../base/errors.js';
 import type { Certificate } from '../observation.js';
 import { chainOf } from '../port-probe.js';
 import { contextOf, type EtcdOptions, serverNameOf } from './channel.js';
@@ -14,8 +15,8 @@ const pageCharsMax = 8 * 1024 * 1024;
 /** With fewer samples, the 99th percentile is only the slowest one. */
 const samplesMin = 200;
 
-/** Reads the metrics at a client URL. Undefined if that fails: etcd may serve them on another port only. */
-export async function fetchMetrics(url: string, options: EtcdOptions): Promise<Metrics | undefined> {
+/** Reads the metrics at a client URL. etcd may serve them on another port only. @returns the reason if it fails */
+export async function fetchMetrics(url: string, options: EtcdOptions): Promise<Metrics | string> {
   try {
     const request = requestPage(url, options);
     // A later error also ends the response.
@@ -28,11 +29,13 @@ export async function fetchMetrics(url: string, options: EtcdOptions): Promise<M
     let page = '';
     for await (const chunk of response) {
       page += chunk;
-      if (page.length > pageCharsMax) return undefined;
+      if (page.length > pageCharsMax) return 'the page is too large';
     }
-    return { ...parseMetrics(page), chain };
-  } catch {
-    return undefined;
+    const metrics = parseMetrics(page);
+    if (metrics.id !== undefined) return { ...metrics, chain };
+    return `it answers ${response.statusCode} "${page.slice(0, 100).replaceAll(/\s+/g, ' ').trim()}"`;
+  } catch (thrown) {
+    return codeOf(thrown) === 'ABORT_ERR' ? 'no answer in time' : messageOf(thrown);
   }
 }
 

@@ -1,6 +1,8 @@
 /** Turns a look at an etcd cluster into an observation. */
+
 import { isSecureUrl } from '../../base/address.js';
 import { memberName } from '../../base/member-id.js';
+import { skippedLoopback } from '../advertised.js';
 import type { Certificate, Member, NotChecked, Observation } from '../observation.js';
 import { certificatesIn } from '../port-probe.js';
 import type { EtcdOptions } from './channel.js';
@@ -8,6 +10,7 @@ import { dataProblemsIn } from './divergence.js';
 import { findingsOf, listensElsewhere } from './findings.js';
 import { type Judgement, judge, type Presence, reaches } from './liveness.js';
 import type { Look, SeenMember } from './look.js';
+import { isLocal } from './peer-ports.js';
 import { alarmsOf } from './survey.js';
 
 /** @param nowMs the wall clock, for certificates and uptimes */
@@ -98,6 +101,9 @@ function peerChainOf({ peerPorts }: SeenMember): Certificate[] {
 /** Open connections outlive their certificates. A new one needs a valid chain at both ends. */
 function restartProblem(member: SeenMember, { members }: Look, nowMs: number): string | undefined {
   for (const owner of members.length > 1 ? [member, ...members.filter((other) => other !== member)] : []) {
+    // The restart of a member with the wrong scheme may be its repair.
+    const { url } = owner.peerPorts.find(({ hasWrongScheme }) => hasWrongScheme) ?? {};
+    if (url !== undefined && owner !== member) return `it could not connect to ${url}, which has the wrong scheme`;
     const invalid = peerChainOf(owner).find(({ startsMs = 0, endsMs }) => nowMs < startsMs || nowMs > endsMs);
     if (invalid === undefined) continue;
     const fault = nowMs > invalid.endsMs ? 'has expired' : 'is not valid yet';
@@ -138,25 +144,38 @@ function progressOf({ status }: SeenMember, { liveness, replicates, isStalled }:
 }
 
 /** Members that lack a check for one reason share a line. A member that is down has a finding instead. */
-function* unchecked({ members, divergence }: Look, { presence }: Judgement): Iterable<NotChecked> {
+function* unchecked({ members, divergence, skipsLoopback }: Look, { presence }: Judgement): Iterable<NotChecked> {
   const candidates = members.filter(({ id }) => presence.get(id)?.liveness !== 'down');
   const about = (check: string, reason: string, test: (member: SeenMember) => unknown) => {
     const names = candidates.filter(test).map(({ id }) => memberName(id, members));
     return names.length === 0 ? [] : [{ check: `${check} of ${names.join(', ')}`, reason }];
   };
-  yield* about('data, disk and version', 'no answer to this client', ({ status }) => !status);
+  const isSkipped = ({ status, error, clientUrls }: SeenMember) =>
+    !status && !error && skipsLoopback && clientUrls.some(isLocal);
+  yield* about(
+    'data, disk and version',
+    `each client URL ${skippedLoopback}; add one that reaches it with -e`,
+    isSkipped,
+  );
+  yield* about('data, disk and version', 'no answer to this client', (member) => !member.status && !isSkipped(member));
   yield* about('reads', 'a load balancer chooses the member for each call', ({ status, url }) => status && !url);
   const isUndecided = ({ id }: SeenMember) => divergence.undecided.includes(id);
   yield* about('revision', 'no other member was seen at a comparable index', isUndecided);
-  const noMetrics = 'no /metrics could be read at the client URL';
-  yield* about('links and disk speed', noMetrics, ({ status, metrics }) => status && !metrics);
-  yield* about('quota', noMetrics, ({ status, metrics }) => status && !metrics && status.quotaBytes === undefined);
+  for (const problem of new Set(candidates.map(({ metricsProblem }) => metricsProblem))) {
+    const reason = `no /metrics could be read at the client URL${problem ? `: ${problem}` : ''}`;
+    const lacks = ({ status, metrics, metricsProblem }: SeenMember) => status && !metrics && metricsProblem === problem;
+    yield* about('links and disk speed', reason, lacks);
+    yield* about('quota', reason, (member) => lacks(member) && member.status?.quotaBytes === undefined);
+  }
   const lacksChain = ({ url, chain }: SeenMember) => url && isSecureUrl(url) && chain.length === 0;
   yield* about('server certificate', 'it was not verified', lacksChain);
 
   const failed = candidates
     .flatMap((member) => (listensElsewhere(member, members) ? [] : member.peerPorts))
-    .filter(({ url, state, certificates }) => state !== 'open' || (isSecureUrl(url) && certificates.length === 0));
+    .filter(
+      ({ url, state, certificates, hasWrongScheme }) =>
+        state !== 'open' || (isSecureUrl(url) && certificates.length === 0 && !hasWrongScheme),
+    );
   for (const [problem, ports] of Map.groupBy(failed, (port) => port.problem ?? 'was not asked for a certificate')) {
     const check = ports.some(({ url }) => isSecureUrl(url)) ? 'peer URL and certificate' : 'peer URL';
     const reason = `${ports.length === 1 ? ports[0]?.url : 'each URL'} ${problem}`;

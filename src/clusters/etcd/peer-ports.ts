@@ -1,5 +1,7 @@
 /** Probes the peer URLs. Open connections hide a wrong URL or an expired certificate until a member restarts. */
+
 import { isLocalAddress, isSecureUrl, parseAddress, withoutScheme } from '../../base/address.js';
+import { skippedLoopback } from '../advertised.js';
 import { type PortProbe, probePort } from '../port-probe.js';
 import { contextOf, type EtcdOptions } from './channel.js';
 import type { Survey, SurveyedMember } from './survey.js';
@@ -8,8 +10,12 @@ import type { Survey, SurveyedMember } from './survey.js';
 export interface PeerPort extends Omit<PortProbe, 'state'> {
   readonly url: string;
   readonly state: PortProbe['state'] | 'skipped';
+  /** The port has TLS and the URL has not, or the other way round. */
+  readonly hasWrongScheme?: boolean;
 }
 
+/** `skipsLoopback` is unknown if no member answers. */
+type Place = Pick<Survey, 'hasTwin'> & Partial<Pick<Survey, 'skipsLoopback'>>;
 type Probed = Pick<SurveyedMember, 'peerUrls' | 'status' | 'error'>;
 
 /** Peer ports are often closed to operators, so only a thorough look waits longer for a connection. */
@@ -23,7 +29,7 @@ export class PeerPorts {
 
   constructor(private readonly options: EtcdOptions) {}
 
-  probe(member: Probed, survey: Pick<Survey, 'hasTwin'>, isThorough: boolean): Promise<PeerPort[]> {
+  probe(member: Probed, survey: Place, isThorough: boolean): Promise<PeerPort[]> {
     return Promise.all(
       member.peerUrls.map(async (url) => {
         const recent = this.#recent.get(url);
@@ -37,26 +43,24 @@ export class PeerPorts {
     );
   }
 
-  async #probe(
-    url: string,
-    { error }: Probed,
-    survey: Pick<Survey, 'hasTwin'>,
-    isThorough: boolean,
-  ): Promise<PeerPort> {
+  async #probe(url: string, { error }: Probed, survey: Place, isThorough: boolean): Promise<PeerPort> {
     const { discover, dialTimeoutMs, endpoints } = this.options;
     const skipped = (problem: string) => ({ url, state: 'skipped', certificates: [], problem }) as const;
     const address = parseAddress(withoutScheme(url));
     if (!discover || survey.hasTwin) return skipped('is not an endpoint, and only endpoints are used');
     if (address === undefined) return skipped('is not a TCP address');
-    if (isLocal(url) && !endpoints.some(isLocal)) return skipped('is local to the member’s machine');
+    if (isLocal(url) && (survey.skipsLoopback ?? !endpoints.some(isLocal))) return skipped(skippedLoopback);
     // A frozen member has been waited for once already.
-    const wantsChain = isSecureUrl(url) && (isThorough || error?.code !== 'E_CONN_TIMEOUT');
+    const wantsHandshake = isThorough || error?.code !== 'E_CONN_TIMEOUT';
+    const quickMs = isThorough ? dialTimeoutMs : Math.min(dialTimeoutMs, quickConnectMs);
+    // The handshake at a URL without TLS only shows whether the port has TLS after all.
     const probe = await probePort(address, {
-      timeoutMs: dialTimeoutMs,
-      connectTimeoutMs: isThorough ? dialTimeoutMs : Math.min(dialTimeoutMs, quickConnectMs),
-      tls: wantsChain ? { context: contextOf(this.options) } : undefined,
+      timeoutMs: isSecureUrl(url) ? dialTimeoutMs : Math.min(dialTimeoutMs, quickConnectMs),
+      connectTimeoutMs: quickMs,
+      tls: wantsHandshake ? { context: isSecureUrl(url) ? contextOf(this.options) : undefined } : undefined,
     });
-    return { url, ...probe };
+    const hasWrongScheme = isSecureUrl(url) ? probe.isPlain === true : probe.certificates.length > 0;
+    return { url, ...probe, hasWrongScheme };
   }
 }
 

@@ -1,12 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { orError, RaftctlError, usageError } from '../../base/errors.js';
 import { MaintenanceService } from '../../gen/wide/etcdserverpb/etcd.js';
-import type { Hashing, StateHashes } from '../upkeep.js';
+import type { Hashing, StateHash, StateHashes } from '../upkeep.js';
 import type { EtcdConnection } from './connection.js';
 import { isCompacted } from './errors.js';
 import { type Status, toStatus } from './status.js';
 
 const pollMs = 200;
+/** For `hashesOf`: the time for a member to catch up, and to read its whole database. */
+const [catchUpMs, hashMs] = [2000, 5 * 60_000];
 
 /**
  * Members hash their keys up to the highest revision of any member, because the leader itself may have lost writes.
@@ -18,8 +20,7 @@ export function stateHashesOf(connection: EtcdConnection): StateHashes {
       if (at !== 0 || bytesPerSecond !== 0) {
         throw usageError('etcd is compared at its current revision, at full speed', 'leave out --at and --rate');
       }
-      const statuses = (await connection.survey()).members.flatMap(({ status }) => status ?? []);
-      const highest = statuses.reduce((a, b) => (b.revision > a.revision ? b : a));
+      const highest = await highestStatus(connection);
       return {
         point: highest.revision,
         unit: 'revision',
@@ -29,15 +30,31 @@ export function stateHashesOf(connection: EtcdConnection): StateHashes {
   };
 }
 
+/** The hashes of these members at one revision, or the reason why a member has none. */
+export async function hashesOf(connection: EtcdConnection, ids: readonly string[]) {
+  const highest = await highestStatus(connection);
+  const hashOf = async (id: string): Promise<[string, StateHash | string]> => {
+    const answer = await orError(awaitHash(connection, id, highest, performance.now() + catchUpMs, hashMs));
+    return [id, answer instanceof RaftctlError ? answer.message : 'skipped' in answer ? answer.skipped : answer];
+  };
+  return new Map(await Promise.all(ids.map(hashOf)));
+}
+
+async function highestStatus(connection: EtcdConnection): Promise<Status> {
+  const statuses = (await connection.survey()).members.flatMap(({ status }) => status ?? []);
+  return statuses.reduce((a, b) => (b.revision > a.revision ? b : a));
+}
+
 /** @param wanted the status with the revision. Its commit index covers all entries that made that revision. */
 async function awaitHash(
   connection: EtcdConnection,
   id: string,
   { revision, commit }: Status,
   deadlineMs: number,
+  hashMsMin = connection.options.timeoutMs,
 ): ReturnType<Hashing['hashOf']> {
   const hashAt = (at: bigint) => {
-    const timeoutMs = Math.max(deadlineMs - performance.now(), connection.options.timeoutMs);
+    const timeoutMs = Math.max(deadlineMs - performance.now(), hashMsMin);
     return connection.call(id, MaintenanceService.hashKv, { revision: String(at) }, timeoutMs);
   };
   for (; ; await sleep(pollMs)) {

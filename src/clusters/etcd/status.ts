@@ -6,7 +6,8 @@ export type Status = Readonly<ReturnType<typeof toStatus>>;
 export const hexId = (decimal = '0') => BigInt(decimal).toString(16);
 export const wireId = (hex: string) => BigInt(`0x${hex}`).toString();
 
-export function toStatus(response: StatusResponse) {
+/** @param isDenied the member has denied its status, so only the ids are known */
+export function toStatus(response: StatusResponse, isDenied = false) {
   const { header, leader, version, isLearner, downgradeInfo } = response;
   return {
     id: hexId(header?.memberId),
@@ -18,6 +19,7 @@ export function toStatus(response: StatusResponse) {
     /** A restore can raise it to any value. */
     revision: header?.revision ?? 0n,
     version,
+    isDenied,
     isLearner,
     dbBytes: Number(response.dbSize),
     dbInUseBytes: Number(response.dbSizeInUse),

@@ -1,7 +1,8 @@
 import { isSecureUrl } from '../../base/address.js';
 import { orError, RaftctlError, twoClusters } from '../../base/errors.js';
 import type { Method } from '../../client/routing/connection.js';
-import { ClusterService, MaintenanceService, type Member } from '../../gen/wide/etcdserverpb/etcd.js';
+import { ClusterService, MaintenanceService, type Member, StatusResponse } from '../../gen/wide/etcdserverpb/etcd.js';
+import { isLoopbackUrl, isOnThisMachine } from '../advertised.js';
 import type { EtcdOptions } from './channel.js';
 import { hexId, type Status, toStatus } from './status.js';
 
@@ -41,6 +42,8 @@ export interface Survey {
   readonly twoClustersError?: RaftctlError | undefined;
   /** Whether the advertised URLs lead to another cluster with the same ids. Only the endpoints are used then. */
   readonly hasTwin: boolean;
+  /** No member is known to be on this machine, so the loopback addresses that they advertise are not dialled. */
+  readonly skipsLoopback: boolean;
 }
 
 /** The result for each URL that was asked. */
@@ -65,7 +68,7 @@ type Ask = <Request, Response>(url: string, method: Method<Request, Response>, r
  * @throws RaftctlError if no voter of the cluster answers
  */
 export async function survey(ask: Ask, options: EtcdOptions, last?: Survey): Promise<Survey> {
-  const probes = await probeAll(ask, options, last?.members.flatMap(({ url }) => url ?? []) ?? []);
+  const { probes, isLocal } = await probeAll(ask, options, last?.members.flatMap(({ url }) => url ?? []) ?? []);
   const hasTwin = last?.hasTwin || (await findsTwin(ask, answersIn(probes), options.endpoints));
   if (hasTwin) {
     for (const url of probes.keys()) if (!options.endpoints.includes(url)) probes.set(url, twinError(url));
@@ -78,7 +81,9 @@ export async function survey(ask: Ask, options: EtcdOptions, last?: Survey): Pro
     .filter(({ members }) => !(members instanceof RaftctlError))
     .sort((a, b) => b.status.applied - a.status.applied);
   if (newest === undefined || newest.members instanceof RaftctlError) throw noAnswer(probes, clusterId);
-  const answers = sameId.filter((answer) => !isSplit(newest, answer));
+  const isEndpoint = ({ url }: Answer) => options.endpoints.includes(url);
+  const twins = await twinsOf(ask, sameId.filter(isEndpoint), newest);
+  const answers = sameId.filter((answer) => !isSplit(newest, answer) && !twins.includes(answer));
   const balancedUrls = [
     ...new Set([...(last?.balancedUrls ?? []), ...answers.flatMap(({ url, isBalanced }) => (isBalanced ? url : []))]),
   ];
@@ -100,6 +105,7 @@ export async function survey(ask: Ask, options: EtcdOptions, last?: Survey): Pro
     strangers: endpoints.filter(({ isOther }) => isOther),
     twoClustersError: twoClusters(endpoints),
     hasTwin,
+    skipsLoopback: options.discover && !isLocal,
   };
 }
 
@@ -118,11 +124,20 @@ export function newestVoter(members: readonly SurveyedMember[]): SurveyedMember 
 async function probeAll(ask: Ask, options: EtcdOptions, known: readonly string[]) {
   // If all endpoints use TLS, no member can lead this client and its token to plain text.
   const allowed = options.endpoints.every(isSecureUrl) ? /^https:/ : /^https?:/;
-  const asked = new Map<string, Promise<Answer | RaftctlError>>();
-  const visit = (url: string) => asked.has(url) || asked.set(url, orError(probe(ask, url).then(discover)));
-  const discover = (answer: Answer) => {
-    if (!options.discover || answer.members instanceof RaftctlError) return answer;
-    for (const url of answer.members.flatMap(({ clientURLs }) => clientURLs)) if (allowed.test(url)) visit(url);
+  const asked = new Map<string, Promise<Answer | RaftctlError | undefined>>();
+  const visit = (url: string) => asked.has(url) || asked.set(url, orError(probe(ask, url, options).then(discover)));
+  const unlessLoopback = async (url: string) =>
+    (await isLoopbackUrl(url)) && !isLocal ? undefined : orError(probe(ask, url, options).then(discover));
+  let isLocal = false;
+  const discover = async (answer: Answer) => {
+    const { url: dialled, members } = answer;
+    if (!options.discover || members instanceof RaftctlError) return answer;
+    const isHere = /^unixs?:/.test(dialled) || (await isOnThisMachine(dialled, listedBy(answer, answer.status.id)));
+    isLocal ||= isHere;
+    const urls = members.flatMap(({ clientURLs }) => clientURLs).filter((url) => allowed.test(url));
+    if (isHere) urls.forEach(visit);
+    // A name that does not resolve must not delay the survey.
+    else for (const url of urls) if (!asked.has(url)) asked.set(url, unlessLoopback(url));
     return answer;
   };
   for (const url of [...options.endpoints, ...known]) visit(url);
@@ -131,17 +146,35 @@ async function probeAll(ask: Ask, options: EtcdOptions, known: readonly string[]
   for (const [url, result] of asked) {
     // Advertised URLs may be out of reach. Do not wait for them if every member has answered.
     if (!options.endpoints.includes(url) && isComplete(answersIn(probes))) break;
-    probes.set(url, await result);
+    // An endpoint that has answered later may have shown that a skipped URL is on this machine.
+    const answer = (await result) ?? (isLocal ? await unlessLoopback(url) : undefined);
+    if (answer !== undefined) probes.set(url, answer);
   }
-  return probes;
+  return { probes, isLocal };
 }
 
-async function probe(ask: Ask, url: string): Promise<Answer> {
+/** The client URLs of a member, as an answer lists them. */
+function listedBy({ members }: Answer, id: string): readonly string[] {
+  return (members instanceof RaftctlError ? undefined : members.find(({ ID }) => hexId(ID) === id)?.clientURLs) ?? [];
+}
+
+async function probe(
+  ask: Ask,
+  url: string,
+  { needsStatus = true }: Pick<EtcdOptions, 'needsStatus'> = {},
+): Promise<Answer> {
+  const isDenial = (error: unknown) => !needsStatus && error instanceof RaftctlError && error.code === 'E_PERMISSION';
   const [response, list] = await Promise.all([
-    ask(url, MaintenanceService.status, {}),
+    ask(url, MaintenanceService.status, {}).catch((error) =>
+      isDenial(error) ? (error as RaftctlError) : Promise.reject(error),
+    ),
     orError(ask(url, ClusterService.memberList, { linearizable: false })),
   ]);
-  const [status, answeredMs] = [toStatus(response), performance.now()];
+  const answeredMs = performance.now();
+  if (response instanceof RaftctlError && list instanceof RaftctlError) throw response;
+  const header = list instanceof RaftctlError ? undefined : list.header;
+  const status =
+    response instanceof RaftctlError ? toStatus(StatusResponse.create({ header }), true) : toStatus(response);
   if (list instanceof RaftctlError) return { url, status, answeredMs, members: list, isBalanced: false };
   // A proxy lists itself, without an id.
   if (list.members.some(({ ID }) => ID === '0')) {
@@ -156,22 +189,39 @@ async function probe(ask: Ask, url: string): Promise<Answer> {
 /**
  * Whether the advertised URLs lead to another cluster than the endpoints. etcd derives its ids from the peer URLs, so
  * a local cluster can have the same ids as one behind a tunnel.
+ */
+async function findsTwin(ask: Ask, answers: readonly Answer[], endpoints: readonly string[]): Promise<boolean> {
+  const named = answers.filter(({ url }) => endpoints.includes(url));
+  const found = answers.filter((answer) => !named.includes(answer));
+  const checks = found.flatMap((one) => named.map((endpoint) => areTwins(ask, endpoint, one)));
+  return (await Promise.all(checks)).includes(true);
+}
+
+/** The endpoints that have the cluster id of `own`, and belong to another cluster. */
+async function twinsOf(ask: Ask, endpoints: readonly Answer[], own: Answer): Promise<Answer[]> {
+  const isTwin = await Promise.all(endpoints.map((one) => one !== own && areTwins(ask, own, one)));
+  return endpoints.filter((_, at) => isTwin[at]);
+}
+
+/**
+ * Whether two answers with one cluster id come from two clusters. A member that lags can have an old URL of another,
+ * but two members cannot each be ahead of the other.
  *
  * If one member seems to answer at two URLs, the one that lags is asked again. If it still lags, they are two processes.
  */
-async function findsTwin(ask: Ask, answers: readonly Answer[], endpoints: readonly string[]): Promise<boolean> {
+async function areTwins(ask: Ask, one: Answer, other: Answer): Promise<boolean> {
+  if (one.status.clusterId !== other.status.clusterId) return false;
+  const differ = ({ status: { id } }: Answer) => {
+    const [first, second] = [listedBy(one, id).join(), listedBy(other, id).join()];
+    return first !== '' && second !== '' && first !== second;
+  };
+  if (differ(one) && differ(other)) return true;
   const order = ({ status: a }: Answer, { status: b }: Answer) =>
     a.term - b.term || a.applied - b.applied || Number(a.revision - b.revision);
-  const isSame = ({ status: a }: Answer, { status: b }: Answer) => a.id === b.id && a.clusterId === b.clusterId;
-  const named = answers.filter(({ url }) => endpoints.includes(url));
-  const checks = answers.map(async (found) => {
-    const same = named.find((answer) => isSame(answer, found));
-    if (same === undefined || named.includes(found) || order(same, found) === 0) return false;
-    const [earlier, later] = order(same, found) < 0 ? [same, found] : [found, same];
-    const again = await orError(probe(ask, earlier.url));
-    return !(again instanceof RaftctlError) && isSame(again, later) && order(again, later) < 0;
-  });
-  return (await Promise.all(checks)).includes(true);
+  if (one.status.id !== other.status.id || order(one, other) === 0) return false;
+  const [earlier, later] = order(one, other) < 0 ? [one, other] : [other, one];
+  const again = await orError(probe(ask, earlier.url));
+  return !(again instanceof RaftctlError) && again.status.id === later.status.id && order(again, later) < 0;
 }
 
 function twinError(url: string): RaftctlError {

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { hostOf, isLocalAddress, isSecureUrl, normalizeAddress } from '../../base/address.js';
 import { messageOf, orError, RaftctlError, usageError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
-import { shellWord } from '../../base/shell-word.js';
 import type { TlsOptions } from '../../client/index.js';
 import { certificatesIn } from '../../credentials/index.js';
 import { decodeText, inputName, readInputFile } from '../../input/read-input.js';
@@ -29,6 +28,8 @@ interface Request extends Access {
 interface Exported {
   readonly source: string;
   readonly token: string;
+  /** It is in the file of the tool's login. */
+  readonly isSaved?: boolean;
 }
 
 /** How long the client waits before it asks the exported address again whether the endpoints are in its cluster. */
@@ -160,7 +161,10 @@ async function firstServer({ product }: Request, target: Target, schemes: readon
   const done = new AbortController();
   const answers = urls.map(async (url) => {
     const identity = await orError(
-      product.identify((path) => send(unverified, url, { path, signal: done.signal }), target),
+      product.identify(
+        (path) => send(unverified, url, { path, signal: done.signal, headers: product.headers }),
+        target,
+      ),
     );
     const isProduct = identity instanceof RaftctlError ? identity.code === 'E_NO_LEADER' : identity !== undefined;
     return isProduct ? url : Promise.reject(identity);
@@ -208,8 +212,9 @@ function allowsPlainText({ flags, chosen, names, env }: Request, url: string): b
 /** Why no secret of the environment may go to these endpoints, whichever cluster they are. */
 function objection(request: Request, { endpoints, skipVerify }: Target): [reason: string, hint: string] | undefined {
   const { chosen, names, env } = request;
-  if (chosen.context?.isChosenByFolder)
-    return ['.raftctl.yaml has chosen the cluster', `add --context ${shellWord(chosen.context.name)}`];
+  if (chosen.context !== undefined) {
+    return [`context ${chosen.context.name} does not ask for it`, 'give the context a tokenFile, or add --token-file'];
+  }
   const plain = endpoints.filter((url) => !isSecureUrl(url));
   if (isSecureUrl(exportedUrl(names, env) ?? '')) {
     const hint = `if it is meant for them: unset ${names.address}`;
@@ -220,18 +225,26 @@ function objection(request: Request, { endpoints, skipVerify }: Target): [reason
   return unchosen === undefined ? undefined : [`${unchosen} has no TLS`, 'to send it anyway, write http://'];
 }
 
-/** The token applies to the cluster of the exported address. Without one, it applies to any cluster of the product. */
+/**
+ * The token applies to the cluster of the exported address. Without that address, a variable applies to the endpoints
+ * of the command, and the token of a login only to the default address, which the login has used.
+ */
 async function exportedToken(request: Request, target: Target): Promise<Pick<Target, 'token' | 'isTokenFor'>> {
   const { names, env, withhold } = request;
   const found = await readExportedToken(request);
   if (found === undefined) return {};
-  const { source, token } = found;
+  const { source, token, isSaved } = found;
   const [reason, hint] = objection(request, target) ?? [];
   if (reason !== undefined && hint !== undefined) {
     withhold(`${source} is not sent, because ${reason}`, hint);
     return {};
   }
-  const home = exportedUrl(names, env);
+  const exported = exportedUrl(names, env);
+  const home = exported ?? (isSaved ? names.defaultUrl : undefined);
+  if (exported === undefined && home !== undefined && !target.endpoints.includes(home)) {
+    withhold(`${source} is not sent, because it applies only to ${home}`, `name the server in ${names.address}`);
+    return {};
+  }
   if (home === undefined || target.endpoints.every((url) => url === home)) return { token };
 
   let last: { verdict: Promise<boolean>; expiresMs: number } | undefined;
@@ -251,7 +264,8 @@ async function exportedToken(request: Request, target: Target): Promise<Pick<Tar
 
 /** Why the servers with these marks are not known to be in the cluster of the exported address. */
 async function doubtAbout(marks: readonly string[], home: string, { product, names }: Request, target: Target) {
-  const identify = (url: string) => orError(product.identify((path) => send(target, url, { path }), target));
+  const identify = (url: string) =>
+    orError(product.identify((path) => send(target, url, { path, headers: product.headers }), target));
   const marksOf = (said: Identity | RaftctlError | undefined) =>
     said instanceof RaftctlError ? [] : (said?.marks ?? []);
   const agrees = (said: Identity | RaftctlError | undefined) => marksAgree(marksOf(said), marks);
@@ -295,7 +309,9 @@ async function readExportedToken({ names, env, chosen, warn, withhold }: Request
     withhold(`the token_helper of ${saved.config} is not run, so no token is sent`, `set ${names.token}`);
     return undefined;
   }
-  return saved && existsSync(saved.file) ? naming(saved.name, () => fromFile(saved.name, saved.file)) : undefined;
+  if (saved === undefined || !existsSync(saved.file)) return undefined;
+  const ofLogin = await naming(saved.name, () => fromFile(saved.name, saved.file));
+  return ofLogin && { ...ofLogin, isSaved: true };
 }
 
 /** The file in which the tool's login saves its token, unless its configuration names a helper. */
@@ -315,7 +331,7 @@ function exportedLogin(request: Request, target: Target): Target['login'] {
   if (login === undefined) return undefined;
   const home = exportedUrl(names, env);
   const isHome = chosen.isDefault || target.endpoints.every((url) => url === home);
-  if (isHome && !chosen.context?.isChosenByFolder) return { name: login.name, password: login.password ?? '' };
+  if (isHome && chosen.context === undefined) return { name: login.name, password: login.password ?? '' };
   withhold(
     `${names.login} is not sent, because it applies only to ${names.address}`,
     `name the server in ${names.address}`,

@@ -1,11 +1,12 @@
 /** Surveys the servers of Nomad or Consul, whose agents have nearly the same API. */
+
 import { optional, orError, RaftctlError } from '../../base/errors.js';
 import type { LookOptions } from '../model.js';
 import type { Automation, Finding, NotChecked } from '../observation.js';
 import { timed } from '../timed.js';
 import type { Api } from './api.js';
 import { countAt, durationMsAt, flagAt, listAt, textAt } from './fields.js';
-import { entriesOf, gossipOf, outsiders } from './gossip.js';
+import { entriesOf, gossipOf, outsiders, raftAddressOf } from './gossip.js';
 import { testProgress } from './progress.js';
 import { withStartTimes } from './start-times.js';
 import {
@@ -17,6 +18,7 @@ import {
   probePeers,
   type Server,
   type Survey,
+  saysNothing,
   uninitialized,
 } from './survey.js';
 import {
@@ -24,6 +26,7 @@ import {
   type Dialect,
   type Get,
   isLeader,
+  isWholeSelf,
   ownConfiguration,
   ownWordOf,
   relayedConfiguration,
@@ -53,9 +56,11 @@ export async function surveyAgents(api: Api, dialect: Dialect, options: LookOpti
     return probes?.get(id)?.state !== 'refused' || !probes.values().some(({ state }) => state === 'open');
   };
   const leaderUrl = claimed && (await mayLead(claimed)) ? (witnessOf(claimed.id)?.contact.url ?? via) : undefined;
-  const fromLeader = (path: string, accepts?: number[]) =>
-    leaderUrl === undefined ? undefined : orError(get(leaderUrl, path, needs.autopilot, accepts));
-  const readHealth = () => fromLeader('operator/autopilot/health', [429]);
+  const fromLeader = (path: string, more?: Parameters<Get>[3]) =>
+    leaderUrl === undefined ? undefined : orError(get(leaderUrl, path, needs.autopilot, more));
+  // The status 429 means that a server is not healthy, unless it comes from a rate limit.
+  const readHealth = () =>
+    fromLeader('operator/autopilot/health', { accepts: [429], expects: (json) => listAt(json, 'Servers').length > 0 });
   const [ports, members, health, settingsRead, verifiedRead] = await Promise.all([
     probing,
     orError(get(via, 'agent/members', needs.gossip)),
@@ -74,13 +79,16 @@ export async function surveyAgents(api: Api, dialect: Dialect, options: LookOpti
   const awaited = silent.flatMap(({ id }) => (id === claimed?.id || isHopeless(id) ? [] : id));
   const heard = await heardAgain(awaited, stampsOf(health), async () => stampsOf(await readHealth()), autopilotRoundMs);
 
+  // Autopilot keeps one voter in each redundancy zone.
+  const hasZones = textAt(settings, 'RedundancyZoneTag') !== undefined || flagAt(settings, 'EnableRedundancyZones');
   const leading = witnessOf(claimed?.id);
   const removed = witnesses.filter(({ id }) => !peers.some((peer) => peer.id === id));
   const servers = [...peers, ...removed.map(({ id }): Peer => ({ id, name: id, role: 'none' }))].map((peer): Server => {
     const { id } = peer;
     const [witness, rumour, judged] = [witnessOf(id), gossip.get(id), autopilot.get(id)];
     const empty = emptyOf(id);
-    const isGivenUp = rumour !== undefined && rumour.status !== 'alive';
+    const isGivenUp = rumour?.status !== undefined && rumour.status !== 'alive';
+    const ownAddress = raftAddressOf(witness?.member);
     return {
       ...peer,
       name: rumour?.name ?? dialect.shortName(textAt(judged, 'Name') ?? peer.name, scope),
@@ -89,6 +97,8 @@ export async function surveyAgents(api: Api, dialect: Dialect, options: LookOpti
         ? ownWordOf(witness, claimed, leading)
         : empty && { url: empty.url, certificates: empty.certificates, state: uninitialized, follows: false },
       silence: witness ? undefined : silenceOf(id),
+      movedTo: peer.address === undefined || ownAddress === peer.address ? undefined : ownAddress,
+      staysLearner: peer.role === 'learner' && (hasZones || rumour?.isNonVoter),
       port: ports.get(id),
       isHeard: heard.has(id),
       reportedIndex: countAt(judged, 'LastIndex'),
@@ -114,12 +124,19 @@ export async function surveyAgents(api: Api, dialect: Dialect, options: LookOpti
     servers,
     leader: leading && !isLeader(leading) ? undefined : claimed?.id,
     isLeaderHeard: isLeaderHeard || isVerified,
-    isVerified: dialect.verifiedRead === undefined ? undefined : isVerified,
+    isVerified: dialect.verifiedRead === undefined || saysNothing(verified) ? undefined : isVerified,
     peerTls: witnesses.length === 0 ? 'unknown' : tlsByte === undefined ? undefined : 'yes',
     latency: dialect.verifiedRead ? latencyOf('quorum-read', verifiedRead) : latencyOf('leader-read', settingsRead),
     automation: { ...automationOf(settings), votersExpected },
     strays: failures.filter((failure) => !servers.some(({ silence }) => silence === failure)),
-    findings: [...outsiders(servers, gossip), ...unjoined.map(({ url }) => notJoined(url, peerAt(url, peers)))],
+    findings: [
+      ...outsiders(
+        servers,
+        gossip,
+        witnesses.filter(isLeader).map(({ id }) => id),
+      ),
+      ...unjoined.map(({ url }) => notJoined(url, peerAt(url, peers))),
+    ],
     notChecked,
   };
   return testProgress(await withStartTimes(survey, api, options), {
@@ -127,7 +144,7 @@ export async function surveyAgents(api: Api, dialect: Dialect, options: LookOpti
       const witness = witnessOf(id);
       const self = dialect.self(await get(url, 'agent/self', needs.self));
       // A load balancer may lead to another server each time.
-      if (witness === undefined || textAt(self.member, 'Tags', 'id') !== id) return undefined;
+      if (witness === undefined || textAt(self.member, 'Tags', 'id') !== id || !isWholeSelf(self)) return undefined;
       return ownWordOf({ ...witness, ...self }, claimed, leading);
     },
     reportedIndex: async (id) => countAt(autopilotOf(await readHealth()).get(id), 'LastIndex'),
@@ -145,8 +162,8 @@ export async function listPeers(api: Api, dialect: Dialect): Promise<Peer[]> {
 
 /** Asks the agents about themselves, and for the Raft configuration. */
 async function readPeers(api: Api, dialect: Dialect, signal?: AbortSignal) {
-  const get: Get = async (url, path, needs, accepts = []) =>
-    (await api.ask(url, { path: `/v1/${path}`, needs, accepts, signal })).json;
+  const get: Get = async (url, path, needs, more) =>
+    (await api.ask(url, { path: `/v1/${path}`, needs, signal, ...more })).json;
   const contacts = await api.contacts(signal);
   const { witnesses, scope, denial, failures } = await askAgents(dialect, contacts, get);
   const via = (witnesses[0]?.contact ?? contacts.find(({ isOwn }) => isOwn))?.url ?? '';

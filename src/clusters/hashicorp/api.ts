@@ -1,23 +1,35 @@
 /** The HTTP API of one cluster of Vault, Nomad or Consul. This file alone decides which server gets the token. */
-import { isSecureUrl, normalizeAddress } from '../../base/address.js';
-import { orError, RaftctlError, twoClusters, usageError } from '../../base/errors.js';
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isSecureUrl, normalizeAddress, socketPathOf } from '../../base/address.js';
+import { optional, orError, RaftctlError, twoClusters, usageError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
 import { retry } from '../../base/poll.js';
+import { isLoopbackUrl, isOnThisMachine, skippedLoopback } from '../advertised.js';
+import { FailedCalls } from '../failed-calls.js';
 import type { Target } from '../model.js';
 import type { Certificate } from '../observation.js';
-import { listAt, serversMax, textAt } from './fields.js';
+import { flagAt, listAt, serversMax, textAt } from './fields.js';
 import { type Answer, type Download, open, portHint, type Request, readAnswer, send } from './http.js';
 
 /** The differences between the APIs of the products. */
 export interface Product {
   /** `Vault`. */
   readonly name: string;
+  /** Its own program. */
+  readonly tool: string;
+  /** For every request, as its own client sends them. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** The settings that make it answer 429. */
+  readonly rateLimits: string;
   readonly tokenHeader: string;
   readonly tokenVariable: string;
   /** The page at which a server tells its own metrics. */
   readonly metricsPath: string;
   /** Asks a server which cluster it belongs to. `get` sends no token. @returns undefined for another program */
   identify(get: (path: string) => Promise<Answer>, target: Target): Promise<Identity | undefined>;
+  /** The URLs that the servers advertise, for a product whose answers name any. */
+  advertised?(get: (call: Call) => Promise<Answer>): Promise<string[]>;
 }
 
 /** The facts that a server tells without a token. */
@@ -26,8 +38,12 @@ export interface Identity {
   readonly marks: readonly string[];
   /** The URLs of other members. */
   readonly urls?: readonly string[];
+  /** Set if it leads, and the marks cannot tell two clusters apart. Two leaders have different values. */
+  readonly leads?: string | undefined;
   /** The answers that all this was read from. */
-  readonly answers: readonly Answer[];
+  readonly answers: readonly (Answer | undefined)[];
+  /** The paths whose answers it has done without. */
+  readonly failed?: readonly string[];
 }
 
 /**
@@ -56,21 +72,33 @@ export interface Call extends Omit<Request, 'headers'> {
   readonly needs: string;
   /** Statuses from 300 that are answers and not errors. */
   readonly accepts?: readonly number[];
+  /** Whether an answer has what the caller needs. By default, a read needs JSON. */
+  readonly expects?: (json: unknown) => boolean;
 }
 
 const redirectsMax = 3;
+/** A leader that has lost its majority steps down after 2.5 s, with the default settings. */
+const stepDownMs = 3000;
 /** A download may pause this long, because a server writes its whole snapshot before it sends the first byte. */
 export const DOWNLOAD_PAUSE_MS = 10 * 60_000;
+
+const splitHint =
+  'if they should be one cluster, it has split: run raftctl doctor with each alone; otherwise leave the wrong ones out';
 
 export class Api {
   /** The last marks of each endpoint of the cluster. The first one that answers decides which cluster that is. */
   readonly #marks = new Map<string, readonly string[]>();
   /** The URLs that the cluster has given for its members. */
   readonly #listed = new Set<string>();
+  /** Those of them that are loopback addresses of what may be another machine. */
+  readonly #skipped = new Set<string>();
   /** The URLs that may get the token. */
   readonly #own = new Set<string>();
   /** The endpoints as `SCHEME://HOST:PORT` or `unix:PATH`, each once. */
   readonly endpoints: readonly string[];
+  readonly failed = new FailedCalls();
+  /** Whether an endpoint is known to be on this machine, so that loopback addresses may be dialled. */
+  isLocal = false;
 
   constructor(
     readonly product: Product,
@@ -86,6 +114,30 @@ export class Api {
    * @throws RaftctlError if none answers; E_WRONG_CLUSTER if the endpoints lead to two clusters
    */
   async contacts(signal?: AbortSignal): Promise<Contact[]> {
+    const leadersIn = (contacts: readonly Contact[]) =>
+      Map.groupBy(
+        contacts.filter(({ identity }) => identity?.leads),
+        ({ identity }) => identity?.leads,
+      );
+    const look = async () => {
+      const first = await this.#contacts(signal);
+      const named = first.flatMap(({ isOwn, identity }) => (isOwn && identity?.urls) || []);
+      return [...first, ...(await this.meet(named, first, signal))];
+    };
+    const first = await look();
+    if (leadersIn(first).size < 2) return first;
+    await sleep(stepDownMs);
+    const second = await look();
+    const leaders = [...leadersIn(second).values()].map(([one], at) => {
+      return { address: one!.url, clusterId: one!.identity!.marks.join(', '), isOther: at > 0 };
+    });
+    const conflict = twoClusters(leaders);
+    if (conflict === undefined) return second;
+    this.#own.clear();
+    throw conflict.with({ hint: splitHint });
+  }
+
+  async #contacts(signal: AbortSignal | undefined): Promise<Contact[]> {
     const urls = [...new Set([...this.endpoints, ...this.#listed])];
     const asked = await Promise.all(urls.map((url) => this.#identify(url, signal)));
     const given = asked.filter(({ url }) => this.endpoints.includes(url));
@@ -103,7 +155,7 @@ export class Api {
       marked.map((one) => ({ address: one.url, clusterId: one.marks.join(', '), isOther: !isOwn(one) })),
     );
     this.#own.clear();
-    if (conflict) throw conflict;
+    if (conflict) throw conflict.with({ hint: splitHint });
     const { clusterId } = this.target;
     if (clusterId !== undefined && known.size > 0 && !known.values().some((marks) => marks.includes(clusterId))) {
       throw new RaftctlError('E_WRONG_CLUSTER', `the endpoints do not belong to cluster ${clusterId}`);
@@ -114,16 +166,38 @@ export class Api {
     return asked.map((contact) => this.#admit(contact));
   }
 
+  /** Notes all URLs that the servers advertise. An endpoint among them is not a tunnel. */
+  async learnAdvertised(urls: readonly string[]): Promise<void> {
+    for (const endpoint of this.endpoints) {
+      this.isLocal ||= socketPathOf(endpoint) !== undefined || (await isOnThisMachine(endpoint, urls));
+    }
+  }
+
+  /** Like `meet`, and asks a server for the advertised URLs if one of these is a loopback address. */
+  async meetThrough(via: string, urls: readonly string[], known: readonly Contact[], signal?: AbortSignal) {
+    const hasLoopback = (await Promise.all(urls.map(isLoopbackUrl))).includes(true);
+    if (hasLoopback && !this.isLocal && this.target.discover) {
+      const get = async (call: Call) => readAnswer(await this.#open(via, { ...call, accepts: [307], signal }, false));
+      await this.learnAdvertised((await optional(this.product.advertised?.(get) ?? Promise.resolve([]))) ?? []);
+    }
+    return this.meet(urls, known, signal);
+  }
+
   /** Notes URLs that the cluster gives for its members, and asks those that are not `known` who they are. */
   async meet(urls: readonly string[], known: readonly Contact[], signal?: AbortSignal): Promise<Contact[]> {
-    const fresh = new Set(urls.flatMap((url) => this.#list(url) ?? []));
+    const fresh = new Set((await Promise.all(urls.map((url) => this.#list(url)))).flatMap((url) => url ?? []));
     for (const { url } of known) fresh.delete(url);
     return Promise.all([...fresh].map(async (url) => this.#admit(await this.#identify(url, signal))));
   }
 
   /** Asks one server that `contacts` or `meet` has found to be in the cluster. @throws RaftctlError */
   async ask(url: string, call: Call): Promise<Answer> {
-    return readAnswer(await this.#open(url, call, false));
+    const { method = 'GET', expects = (json) => method !== 'GET' || json !== undefined } = call;
+    const answer = await orError(this.#open(url, call, false).then(readAnswer));
+    const result = answer instanceof RaftctlError || expects(answer.json) ? answer : this.#refusal(answer, call);
+    this.failed.note(url, callName(call), result instanceof RaftctlError ? result : undefined);
+    if (result instanceof RaftctlError) throw result;
+    return result;
   }
 
   /**
@@ -171,7 +245,7 @@ export class Api {
       isTokenFor === undefined || (await isTokenFor([...new Set([...this.#marks.values()].flat())]))
         ? this.target.token
         : undefined;
-    const headers = { ...(token && { [this.product.tokenHeader]: token }), ...this.#login };
+    const headers = { ...this.product.headers, ...(token && { [this.product.tokenHeader]: token }), ...this.#login };
     for (let url = first, redirects = 0; ; redirects++) {
       if (!this.#own.has(url)) {
         throw new RaftctlError('E_WRONG_CLUSTER', `${url} has not shown that it is in this cluster, and gets no token`);
@@ -193,8 +267,11 @@ export class Api {
     if (isSecureUrl(url) && !isSecureUrl(next ?? '')) {
       throw refuse('which has no TLS', 'correct api_addr in the configuration of the active server');
     }
-    if (next === undefined || !(this.endpoints.includes(next) || this.#listed.has(next))) {
-      throw refuse('which is not a known member', 'if it is one, add it to the endpoints with -e');
+    const isKnown = () => next !== undefined && (this.endpoints.includes(next) || this.#listed.has(next));
+    if (next !== undefined && !isKnown() && this.#skipped.has(next)) await this.meetThrough(url, [next], [], signal);
+    if (next === undefined || !isKnown()) {
+      const reason = this.#skipped.has(next ?? '') ? `which ${skippedLoopback}` : 'which is not a known member';
+      throw refuse(reason, 'if it is a member, add it to the endpoints with -e');
     }
     const { error } = this.#own.has(next) ? {} : this.#admit(await this.#identify(next, signal));
     if (error) throw error;
@@ -202,21 +279,46 @@ export class Api {
   }
 
   async #identify(url: string, signal: AbortSignal | undefined): Promise<Contact> {
-    const get = async (path: string) => {
-      let answer = await send(this.target, url, { path, signal });
+    const { headers } = this.product;
+    const results = new Map<string, Answer | RaftctlError>();
+    const ask = async (path: string) => {
+      let answer = await send(this.target, url, { path, signal, headers });
       // A proxy that wants the login hides which cluster it leads to.
       if (answer.status === 401 && this.#login && this.endpoints.includes(url)) {
-        answer = await send(this.target, url, { path, signal, headers: this.#login });
+        answer = await send(this.target, url, { path, signal, headers: { ...headers, ...this.#login } });
       }
       if (answer.status === 401) throw new RaftctlError('E_PERMISSION', `${url} wants a name and a password`);
       if (answer.status !== 400 || !/HTTP request to an HTTPS server/.test(answer.text)) return answer;
       throw new RaftctlError('E_TLS_REQUIRED', `${url} wants TLS`, { hint: 'write the address with https://' });
     };
-    const identity =
-      (await orError(this.product.identify(get, this.target))) ??
-      new RaftctlError('E_NOT_RAFTNODE', `${url} does not answer like ${this.product.name}`, { hint: portHint });
+    const get = async (path: string) => {
+      const result = await orError(ask(path));
+      results.set(path, result);
+      if (result instanceof RaftctlError) throw result;
+      return result;
+    };
+    const identity = (await orError(this.product.identify(get, this.target))) ?? this.#notIdentified(url, results);
     if (identity instanceof RaftctlError) return { url, error: identity, isOwn: false, certificates: [] };
+    for (const [path, result] of results) {
+      const call = { path, needs: 'no right' };
+      const error = result instanceof RaftctlError ? result : this.#refusal(result, call);
+      this.failed.note(url, callName(call), identity.failed?.includes(path) ? error : undefined);
+    }
     return { url, identity, isOwn: false, certificates: identity.answers[0]?.certificates ?? [] };
+  }
+
+  /** A proxy or a rate limit may have answered in the place of the product. */
+  #notIdentified(url: string, results: ReadonlyMap<string, Answer | RaftctlError>): RaftctlError {
+    const answers = [...results].flatMap(([path, one]) => (one instanceof RaftctlError ? [] : { path, answer: one }));
+    const isOdd = ({ status, json }: Answer) => status !== 404 && (json === undefined || status >= 400);
+    // The state of a Vault is the status of its health page, which has no errors.
+    const odd = answers.find(({ answer }) => isOdd(answer) && flagAt(answer.json, 'sealed') === undefined);
+    const refusal = odd && this.#refusal(odd.answer, { path: odd.path, needs: 'no right' });
+    if (refusal?.code === 'E_OVERLOADED') return refusal;
+    const words = refusal === undefined ? '' : `: it${refusal.message.slice(url.length)}`;
+    return new RaftctlError('E_NOT_RAFTNODE', `${url} does not answer like ${this.product.name}${words}`, {
+      hint: portHint,
+    });
   }
 
   #admit(contact: Contact): Contact {
@@ -227,15 +329,18 @@ export class Api {
       return { url, error, isOwn: false, certificates: [] };
     }
     this.#own.add(url);
-    for (const other of identity.urls ?? []) this.#list(other);
     return { ...contact, isOwn: true };
   }
 
   /** @returns the canonical URL, if it may be dialled. An endpoint with TLS rules out members without. */
-  #list(text: string): string | undefined {
+  async #list(text: string): Promise<string | undefined> {
     const url = originOf(text);
     if (url === undefined || !this.target.discover) return undefined;
     if (!isSecureUrl(url) && this.endpoints.some(isSecureUrl)) return undefined;
+    if (!this.isLocal && !this.endpoints.includes(url) && (await isLoopbackUrl(url))) {
+      if (this.#skipped.size < serversMax) this.#skipped.add(url);
+      return undefined;
+    }
     this.#listed.delete(url);
     this.#listed.add(url);
     // Members get new addresses while a command watches, so the oldest one goes.
@@ -243,7 +348,8 @@ export class Api {
     return url;
   }
 
-  #refusal(answer: Answer, { method = 'GET', path, needs }: Call): RaftctlError {
+  #refusal(answer: Answer, call: Call): RaftctlError {
+    const { method = 'GET', needs } = call;
     const { url, status, json, text } = answer;
     const words = (
       listAt(json, 'errors')
@@ -253,17 +359,21 @@ export class Api {
       .replace(/\s+/g, ' ')
       .replace(/^1 error occurred: \* /, '')
       .trim()
-      .slice(0, 300);
+      .slice(0, status < 300 ? 80 : 300);
     const message = `${url} answers ${status}${words && ` "${words}"`}`;
+    if (status < 300) return new RaftctlError('E_VERSION_SKEW', `${message}, which is not the expected answer`);
     if (status === 401 || status === 403 || /ACL (token )?not found|Permission denied/.test(words)) {
-      const facts = [`${method} ${path.replace(/\?.*/, '')} needs: ${needs}`];
+      const facts = [`${callName(call)} needs: ${needs}`];
       const hint = `set ${this.product.tokenVariable} to a token ${this.target.token ? 'that is valid and has' : 'with'} this policy`;
       return new RaftctlError('E_PERMISSION', message, { facts, hint });
     }
     if (/No cluster leader|active cluster node not found|no active Vault|is sealed|not the leader/i.test(words)) {
       return new RaftctlError('E_NO_LEADER', message, { retryable: true, hint: 'raftctl doctor' });
     }
-    if (status === 429) return new RaftctlError('E_OVERLOADED', message, { retryable: true });
+    if (status === 429) {
+      const hint = `a rate limit refuses this client: check ${this.product.rateLimits}, and any proxy in between`;
+      return new RaftctlError('E_OVERLOADED', message, { retryable: true, hint });
+    }
     if (status === 404 || status === 405) return new RaftctlError('E_VERSION_SKEW', message);
     // A removal has been seen to take effect after "leadership lost while committing log".
     if (status >= 500 && method !== 'GET' && !/not found in the Raft configuration/.test(words)) {
@@ -274,6 +384,10 @@ export class Api {
     const isPassing = status > 500 || /rpc error|leader|forward|connection|EOF/i.test(words);
     return new RaftctlError(isPassing ? 'E_NO_LEADER' : 'E_REFUSED', message, { retryable: isPassing });
   }
+}
+
+function callName({ method = 'GET', path }: Pick<Call, 'method' | 'path'>): string {
+  return `${method} ${path.replace(/\?.*/, '')}`;
 }
 
 function outcomeUnknown(reason: string): RaftctlError {

@@ -1,4 +1,5 @@
 /** The servers that Nomad and Consul know through gossip, which outlasts their place in Raft. */
+import { formatAddress } from '../../base/address.js';
 import type { Finding } from '../observation.js';
 import { countAt, listAt, serversMax, textAt } from './fields.js';
 import type { Peer } from './survey.js';
@@ -20,15 +21,49 @@ export function gossipOf(entries: readonly unknown[], dialect: Dialect, scope: s
     status: statuses[countAt(entry, 'Status') ?? -1] ?? textAt(entry, 'Status'),
     version: textAt(entry, 'Tags', 'build')?.replace(/:.*/s, ''),
     expect: countAt(entry, 'Tags', 'expect'),
+    bootstraps: textAt(entry, 'Tags', 'bootstrap') !== undefined,
+    isNonVoter: (textAt(entry, 'Tags', 'nonvoter') ?? textAt(entry, 'Tags', 'read_replica')) !== undefined,
+    address: raftAddressOf(entry),
   }));
   return new Map(rumours.map((rumour) => [rumour.id, rumour]));
 }
 
-/** Servers that gossip knows and Raft does not. One that has left stays there for days, so this is only a note. */
-export function* outsiders(peers: readonly Peer[], gossip: ReturnType<typeof gossipOf>): Generator<Finding> {
-  for (const { id, name = id, status } of gossip.values()) {
-    if (peers.some((peer) => peer.id === id)) continue;
-    const what = `${name} is not in the Raft configuration, and gossip lists it as ${status}`;
-    yield { id: 'not-in-raft', code: 'W_NOT_IN_RAFT', severity: 'note', what };
+/** The Raft address that a server announces in gossip. */
+export function raftAddressOf(entry: unknown): string | undefined {
+  const [host, port] = [textAt(entry, 'Tags', 'rpc_addr') ?? textAt(entry, 'Addr'), countAt(entry, 'Tags', 'port')];
+  return host === undefined || port === undefined ? undefined : formatAddress({ host, port });
+}
+
+/**
+ * Servers that gossip knows and Raft does not. One that has left stays there for days, and one that is alive may be
+ * joining. One that has founded a cluster of its own never joins.
+ * @param leading the ids of the servers that say that they lead
+ */
+export function* outsiders(
+  peers: readonly Peer[],
+  gossip: ReturnType<typeof gossipOf>,
+  leading: readonly string[],
+): Generator<Finding> {
+  for (const { id, name = id, status, bootstraps, address = 'its address' } of gossip.values()) {
+    if (id === '' || peers.some((peer) => peer.id === id && (peer.role !== 'none' || !leading.includes(id)))) continue;
+    const finding = { id: 'not-in-raft', code: 'W_NOT_IN_RAFT' } as const;
+    const what = `${name} is not in the Raft configuration, and gossip lists it as ${status ?? 'a server'}`;
+    if (status !== 'alive') yield { ...finding, severity: 'note', what };
+    else if (!bootstraps && !leading.includes(id)) {
+      yield { ...finding, severity: 'warning', what, next: [`unless it is joining just now, read the log of ${name}`] };
+    } else {
+      yield {
+        id: 'split',
+        code: 'W_SPLIT',
+        severity: 'acts-now',
+        what: `split brain: ${name} at ${address} shares the gossip, but has a Raft cluster of its own`,
+        evidence: [leading.includes(id) ? 'it says that it leads' : 'it has the tag bootstrap, so it elects itself'],
+        next: [
+          'each side takes writes: save a snapshot of each, and choose the side that stays',
+          'stop the other servers, empty their data directories, and start them without bootstrap or bootstrap_expect = 1',
+        ],
+        checks: { members: 'fail' },
+      };
+    }
   }
 }

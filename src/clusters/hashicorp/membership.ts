@@ -7,7 +7,7 @@ import type { Observation } from '../observation.js';
 import type { Api, Call } from './api.js';
 
 /** The parts that differ between the products. */
-interface Servers extends Pick<StepMembership, 'remove' | 'handOver' | 'start'> {
+interface Servers extends Pick<StepMembership, 'remove' | 'handOver' | 'start' | 'setRole'> {
   observe(): Promise<Observation>;
   /** @param version of the leader, if it is known */
   rules(version: string | undefined): Pick<StepRules, 'rejoins' | 'successorBy' | 'addressName' | 'usualPeerPort'>;
@@ -17,13 +17,20 @@ export function serverMembership({ observe, rules, ...steps }: Servers): StepMem
   return {
     engine: 'steps',
     lacks: {
-      demote: 'autopilot makes every stable server a voter; to take one out: raftctl member remove --help',
+      ...(steps.setRole === undefined && {
+        demote: 'autopilot makes every stable server a voter; to take one out: raftctl member remove --help',
+      }),
       update: 'a server takes its name and address from its own configuration; see raftctl member replace --help',
     },
     async roster() {
       const seen = await observe();
       const leader = seen.members.find(({ id }) => id === seen.leader?.id);
-      return rosterOf(seen, { ...rules(leader?.version), joinsItself: true, risks: {} });
+      return rosterOf(seen, {
+        ...rules(leader?.version),
+        joinsItself: true,
+        setsRoles: steps.setRole !== undefined,
+        risks: {},
+      });
     },
     ...steps,
   };

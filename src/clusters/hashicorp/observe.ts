@@ -1,6 +1,8 @@
 /** Turns a survey into an observation. */
+
 import { majority } from '../../base/majority.js';
 import { compareIds } from '../../base/member-id.js';
+import { shellWord } from '../../base/shell-word.js';
 import type { Target } from '../model.js';
 import type { Finding, Member, NotChecked, Observation, Outage, SecurePort } from '../observation.js';
 import { certificatesIn } from '../port-probe.js';
@@ -26,8 +28,13 @@ export function observationOf(survey: Survey, target: Target): Observation {
     automation: survey.automation,
     latency: survey.latency,
     certificates: [...certificatesIn(target.tls?.cert, 'client'), ...certificatesIn(target.tls?.ca, 'authority')],
-    findings: [...survey.findings, ...stallFindings(voters), ...strayFindings(survey)],
-    notChecked: [...survey.notChecked, ...unasked(members)],
+    findings: [
+      ...survey.findings,
+      ...stallFindings(voters),
+      ...addressFindings(servers, survey),
+      ...strayFindings(survey),
+    ],
+    notChecked: [...survey.notChecked, ...unasked(members, leader !== undefined)],
     details: {},
   };
 }
@@ -88,6 +95,28 @@ function* stallFindings(voters: readonly Member[]): Generator<Finding> {
   }
 }
 
+/** A leader dials its followers, so writes can work while no server could reach it at its listed address. */
+function* addressFindings(servers: readonly Server[], { isPartial }: Survey): Generator<Finding> {
+  for (const { id, name, address, movedTo } of isPartial ? [] : servers) {
+    if (movedTo === undefined) continue;
+    const replace = `stop ${name}, run raftctl member remove ${shellWord(name)}, and let it join with an empty data directory`;
+    yield {
+      id: 'listed-address',
+      code: 'W_ADDRESS',
+      severity: 'warning',
+      what: `${name} has the address ${movedTo}, but Raft lists it at ${address}`,
+      evidence: ['the other servers dial the listed address, so they lose this one at the next election'],
+      next: [
+        `give ${name} the address ${address} in its configuration, and restart it`,
+        `or: ${servers.length > 1 ? replace : `stop it, and list it at ${movedTo} in raft/peers.json`}`,
+      ],
+      nodes: [id],
+      peerProblem: `it has the address ${movedTo}, and is listed at ${address}`,
+      checks: { members: 'warn' },
+    };
+  }
+}
+
 /** Whether a server may still run with its data. */
 export function survives({ liveness, state }: Member): boolean {
   return liveness !== 'down' && state !== uninitialized;
@@ -137,13 +166,14 @@ function memberOf(server: Server, leader: Server | undefined, survey: Survey): M
     applied: own?.applied,
     lastEntry: own?.lastEntry,
     lag: commit === undefined || held === undefined ? undefined : Math.max(commit - held, 0),
-    restartProblem: isExpired ? 'its certificate for Raft has expired' : undefined,
+    restartProblem: isExpired ? 'its certificate for Raft has expired' : server.restartProblem,
+    staysLearner: server.staysLearner,
     // Nomad and Consul usually have one certificate for both ports.
     certificates: own?.certificates.length
       ? [...own.certificates, ...(port?.certificates ?? []).filter((one) => !own.certificates.some(isSame(one)))]
       : (port?.certificates ?? []),
     securePeerPorts: securePeerPortsOf(server, survey),
-    details: own?.dataDir === undefined ? {} : { dataDir: own.dataDir },
+    details: { ...(own?.dataDir && { dataDir: own.dataDir }), ...(own?.seal && { seal: own.seal }) },
   };
 }
 
@@ -156,7 +186,13 @@ function securePeerPortsOf({ address, port }: Server, { peerTls }: Survey): Secu
 type Dates = Member['certificates'][number];
 const isSame = (one: Dates) => (other: Dates) => one.subject === other.subject && one.endsMs === other.endsMs;
 
-function* unasked(members: readonly Member[]): Generator<NotChecked> {
+function* unasked(members: readonly Member[], hasLeader: boolean): Generator<NotChecked> {
+  const unsure = members.filter(
+    ({ seenBy, replicates }) => hasLeader && seenBy === 'itself' && replicates === undefined,
+  );
+  if (unsure.length > 0) {
+    yield { check: `the replication to ${unsure.map(({ name }) => name).join(', ')}`, reason: 'no answer tells it' };
+  }
   const names = members.flatMap(({ name, address, liveness }) => (address || liveness === 'down' ? [] : name));
   if (names.length === 0) return;
   const check = `the own state of ${names.join(', ')}`;

@@ -21,7 +21,8 @@ interface Gauges {
 }
 
 /** After a snapshot is installed, the commit index can be above the last entry. */
-const heldBy = (own: Indexes | undefined) => Math.max(own?.lastEntry?.index ?? 0, own?.commit ?? 0);
+const heldBy = (own: Indexes | undefined) =>
+  own?.commit === undefined ? own?.lastEntry?.index : Math.max(own.lastEntry?.index ?? 0, own.commit);
 
 /** Marks the voters that follow the leader, but do not reach the end that its log had at the start of the look. */
 export async function testProgress(survey: Survey, gauges: Gauges): Promise<Survey> {
@@ -29,25 +30,25 @@ export async function testProgress(survey: Survey, gauges: Gauges): Promise<Surv
   if (leader === undefined) return survey;
   const following = survey.servers.filter((server) => server === leader || server.own?.follows);
   const applied = Math.max(...following.map(({ own }) => own?.applied ?? 0));
-  const end = leader.own ? heldBy(leader.own) : Math.max(applied, leader.reportedIndex ?? 0);
+  const end = leader.own ? (heldBy(leader.own) ?? 0) : Math.max(applied, leader.reportedIndex ?? 0);
 
   const reaches = (server: Server, own: OwnWord, indexOf: typeof heldBy) =>
-    reachesIndex(end, indexOf(own), async () => indexOf(await optional(gauges.indexes(server, own.url))));
+    reachesIndex(end, indexOf(own) ?? 0, async () => indexOf(await optional(gauges.indexes(server, own.url))));
   const isStalled = async (server: Server) => {
     const { id, role, own, isHeard, reportedIndex, missedBy } = server;
     if (server === leader || role !== 'voter') return false;
     if (own) {
       if (!own.follows) return false;
       // Without a goal, nothing disproves the bad news of autopilot.
-      return end === 0 ? missedBy === 'leader' : !(await reaches(server, own, heldBy));
+      return end === 0 ? missedBy === 'leader' : (await reaches(server, own, heldBy)) === false;
     }
     if (!isHeard || reportedIndex === undefined) return false;
     const goal = gauges.reportsApplied ? applied : end;
-    return !(await reachesIndex(goal, reportedIndex, () => gauges.reportedIndex(id), gauges.reportMs));
+    return (await reachesIndex(goal, reportedIndex, () => gauges.reportedIndex(id), gauges.reportMs)) === false;
   };
   const [servers, commits] = await Promise.all([
     Promise.all(survey.servers.map(async (server) => ({ ...server, isStalled: await isStalled(server) }))),
-    leader.own?.lastEntry && reaches(leader, leader.own, (own) => own?.commit ?? 0),
+    leader.own?.lastEntry && reaches(leader, leader.own, (own) => own?.commit),
   ]);
   return { ...survey, servers, commits };
 }

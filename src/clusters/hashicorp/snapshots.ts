@@ -1,9 +1,11 @@
 /** Downloads the archive of Vault, Nomad or Consul. */
+
 import { orError, RaftctlError, usageError } from '../../base/errors.js';
 import { memberWord } from '../../base/member-id.js';
 import type { Member, MemberId, Observation } from '../observation.js';
-import { type Download, type Snapshots, STALE_HINT } from '../snapshots.js';
+import { type Download, type SnapshotRequest, type Snapshots, STALE_HINT } from '../snapshots.js';
 import type { Api, Call } from './api.js';
+import { countAt } from './fields.js';
 
 /** @param url the server to ask; by default any, which passes the call on */
 export async function downloadArchive(api: Api, call: Pick<Call, 'path' | 'needs'>, url?: string): Promise<Download> {
@@ -30,12 +32,12 @@ export function agentSnapshots(
 ): Snapshots {
   return {
     identify: async () => ({ product: api.product.name.toLowerCase(), id: undefined }),
-    async download({ from, stale }) {
+    async download({ from, stale, warn }) {
       if (!stale && from !== undefined) {
         const message = `in ${api.product.name}, only the leader takes a snapshot with all writes`;
         throw usageError(message, 'leave out --from, or add --stale');
       }
-      if (!stale) return downloadArchive(api, call).catch((thrown) => explain(thrown, api, STALE_HINT));
+      if (!stale) return afterMemberChange(api, call, warn).catch((thrown) => explain(thrown, api, STALE_HINT));
       const seen = await orError(observe());
       if (seen instanceof RaftctlError && (from !== undefined || seen.code !== 'E_PERMISSION')) throw seen;
       const source = seen instanceof RaftctlError ? undefined : staleSource(seen, from);
@@ -48,20 +50,41 @@ export function agentSnapshots(
   };
 }
 
+const needsWrite = ({ message }: RaftctlError) => message.includes('wait until the configuration entry');
+
+/**
+ * After a member change, the leader takes no snapshot until the next write, and an idle cluster stays in that state.
+ * The settings of autopilot are then written back unchanged. The index in `cas` protects a concurrent change.
+ */
+async function afterMemberChange(api: Api, call: Pick<Call, 'path' | 'needs'>, warn: SnapshotRequest['warn']) {
+  const first = await orError(downloadArchive(api, call));
+  if (!(first instanceof RaftctlError)) return first;
+  if (!needsWrite(first)) throw first;
+  const settings = { path: '/v1/operator/autopilot/configuration', needs: 'the right to write as operator' };
+  const writeBack = async () => {
+    const { json: body } = await api.call(settings);
+    const index = countAt(body, 'ModifyIndex');
+    if (index === undefined) throw new RaftctlError('E_REFUSED', 'the settings of autopilot have no index');
+    await api.call({ ...settings, method: 'PUT', path: `${settings.path}?cas=${index}`, body });
+  };
+  const failure = await orError(writeBack());
+  if (failure instanceof RaftctlError) throw first.with({ facts: [`a write has failed too: ${failure.message}`] });
+  const cause = `${api.product.name} takes no snapshot between a member change and the next write`;
+  warn('W_SETTINGS_REWRITTEN', `${cause}, so the settings of autopilot were written back unchanged`);
+  return downloadArchive(api, call);
+}
+
 const copyHint = 'without a quorum, stop a server that survives, and copy its data directory';
 
 /** @param leaderlessHint the advice if there is no leader */
 function explain(thrown: unknown, { product }: Api, leaderlessHint: string, hasQuorum = true): never {
-  // An idle cluster stays in this state.
-  if (thrown instanceof RaftctlError && thrown.message.includes('wait until the configuration entry')) {
+  if (thrown instanceof RaftctlError && needsWrite(thrown)) {
     throw new RaftctlError(
       'E_REFUSED',
       `${product.name} takes no snapshot between a member change and the next write`,
       {
-        facts: [thrown.message],
-        hint: hasQuorum
-          ? `write the same settings again: ${product.name.toLowerCase()} operator autopilot set-config`
-          : copyHint,
+        facts: [thrown.message, ...thrown.facts],
+        hint: hasQuorum ? `write the same settings again: ${product.tool} operator autopilot set-config` : copyHint,
       },
     );
   }

@@ -8,7 +8,8 @@ import type { Server, Survey } from './survey.js';
 export async function withStartTimes(survey: Survey, api: Api, { asksStart, signal }: LookOptions): Promise<Survey> {
   if (!asksStart) return survey;
   // A standby of Vault redirects to the active server, which has another start.
-  const call = { path: `${api.product.metricsPath}?format=prometheus`, needs: 'no right', accepts: [307], signal };
+  const path = `${api.product.metricsPath}?format=prometheus`;
+  const call = { path, needs: 'no right', accepts: [307], expects: () => true, signal };
   const withStart = async (server: Server): Promise<Server> => {
     const page = server.own && (await optional(api.ask(server.own.url, call)));
     const seconds = Number(/^process_start_time_seconds (\S+)$/m.exec(page?.text ?? '')?.[1]);

@@ -55,6 +55,10 @@ export interface Server extends Peer {
   readonly reportedIndex?: number | undefined;
   /** Set if it follows the leader, but has not stored its entries in time. */
   readonly isStalled?: boolean | undefined;
+  /** The Raft address that it has by its own word, if the configuration lists another one. */
+  readonly movedTo?: string | undefined;
+  readonly staysLearner?: boolean | undefined;
+  readonly restartProblem?: string | undefined;
   readonly version?: string | undefined;
   readonly startedMs?: number | undefined;
 }
@@ -65,13 +69,15 @@ export interface OwnWord {
   readonly certificates: readonly Certificate[];
   /** Set if it takes no part in Raft: `sealed`. */
   readonly state?: string | undefined;
-  /** Whether it follows the survey's leader. */
-  readonly follows: boolean;
+  /** Whether it follows the survey's leader. Undefined if its answers do not tell. */
+  readonly follows: boolean | undefined;
   readonly term?: number | undefined;
   readonly commit?: number | undefined;
   readonly commitMark?: CommitMark | undefined;
   readonly applied?: number | undefined;
   readonly lastEntry?: { readonly term: number; readonly index: number } | undefined;
+  /** The type of Vault's seal, such as `shamir`. */
+  readonly seal?: string | undefined;
   /** The directory that has its folder `raft`. */
   readonly dataDir?: string | undefined;
 }
@@ -141,5 +147,11 @@ export function latencyOf(of: Latency['of'], { result, ms }: { result: unknown; 
 
 /** A check that a failed call has prevented. A denied call names the right that it needs. */
 export function prevented(check: string, { code, facts, message }: RaftctlError): NotChecked {
-  return { check, reason: (code === 'E_PERMISSION' && facts[0]) || message };
+  return { check, reason: code === 'E_PERMISSION' && facts[0] ? `${facts[0]} (${message})` : message };
+}
+
+/** Whether a call has failed for a reason that says nothing about the leader, such as a rate limit. */
+export function saysNothing(result: unknown): result is RaftctlError {
+  const codes = ['E_OVERLOADED', 'E_PERMISSION', 'E_REFUSED', 'E_VERSION_SKEW', 'E_NOT_RAFTNODE'];
+  return result instanceof RaftctlError && codes.includes(result.code);
 }

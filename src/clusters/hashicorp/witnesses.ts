@@ -1,7 +1,9 @@
 /** The reports of Nomad's and Consul's agents about themselves. They need no leader. */
+
 import { optional, orError, RaftctlError } from '../../base/errors.js';
-import type { Contact } from './api.js';
+import type { Call, Contact } from './api.js';
 import { countAt, fieldAt, flagAt, listAt, serversMax, textAt } from './fields.js';
+import { raftAddressOf } from './gossip.js';
 import type { Peer, Server } from './survey.js';
 
 /** The differences between the two products. */
@@ -27,15 +29,27 @@ interface Self {
   readonly member: unknown;
   /** The figures of Raft. Absent for a client agent. */
   readonly raft: unknown;
-  /** The Raft address of the leader that it hears. */
-  readonly leaderAddress: string | undefined;
+  /** The Raft address of the leader that it hears. It is empty without a leader. */
+  readonly leaderAddress: unknown;
   readonly dataDir: string | undefined;
   readonly hasPeerTls: boolean;
 }
 
 /** A server that has answered for itself. */
 export type Witness = Self & { readonly id: string; readonly contact: Contact; readonly answeredMs: number };
-export type Get = (url: string, path: string, needs: string, accepts?: number[]) => Promise<unknown>;
+export type Get = (
+  url: string,
+  path: string,
+  needs: string,
+  more?: Pick<Call, 'accepts' | 'expects'>,
+) => Promise<unknown>;
+
+/** A figure that is missing would read as a server without a leader or a log. A client agent has none of them. */
+export function isWholeSelf({ raft, leaderAddress }: Self): boolean {
+  const counts = ['term', 'commit_index', 'last_log_index', 'last_log_term'].map((name) => countAt(raft, name));
+  const texts = ['state', 'latest_configuration'].map((name) => textAt(raft, name));
+  return raft === undefined || (typeof leaderAddress === 'string' && ![...counts, ...texts].includes(undefined));
+}
 
 /** Asks every agent about itself. */
 export async function askAgents(dialect: Dialect, contacts: readonly Contact[], get: Get) {
@@ -45,7 +59,9 @@ export async function askAgents(dialect: Dialect, contacts: readonly Contact[], 
     throw new RaftctlError('E_NOT_BOOTSTRAPPED', 'the servers that answer have not formed a cluster yet', { hint });
   }
   const ask = async ({ url }: Contact) => ({
-    json: await get(url, 'agent/self', dialect.needs.self),
+    json: await get(url, 'agent/self', dialect.needs.self, {
+      expects: (json) => json !== undefined && isWholeSelf(dialect.self(json)),
+    }),
     atMs: performance.now(),
   });
   const answers = await Promise.all(asked.map((contact) => orError(ask(contact))));
@@ -101,7 +117,9 @@ export async function relayedConfiguration(
   get: Get,
   denial: RaftctlError | undefined,
 ) {
-  const read = (query: string) => get(url, `operator/raft/configuration${query}`, needs.configuration);
+  const expects = (json: unknown) =>
+    listAt(json, 'Servers').every((one) => textAt(one, 'ID') && flagAt(one, 'Voter') !== undefined);
+  const read = (query: string) => get(url, `operator/raft/configuration${query}`, needs.configuration, { expects });
   const json = (await optional(read(''))) ?? (await read('?stale').catch((thrown) => Promise.reject(denial ?? thrown)));
   const listed = listAt(json, 'Servers').slice(0, serversMax);
   const peers = listed.map((server): Peer => {
@@ -117,13 +135,16 @@ export function ownWordOf(witness: Witness, claimed: Peer | undefined, leading: 
   const { raft, contact, leaderAddress, dataDir } = witness;
   const [term, index] = [countAt(raft, 'last_log_term'), countAt(raft, 'last_log_index')];
   const isInTerm = leading === undefined || termOf(witness) === termOf(leading);
+  const namesLeader =
+    claimed !== undefined &&
+    [claimed.address, raftAddressOf(leading?.member) ?? claimed.address].some((one) => one === leaderAddress);
   const commit = countAt(raft, 'commit_index');
   // A restore makes a snapshot beyond the log. The commit index jumps there once a majority has that snapshot.
   const epoch = Math.min(countAt(raft, 'last_snapshot_index') ?? 0, commit ?? 0);
   return {
     url: contact.url,
     certificates: contact.certificates,
-    follows: textAt(raft, 'state') === 'Follower' && leaderAddress === claimed?.address && isInTerm,
+    follows: textAt(raft, 'state') === 'Follower' && namesLeader && isInTerm,
     term: termOf(witness),
     commit,
     commitMark: { atMs: witness.answeredMs, epoch },

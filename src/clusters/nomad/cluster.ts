@@ -20,7 +20,7 @@ const dialect: Dialect = {
       scope: textAt(config, 'Region'),
       member: fieldAt(json, 'member'),
       raft: fieldAt(json, 'stats', 'raft'),
-      leaderAddress: textAt(json, 'stats', 'nomad', 'leader_addr'),
+      leaderAddress: fieldAt(json, 'stats', 'nomad', 'leader_addr'),
       dataDir: textAt(config, 'Server', 'DataDir') ?? (dataDir && `${dataDir}/server`),
       hasPeerTls: flagAt(config, 'TLSConfig', 'EnableRPC') === true,
     };
@@ -38,7 +38,8 @@ const dialect: Dialect = {
 
 export function openCluster(target: Target): Cluster {
   const api = new Api(nomad, target);
-  const observe = async (options: LookOptions = {}) => observationOf(await surveyAgents(api, dialect, options), target);
+  const observe = (options: LookOptions = {}) =>
+    api.failed.during(async () => observationOf(await surveyAgents(api, dialect, options), target));
   const handover: Handover = {
     observe,
     request({ id }) {

@@ -6,6 +6,8 @@ import { identifyByPeers } from '../hashicorp/peers.js';
 /** Nomad's API. Raft belongs to no namespace, so no call names one. */
 export const nomad: Product = {
   name: 'Nomad',
+  tool: 'nomad',
+  rateLimits: 'limits.http_max_conns_per_client',
   tokenHeader: 'X-Nomad-Token',
   tokenVariable: 'NOMAD_TOKEN',
   metricsPath: '/v1/metrics',

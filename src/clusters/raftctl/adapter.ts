@@ -108,7 +108,7 @@ export class RaftctlAdapter {
   }
 
   /** Like `identify`, but undefined if nothing is running at the address. @param id the expected node, if known */
-  statusIfUp(address: string, id?: number): Promise<cluster.NodeStatus | undefined> {
+  statusIfUp(address: string, id?: number) {
     return statusIfUp(this.context, address, id);
   }
 

@@ -1,6 +1,7 @@
 import { assert } from '../../base/assert.js';
 import { nameOrDefault } from '../../base/words.js';
 import type { Cluster, Target } from '../model.js';
+import { ownClaims } from './claims.js';
 import { observing } from './observing.js';
 import { ownSnapshots } from './snapshots.js';
 import { stateHashesOf } from './state-hashes.js';
@@ -21,6 +22,7 @@ export function openCluster({ nodes }: Target): Cluster {
     membership: { engine: 'joint', nodes },
     keys: nodes.keys,
     snapshots: ownSnapshots(nodes),
+    claims: ownClaims(nodes.context),
     stateHashes: stateHashesOf(nodes),
     space: 'automatic',
     [Symbol.dispose]: () => {},

@@ -3,6 +3,7 @@ import { orUnknown } from '../../base/units.js';
 import { counted, formatBytes } from '../../base/words.js';
 import { ownSnapshot } from '../../input/formats.js';
 import type { TalliedSnapshot } from '../../offline/snapshot-files.js';
+import { type FullLineage, markOf, memberMarks } from '../lineage.js';
 import type { SnapshotFormat, VerifiedSnapshot } from '../snapshots.js';
 
 /** The snapshots of raftctl's own nodes. `src/offline` reads them. */
@@ -79,8 +80,21 @@ function verified({ header, info, tally, sha256 }: TalliedSnapshot, hasRevision:
     ...{ index, term, bytes, sha256 },
     summary: [...(isStore ? store : []), `index ${index}`, `term ${term}`],
     members: tally.members(header),
+    lineage: lineageOf(header, tally),
     checked: ['every checksum', 'the order of the records'],
     notChecked: [],
     details: isStore ? { revision, keys } : {},
   };
+}
+
+/** Each data directory has a random instance. Until the cluster has recorded one, its bootstrap stands for them. */
+function lineageOf(
+  { bootstrap, incarnation, index }: TalliedSnapshot['header'],
+  tally: TalliedSnapshot['tally'],
+): FullLineage {
+  const founding = markOf(bootstrap?.members.map(({ id, address, instance }) => [id, address, instance]));
+  // Old files have no incarnation.
+  const marks = (instances: readonly string[]) => instances.map((instance) => markOf(incarnation || 1, instance));
+  const current = tally.instances.length > 0 ? tally.instances : [founding];
+  return { position: index, founding, ...memberMarks(marks(current), marks([founding, ...tally.formerInstances])) };
 }

@@ -1,5 +1,5 @@
 import { agentAdvice, survivorsOf } from '../hashicorp/advice.js';
-import { Api } from '../hashicorp/api.js';
+import { Api, type Product } from '../hashicorp/api.js';
 import { moveLeadership } from '../hashicorp/leadership.js';
 import { observationOf } from '../hashicorp/observe.js';
 import type { Cluster, LookOptions, Target } from '../model.js';
@@ -11,7 +11,7 @@ import { recoverySteps } from './recovery.js';
 import { vaultSnapshots } from './snapshots.js';
 import { listPeers, type Memory, surveyVault } from './survey.js';
 
-const advice: Advice = {
+const adviceFor = ({ tool }: Product): Advice => ({
   ...agentAdvice,
   start(member, seen) {
     const steps = agentAdvice.start(member, seen).map((step) => `${step}, and unseal it`);
@@ -22,23 +22,26 @@ const advice: Advice = {
   handOver: () => 'raftctl leader step-down',
   recover(seen) {
     const sealed = seen.members.flatMap(({ state, address }) => (state === 'sealed' && address) || []);
-    if (sealed.length > 0) return unsealFirst(sealed);
+    if (sealed.length > 0) return unsealFirst(tool, sealed);
     const [best] = survivorsOf(seen).sort((a, b) => (b.commit ?? -1) - (a.commit ?? -1));
     return best ? recoverySteps({ id: String(best.id), name: best.name, address: best.peerAddresses[0] }) : [];
   },
-};
+  startNeeds: ({ details }) =>
+    details['seal'] === 'shamir' ? 'it will start sealed: have the unseal keys ready' : undefined,
+});
 
-export function openCluster(target: Target): Cluster {
-  const api = new Api(vault, target);
+export function openCluster(target: Target, product = vault): Cluster {
+  const api = new Api(product, target);
   const memory: Memory = { idsByUrl: new Map() };
-  const observe = async (options: LookOptions = {}) => observationOf(await surveyVault(api, memory, options), target);
+  const observe = (options: LookOptions = {}) =>
+    api.failed.during(async () => observationOf(await surveyVault(api, memory, options), target));
   const needs = 'path "sys/step-down" { capabilities = ["update", "sudo"] }';
   const request = () => api.call({ method: 'PUT', path: '/v1/sys/step-down', needs });
   const handover = { observe, request, timeoutMs: target.timeoutMs };
   return {
     observe,
     listNames: () => listPeers(api),
-    advice,
+    advice: adviceFor(product),
     leadership: { stepDown: () => moveLeadership(handover) },
     membership: vaultMembership(api, handover),
     snapshots: vaultSnapshots(api),

@@ -1,4 +1,5 @@
 /** Vault's own findings: servers that run, but take no part in Raft. */
+import type { RaftctlError } from '../../base/errors.js';
 import { startAdvice } from '../../base/lost-quorum.js';
 import { majority } from '../../base/majority.js';
 import { shellWord } from '../../base/shell-word.js';
@@ -6,12 +7,15 @@ import { type Server, uninitialized } from '../hashicorp/survey.js';
 import type { Finding, Outage } from '../observation.js';
 import { recoverySteps } from './recovery.js';
 
-const unsealCommand = (url: string) => `vault operator unseal -address=${shellWord(url)}`;
+const unsealCommand = (tool: string, url: string) => `${tool} operator unseal -address=${shellWord(url)}`;
 
 /** A sealed server may know members that this client does not, so nothing else is advised before it is unsealed. */
-export const unsealFirst = (urls: readonly string[]) => [...urls.map(unsealCommand), 'then look again: raftctl doctor'];
+export const unsealFirst = (tool: string, urls: readonly string[]) => [
+  ...urls.map((url) => unsealCommand(tool, url)),
+  'then look again: raftctl doctor',
+];
 
-export function* stateFindings(servers: readonly Server[]): Generator<Finding> {
+export function* stateFindings(tool: string, servers: readonly Server[]): Generator<Finding> {
   for (const { id, name, role, own } of servers) {
     if (own?.state === undefined) continue;
     const about = {
@@ -27,14 +31,17 @@ export function* stateFindings(servers: readonly Server[]): Generator<Finding> {
         code: 'W_SEALED',
         what: `${name} is sealed`,
         evidence,
-        next: [unsealCommand(own.url)],
+        next: [unsealCommand(tool, own.url)],
         ...about,
       };
     } else if (own.state === 'removed') {
       const next = ['stop it, or empty its data directory so that it can join again'];
       yield { id: 'removed-node', code: 'W_REMOVED', what: `${name} was removed, and still runs`, next, ...about };
     } else {
-      const next = ['check that its retry_join names the other servers; do not initialize it', unsealCommand(own.url)];
+      const next = [
+        'check that its retry_join names the other servers; do not initialize it',
+        unsealCommand(tool, own.url),
+      ];
       yield {
         id: 'not-joined',
         code: 'W_NOT_JOINED',
@@ -46,17 +53,46 @@ export function* stateFindings(servers: readonly Server[]): Generator<Finding> {
   }
 }
 
+/** The service that unseals the servers is down. They run on, but none can start. */
+export function sealFinding(backends: readonly string[], witness: string): Finding {
+  return {
+    id: 'seal-down',
+    code: 'W_SEAL',
+    severity: 'acts-now',
+    what: `the seal ${backends.join(', ') || 'of the cluster'} does not work, so a server that restarts stays sealed`,
+    evidence: [`sys/seal-backend-status of ${witness} says that it is not healthy`, 'backups fail too'],
+    next: [
+      'restart no server',
+      'check the service behind the seal, such as the KMS or the transit engine, and its token',
+    ],
+    checks: { members: 'warn' },
+  };
+}
+
+/** The outage if the list of members is refused. It is then not known whether the servers work. */
+export function unreadOutage({ message, hint }: RaftctlError): Outage {
+  return { what: `the members could not be read: ${message}`, next: hint === undefined ? [] : [hint] };
+}
+
 /**
  * Why no server is active, if the liveness of the servers does not show it.
  * @param mayBeActive some address neither answers nor refuses
  */
-export function outageOf(servers: readonly Server[], isPartial: boolean, mayBeActive: boolean): Outage | undefined {
+export function outageOf(
+  tool: string,
+  servers: readonly Server[],
+  isPartial: boolean,
+  mayBeActive: boolean,
+): Outage | undefined {
   const voters = servers.filter(({ role }) => role === 'voter');
   const sealed = voters.flatMap(({ id, name, own }) => (own?.state === 'sealed' ? { id, name, url: own.url } : []));
   const are = sealed.length === 1 ? 'is' : 'are';
   const unseal = {
     id: 'sealed',
-    next: unsealFirst(sealed.map(({ url }) => url)),
+    next: unsealFirst(
+      tool,
+      sealed.map(({ url }) => url),
+    ),
     nodes: sealed.map(({ id }) => id),
     explains: ['W_SEALED'],
   } as const;

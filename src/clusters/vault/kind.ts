@@ -3,10 +3,13 @@ import type { OtherKind } from '../choice.js';
 import { hashicorpKind } from '../hashicorp/kind.js';
 import { baoVariables, isOpenBaoOnly, vaultVariables } from './variables.js';
 
+const productOf = async (tool: string) => (await import('./product.js'))[tool === 'bao' ? 'openbao' : 'vault'];
+
 const shared = (tool: string) => ({
   tool,
-  product: async () => (await import('./product.js')).vault,
-  open: (async (target) => (await import('./cluster.js')).openCluster(target)) satisfies OtherKind['open'],
+  product: () => productOf(tool),
+  open: (async (target) =>
+    (await import('./cluster.js')).openCluster(target, await productOf(tool))) satisfies OtherKind['open'],
   otherTools: {
     auth: `${tool} token lookup`,
     kv: `${tool} kv -help`,

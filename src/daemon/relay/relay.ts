@@ -44,6 +44,9 @@ export class Relay {
     defer: queueMicrotask,
   });
   #pendingCount = 0;
+  /** The proposal that opens the session, and the calls that wait for it. */
+  #opener: Pending | undefined;
+  readonly #held = new Set<(refusal?: RaftctlError) => void>();
   readonly #leaderListeners: ((leader: LeaderHint | undefined) => void)[] = [];
   #leader: LeaderHint | undefined;
   #route: Forwarding | undefined;
@@ -88,20 +91,50 @@ export class Relay {
       if (this.#pendingCount >= callsMax) {
         throw new RaftctlError('E_OVERLOADED', `${callsMax} proposals are waiting already`, { retryable: true });
       }
+      let pending: Pending | undefined;
       const settle = (outcome: Outcome) => {
         release();
         this.#pendingCount--;
-        this.#window.remove(pending);
-        ticket.done();
+        if (pending !== undefined) this.#finish(pending);
+        else if (this.#held.delete(start) && this.#held.size === 0) this.#opener?.settle(outcome);
         if ('result' in outcome) resolve(outcome);
-        else reject(ticket.isDoubtful ? outcomeUnknown(outcome) : outcome);
+        else reject(pending?.ticket.isDoubtful ? outcomeUnknown(outcome) : outcome);
       };
-      const release = limitCall(options, () => pending.lastError ?? this.#refusal(), settle);
-      const ticket = new Ticket(this.#sessions, randomContent);
-      const pending: Pending = { kind: CommandKind.MACHINE, payload, ticket, settle, spaceRefusals: 0 };
+      const start = (refusal?: RaftctlError) => {
+        if (refusal === undefined) pending = this.#submit(CommandKind.MACHINE, payload, settle);
+        else settle(refusal);
+      };
+      const release = limitCall(options, () => (pending ?? this.#opener)?.lastError ?? this.#refusal(), settle);
       this.#pendingCount++;
-      this.#window.add(pending);
+      if (this.#sessions.isKnown) return start();
+      this.#held.add(start);
+      this.#opener ??= this.#openSession();
     });
+  }
+
+  /** An empty proposal opens the session. A command that did so could be applied twice, after an eviction. */
+  #openSession(): Pending {
+    const opener = this.#submit(CommandKind.UNSPECIFIED, new Uint8Array(), (outcome) => {
+      this.#finish(opener);
+      this.#opener = undefined;
+      const held = [...this.#held];
+      this.#held.clear();
+      // A full disk still takes a command that frees space.
+      const isRefused = !('result' in outcome) && outcome.code !== 'E_NO_SPACE';
+      for (const start of held) start(isRefused ? outcome.with({ changed: 'no' }) : undefined);
+    });
+    return opener;
+  }
+
+  #submit(kind: CommandKind, payload: Uint8Array, settle: Pending['settle']): Pending {
+    const pending = { kind, payload, ticket: new Ticket(this.#sessions, randomContent), settle, spaceRefusals: 0 };
+    this.#window.add(pending);
+    return pending;
+  }
+
+  #finish(pending: Pending): void {
+    this.#window.remove(pending);
+    pending.ticket.done();
   }
 
   /** As `NodeApi.query`, but retries until the timeout while there is no leader. */

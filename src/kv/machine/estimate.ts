@@ -9,7 +9,7 @@ import { COUNTED_PER_READ } from './slices.js';
 import { keysOfValue } from './txn.js';
 
 /** The first byte of a `KvCommand` with a transaction. Other commands have no limit of keys. */
-const TXN_TAG = KvCommand.encode({ op: { $case: 'txn', value: NO_BYTES } }).finish()[0];
+export const TXN_TAG = KvCommand.encode({ op: { $case: 'txn', value: NO_BYTES } }).finish()[0];
 /** The work of one turn, in keys to count. */
 const EFFORT_MAX = 4 * KV_COMMAND_KEYS_BASIC_MAX;
 /** The keys in the first step of a count. Each step is twice the last. */

@@ -20,7 +20,7 @@ export { readEvents, type StoredEvent } from './history.js';
 export { HistoryMeter } from './history-meter.js';
 export { KvMachine, revokedLease } from './machine.js';
 export { PageCounts } from './page-counts.js';
-export { readLease, readLeases, readRevisions } from './records.js';
+export { isRestoredLease, markRestoredLeases, readLease, readLeases, readRevisions } from './records.js';
 export { KvError } from './refusals.js';
 export { checkRange, checkTxn, hasOperation } from './requests.js';
 export { isRetainDue, MARKS_PER_HISTORY } from './retention.js';

@@ -23,10 +23,10 @@ import type {
 } from '../../node/ports.js';
 import { describeBytes, oneLine, quoted } from '../../state-machine/describe-bytes.js';
 import { encode, SharingReader, tryDecode } from '../../wire/index.js';
-import { compact, sweep } from './compaction.js';
-import { KeyEstimate } from './estimate.js';
+import { compact, skipKvRevisions, sweep } from './compaction.js';
+import { KeyEstimate, TXN_TAG } from './estimate.js';
 import { answerQuery, readPair, withoutValue } from './pairs.js';
-import { NO_BYTES, NO_LEASE, readChange, readVersion } from './records.js';
+import { NO_BYTES, NO_LEASE, readChange, readRevisions, readVersion } from './records.js';
 import { KvError } from './refusals.js';
 import { checkTxn, hasOperation } from './requests.js';
 import { retain } from './retention.js';
@@ -71,6 +71,17 @@ export class KvMachine implements StateMachine {
 
   estimate(view: StateView, putsAhead: number): SizeEstimate {
     return new KeyEstimate(view, putsAhead);
+  }
+
+  mayReturnMuch(payload: Uint8Array): boolean {
+    if (payload[0] === TXN_TAG) return false;
+    const op = tryDecode(KvCommand, new SharingReader(payload))?.op;
+    return op?.$case === 'put' ? !op.value.omitPrev : op?.$case === 'delete' || op?.$case === 'compareAndSet';
+  }
+
+  jumpTo(txn: StateTxn, revision: number): void {
+    const count = revision - readRevisions(txn).revision;
+    if (count > 0) skipKvRevisions(txn, count);
   }
 
   freesSpace(payload: Uint8Array): boolean {

@@ -36,6 +36,8 @@ export const Table = {
   changes: 7,
   /** One `KvMarks`. */
   marks: 8,
+  /** The `KvRevisions` at the last restore or recovery. Its `leaseChanges` tells the leases from before that. */
+  restored: 9,
 } as const;
 
 /** The lease id of a key without a lease. */
@@ -148,4 +150,17 @@ export function* leaseKeys(view: StateView, id: string, from: Uint8Array = NO_BY
     if (!start.equals(key.subarray(0, start.length))) return;
     yield key.subarray(start.length);
   }
+}
+
+const RESTORED_KEY = Buffer.of(Table.restored);
+
+/** Marks the leases up to this serial number as older than a restore. */
+export function markRestoredLeases(txn: StateTxn, leaseChanges: number): void {
+  txn.put(RESTORED_KEY, encode(KvRevisions, KvRevisions.create({ leaseChanges })));
+}
+
+/** Whether a lease is from before a restore. Its owner may believe in a lock that the restore has lost. */
+export function isRestoredLease(view: StateView, id: string): boolean {
+  const bytes = view.get(RESTORED_KEY);
+  return bytes !== undefined && (readLease(view, id)?.serial ?? Infinity) <= KvRevisions.decode(bytes).leaseChanges;
 }

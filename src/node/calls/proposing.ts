@@ -3,6 +3,7 @@ import { RaftctlError } from '../../base/errors.js';
 import { ControlResult } from '../../gen/raftctl/v1/control.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
+import { numberAt } from '../../planning/recovery/later-incarnation.js';
 import type { ProposedEntry } from '../../raft/raw-node.js';
 import type { CallOptions, OutcomeListener, Proposal, ProposalResult } from '../api.js';
 import type { NodeContext } from '../context.js';
@@ -11,11 +12,14 @@ import { batchLength, encodeCommands, notify, PendingProposals } from '../loop/p
 import type { LinkStatus } from '../ports.js';
 import { controlProposal } from '../state/control-commands.js';
 import type { Control } from '../state/keyspace.js';
+import { isJumpPending } from '../state/pending-jump.js';
 import { sessionProblem } from '../state/sessions.js';
 
 /** Admits proposals on the leader, turns them into entries, and returns their outcomes. */
 export class Proposing {
   readonly pending: PendingProposals;
+  /** Only an offline command makes a jump pending, so one look without it is enough. */
+  private mayNeedJump = true;
 
   constructor(
     private readonly context: NodeContext,
@@ -90,9 +94,11 @@ export class Proposing {
     const { config, stateMachine, store } = context.options;
     const timeMs = stateMachine.isStamped ? context.clusterTimeMs() : undefined;
     const estimate = context.state.estimate(store.view(), pending.puts);
-    const entries: ProposedEntry[] = [];
+    const isLone = ({ kind, payload }: Proposal) =>
+      kind === CommandKind.MACHINE && stateMachine.mayReturnMuch?.(payload) === true;
+    const entries = this.jumpEntry();
     for (let start = 0; start < proposals.length;) {
-      const count = batchLength(proposals, start, config.proposalBytesMax);
+      const count = batchLength(proposals, start, config.proposalBytesMax, isLone);
       const together = proposals.slice(start, start + count);
       const large = together.filter(
         ({ kind, payload }) => kind === CommandKind.MACHINE && estimate?.mayBeLarge(payload),
@@ -102,6 +108,20 @@ export class Proposing {
       start += count;
     }
     return entries;
+  }
+
+  /**
+   * The entry that precedes all others after a restore or a recovery, until it is applied. Only the first one has an
+   * effect. A member that is not connected has applied the same plan, so its version knows the entry.
+   */
+  private jumpEntry(): ProposedEntry[] {
+    const { store, transport } = this.context.options;
+    const lacksIt = ({ abilities }: LinkStatus) => abilities?.features.includes('revision-jumps') === false;
+    this.mayNeedJump &&= isJumpPending(store.view());
+    if (!this.mayNeedJump || transport.links().some(lacksIt)) return [];
+    const revision = numberAt(this.context.clusterTimeMs());
+    const proposal = controlProposal({ $case: 'jumpRevisions', value: { revision } });
+    return [{ context: new Uint8Array(), data: encodeCommands([proposal]) }];
   }
 
   /** Whether commands may get the higher limits. A large deletion needs space for its history, and is accepted without any. */

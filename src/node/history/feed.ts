@@ -10,6 +10,7 @@ import type { NodeContext } from '../context.js';
 import { absenceOf } from '../health/absence.js';
 import type { StateView } from '../ports.js';
 import { eventsAfter, historyBounds, isOfTypes, visibleEvents } from '../state/history-records.js';
+import { isBegun, withoutEndedBeginnings } from './begun-calls.js';
 import { withHindsight } from './hindsight.js';
 
 /** Events that are read at a time for a watcher. */
@@ -31,9 +32,10 @@ export class HistoryFeed {
   list({ since, types, limit }: ListEventsRequest): ListEventsResponse {
     const view = this.context.options.store.view();
     const isVisible = visibleEvents(view);
+    const isCurrent = withoutEndedBeginnings();
     const events: HistoryEvent[] = [];
     for (const event of eventsAfter(view, since, types, { reverse: true })) {
-      if (isVisible(event)) events.push(event);
+      if (isCurrent(event) && isVisible(event)) events.push(event);
       if (limit !== 0 && events.length === limit) break;
     }
     const bounds = historyBounds(view);
@@ -70,7 +72,7 @@ export class HistoryFeed {
       requireNoGap(view, position, forgotten);
       const page = [...eventsAfter(view, position, undefined, { limit: READ_EVENTS_MAX })];
       const wanted = page
-        .filter(({ type }) => isOfTypes(type, types))
+        .filter((event) => isOfTypes(event.type, types) && !isBegun(event))
         .filter(visibleEvents(view))
         .map(withHindsight(view));
       call.permits?.found(0);

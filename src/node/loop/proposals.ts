@@ -90,8 +90,16 @@ const NOTHING = new Uint8Array();
 /** Protobuf tags of `Command.payload` and of the fields of `CommandBatch`. */
 const Tag = { payload: 0x1a, kind: 0x08, payloads: 0x12 } as const;
 
-/** How many proposals from `start` can share an entry: same kind, and consecutive sequences or no session. */
-export function batchLength(proposals: readonly Proposal[], start: number, payloadBytesMax: number): number {
+/**
+ * How many proposals from `start` can share an entry: same kind, and consecutive sequences or no session.
+ * @param isLone whether a proposal needs an entry of its own
+ */
+export function batchLength(
+  proposals: readonly Proposal[],
+  start: number,
+  payloadBytesMax: number,
+  isLone = (_: Proposal) => false,
+): number {
   const first = proposals[start];
   if (first === undefined || !mayShare(first)) return 1;
   const bytesMax = Math.min(BATCH_BYTES_MAX, payloadBytesMax);
@@ -101,6 +109,7 @@ export function batchLength(proposals: readonly Proposal[], start: number, paylo
     const next = proposals[position];
     bytes += next?.payload.length ?? 0;
     if (next === undefined || bytes > bytesMax || !isNext(first, next, position - start)) return position - start;
+    if (isLone(next) || (position === start + 1 && isLone(first))) return position - start;
   }
   return end - start;
 }

@@ -50,6 +50,9 @@ function dispatch(txn: StateTxn, at: AppliedMark, { command }: ControlCommand): 
     case 'forgetInstance':
       forgetInstance(txn, command.value.id);
       return undefined;
+    // It concerns the state machine too, so `ReplicatedState` applies it.
+    case 'jumpRevisions':
+      return undefined;
     case 'hashState':
       return command.value.at === 0 || command.value.at > at.index
         ? undefined

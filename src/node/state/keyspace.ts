@@ -17,6 +17,7 @@ export const KeyspacePrefix = {
   history: 0x06,
   revision: 0x07,
   leaderPreference: 0x08,
+  pendingJump: 0x09,
 } as const;
 
 /** The records under `prefix`, with the prefix removed from their keys. */

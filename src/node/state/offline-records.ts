@@ -15,6 +15,7 @@ import {
   readMembers,
   readTombstones,
 } from './member-records.js';
+import { setJumpPending } from './pending-jump.js';
 import { readRevision, skipRevisions } from './revision.js';
 import { decodeSessionRecord } from './session-records.js';
 
@@ -45,6 +46,7 @@ function forceConfiguration(txn: StateTxn, before: AppliedMark, after: AppliedMa
   const { index, term, confState } = after;
   const revision = readRevision(txn);
   skipRevisions(txn, forced.laterRevision(revision) - revision);
+  setJumpPending(txn, true);
   const members = forced.members.map(({ id, name, address, zone }) => Member.create({ id, name, address, zone }));
   applyMembership(txn, { index, before: before.confState, after: confState, context: { members, atMs } });
   // Each data directory gets a new instance, which is not known yet.
@@ -98,6 +100,8 @@ function decodeKnown(prefix: number | undefined, record: StateRecord) {
       return { type: 'revision', revision: readU64(record.value, 0) } as const;
     case KeyspacePrefix.leaderPreference:
       return { type: 'leader-preference', ...LeaderPreference.decode(record.value) } as const;
+    case KeyspacePrefix.pendingJump:
+      return { type: 'pending-jump' } as const;
     default:
       return undefined;
   }

@@ -16,7 +16,8 @@ import type {
 } from '../ports.js';
 import { applyControl, decodeControl, newerEntry } from './control-commands.js';
 import { type Control, KeyspacePrefix, scopedTxn, scopedView } from './keyspace.js';
-import { MachineTxn } from './revision.js';
+import { isJumpPending, setJumpPending } from './pending-jump.js';
+import { MachineTxn, readRevision, skipRevisions } from './revision.js';
 import { applyBatchOnce, applyOnce, type SessionOutcome, type SessionRules, UNKNOWN_DIGEST } from './sessions.js';
 
 export interface AppliedEntry {
@@ -69,6 +70,7 @@ export class ReplicatedState {
     const machineTxn = new MachineTxn(txn, command.timeMs, command.format);
     if (command.kind === CommandKind.CONTROL) {
       const control = decodeControl(command.payload);
+      if (control.command?.$case === 'jumpRevisions') this.#jump(txn, control.command.value.revision);
       return { outcomes: [firstResult(at, applyControl(txn, at, control))], control: control.command };
     }
     const begun = progress && EntryProgress.decode(progress);
@@ -117,6 +119,14 @@ export class ReplicatedState {
     if (session === undefined) return text;
     const last = others.length === 0 ? '' : ` to #${session.sequence + others.length}`;
     return `${text} (client ${JSON.stringify(session.clientId)} #${session.sequence}${last})`;
+  }
+
+  #jump(txn: StateTxn, revision: number): void {
+    if (!isJumpPending(txn)) return;
+    setJumpPending(txn, false);
+    if (revision > Number.MAX_SAFE_INTEGER / 2) return;
+    if (revision > readRevision(txn)) skipRevisions(txn, revision - readRevision(txn));
+    this.#machine.jumpTo?.(scopedTxn(txn, KeyspacePrefix.machine), revision);
   }
 
   /** Proposals in a batch behave as if they came alone, but share an index and a limit for their results. */

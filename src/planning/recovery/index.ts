@@ -23,7 +23,14 @@ export type {
   PlacedNode,
   TermRange,
 } from './collected-node.js';
-export { isRivalIncarnation, laterRevision, WRONG_CLOCK } from './later-incarnation.js';
+export {
+  isRivalIncarnation,
+  laterNumber,
+  laterRevision,
+  NUMBERS_PER_SECOND,
+  numberAt,
+  WRONG_CLOCK,
+} from './later-incarnation.js';
 export { configurationsAlong } from './logs.js';
 export { contentDigest, planRecovery, type RecoveryRequest } from './plan-recovery.js';
 export { type NewCluster, OVERSIZED_KEYS, planRestore, replacesCluster, sampleLines } from './plan-restore.js';

@@ -10,7 +10,7 @@ import { RaftctlError } from '../../base/errors.js';
 import type { Plan } from './plans.js';
 
 const EPOCH_MS = Date.UTC(2025, 0, 1);
-const NUMBERS_PER_SECOND = 1_000_000;
+export const NUMBERS_PER_SECOND = 1_000_000;
 /** The jump if the time gives no higher number, because this clock or that of an earlier plan was wrong. */
 const SKIPPED_NUMBERS = 1_000_000_000;
 /** An incarnation is a uint32, which lasts until 2161. Its indexes stay below half of the safe integers. */
@@ -38,8 +38,14 @@ export function laterRevision(last: number, { start, createdAt }: Pick<Plan, 'st
   return Math.max(start.index, laterNumber(last, createdAt));
 }
 
-function laterNumber(last: number, createdAt: string): number {
-  const byTime = (Date.parse(createdAt) - EPOCH_MS) * (NUMBERS_PER_SECOND / 1000);
+/** The number of a time in Unix milliseconds. */
+export function numberAt(timeMs: number): number {
+  return Math.max(0, Math.floor(timeMs - EPOCH_MS)) * (NUMBERS_PER_SECOND / 1000);
+}
+
+/** The number that follows `last` at this time. */
+export function laterNumber(last: number, createdAt: string): number {
+  const byTime = numberAt(Date.parse(createdAt));
   return byTime > last ? byTime : last + SKIPPED_NUMBERS;
 }
 

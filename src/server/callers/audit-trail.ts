@@ -5,6 +5,7 @@ import type { Logger } from '../../base/logger.js';
 import { originKeys, unverifiedName } from '../../base/permissions.js';
 import { EventType, HistoryEvent } from '../../gen/raftctl/v1/history.js';
 import type { NodeApi } from '../../node/api.js';
+import { BEGUN, begunId } from '../../node/history/begun-calls.js';
 import type { Call } from '../calls/call.js';
 import type { Caller } from './callers.js';
 
@@ -40,7 +41,7 @@ export interface AuditedRequest {
 
 /** Dependencies of an `AuditTrail`. */
 export interface AuditTrailOptions {
-  readonly node: Pick<NodeApi, 'id' | 'recordAudit'>;
+  readonly node: Pick<NodeApi, 'id' | 'recordAudit' | 'isLeader'>;
   readonly logger: Logger;
   readonly wallClock: () => number;
   /** Sends a record to the leader. Without it, records wait until this node leads. */
@@ -56,20 +57,32 @@ const nothingTried: ReadonlySet<string> = new Set<ErrorCode>(['E_NOT_LEADER', 'E
  */
 export class AuditTrail {
   readonly #pending: HistoryEvent[] = [];
+  /** The running calls with a record of their beginning. Their results need their own ids, so they are not merged. */
+  readonly #announced = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
   #writing = false;
   #stopped = false;
 
   constructor(private readonly options: AuditTrailOptions) {}
 
-  /** Records a call when it finishes. @returns `request` @throws RaftctlError as `admit` does */
+  /**
+   * Records that a call has begun, in case this node is killed, and its result when it finishes. A follower refuses most
+   * calls untried, so there only a backup gets the first record.
+   * @returns `request`
+   * @throws RaftctlError as `admit` does
+   */
   record(call: Call, request: AuditedRequest): AuditedRequest {
     this.admit(call.caller);
     const caller = { ...call.caller, name: authorOf(call, request.by) };
     const verb = request.otherVerbs?.find((other) => other === claimOf(call, 'command')) ?? request.verb;
+    const requestId = request.requestId || randomUUID();
+    const isAnnounced = this.options.node.isLeader() || verb === 'snapshot save';
+    if (isAnnounced) this.#announced.add(requestId);
+    if (isAnnounced) this.#add(caller, { ...request, verb, requestId: begunId(requestId) }, BEGUN);
     call.onFinish = (ended) => {
       const { result = ended, ...corrected } = request.outcome?.(ended) ?? {};
-      this.note(caller, { ...request, ...corrected, verb }, result);
+      if (isAnnounced || !nothingTried.has(result))
+        this.#add(caller, { ...request, ...corrected, verb, requestId }, result);
     };
     return request;
   }
@@ -85,8 +98,11 @@ export class AuditTrail {
   }
 
   /** Records a finished request. */
-  note({ name, identity, role, from }: Caller, request: AuditedRequest, result: Result): void {
-    if (nothingTried.has(result)) return;
+  note(caller: Caller, request: AuditedRequest, result: Result): void {
+    if (!nothingTried.has(result)) this.#add(caller, request, result);
+  }
+
+  #add({ name, identity, role, from }: Caller, request: AuditedRequest, result: Result | typeof BEGUN): void {
     const { verb, changeId = '' } = request;
     const target = request.target.slice(0, targetCharactersMax);
     const reason = (request.reason ?? '').slice(0, reasonCharactersMax);
@@ -102,7 +118,23 @@ export class AuditTrail {
       reason,
       audit: { identity, role: role ?? '', from, target, result, requestId: request.requestId || randomUUID() },
     });
-    logger.info('audit', { verb, target, who: name, identity, from, result, reason });
+    logger.info(result === BEGUN ? 'audit begins' : 'audit', {
+      verb,
+      target,
+      who: name,
+      identity,
+      from,
+      result,
+      reason,
+    });
+    // A record that still waits says nothing that the result does not say.
+    const begun = this.#pending.findIndex(
+      ({ audit }, at) => at > 0 && audit?.requestId === begunId(event.audit?.requestId ?? ''),
+    );
+    if (begun > 0) {
+      this.#pending.splice(begun, 1);
+      this.#announced.delete(event.audit?.requestId ?? '');
+    }
     if (!this.#merge(event)) this.#pending.push(event);
     void this.#write();
   }
@@ -117,7 +149,8 @@ export class AuditTrail {
 
   /** Counts a repeated request in its pending record. The first record is skipped, because it may be in flight. */
   #merge(event: HistoryEvent): boolean {
-    const equal = this.#pending.findLast((other, at) => at > 0 && keyOf(other) === keyOf(event));
+    const isPaired = this.#announced.delete(event.audit?.requestId ?? '') || event.audit?.result === BEGUN;
+    const equal = this.#pending.findLast((other, at) => !isPaired && at > 0 && keyOf(other) === keyOf(event));
     if (equal?.audit === undefined) return false;
     equal.audit.times = (equal.audit.times || 1) + 1;
     return true;

@@ -3,7 +3,7 @@ import type { ServerUnaryCall } from '@grpc/grpc-js';
 import { certificateOf, claimsIdentity, formatIdentity, identityIn } from '../../base/certificate-identity.js';
 import { RaftctlError } from '../../base/errors.js';
 import type { ClientRole } from '../../base/permissions.js';
-import { type TokenTable, WrongTokens } from './tokens.js';
+import { TokenTable, WrongTokens } from './tokens.js';
 
 /** The sender of a call. */
 export interface Caller {
@@ -84,6 +84,10 @@ export class Callers {
           ? 'it has no TLS either, and accepts every caller: leave the token out, or restart it with --client-tokens'
           : 'use a certificate: --cert FILE --key FILE';
       throw refused('this node takes no tokens', hint);
+    }
+    if (tokens === TokenTable.unavailable) {
+      const hint = 'put the file of --client-tokens back, and let the node read it; certificates still work';
+      throw refused('this node accepts no token, because its file of tokens is missing or forbidden', hint);
     }
     const owner = tokens.ownerOf(String(token));
     if (owner === undefined || more.length > 0) {

@@ -18,6 +18,9 @@ export class TokenTable {
   /** The same for equal tables, whatever the order of their lines. Empty if there is no token. */
   readonly digest: string;
 
+  /** The table of a node that cannot tell which tokens were revoked. */
+  static readonly unavailable = new TokenTable(new Map());
+
   /** @param owners by the hash of the token, in hex */
   private constructor(private readonly owners: ReadonlyMap<string, TokenOwner>) {
     const lines = [...owners].map(([hash, { role, name }]) => `${role} ${name} ${hash}\n`).sort();

@@ -9,9 +9,12 @@ import type { Caller, Callers } from '../callers/callers.js';
 import type { Call, Rank } from './call.js';
 import { LargeResponses } from './large-responses.js';
 
+/** The limits on memory are for 1 GiB or more. They shrink with a smaller container. */
+const memoryShare = Math.min(1, (process.constrainedMemory() || Infinity) / 1024 ** 3);
+
 export const defaultAdmissionLimits = {
   /** Open calls of clients. Each costs about 20 KiB. */
-  callsMax: 8192,
+  callsMax: Math.ceil(8192 * memoryShare),
   /** Further calls that only admins get. */
   adminCalls: 256,
   /** Open calls of strangers. They do not count against the others. */
@@ -25,7 +28,7 @@ export const defaultAdmissionLimits = {
   unreadMs: 60_000,
   shortUnreadMs: 5000,
   /** Memory is full if buffers take more bytes than this. */
-  messageMemoryMax: 192 * 1024 * 1024,
+  messageMemoryMax: Math.ceil(192 * memoryShare) * 1024 * 1024,
   /** This few calls cannot fill the memory. The rest is garbage, which V8 collects only if new calls are admitted. */
   harmlessCallsMax: 16,
   /** Requests that may go on arriving while memory is full. */

@@ -44,6 +44,9 @@ export function clusterService(context: EtcdContext): Handlers<ClusterService> {
   };
 }
 
+/** What etcd's `HashKV` returns without keys. Its clients take a `Hash` of 0 for a missing one. */
+const emptyHash = 1_084_519_789;
+
 /** etcd's Maintenance service. The only alarm is NOSPACE, and each node reports its own. */
 export function maintenanceService(context: EtcdContext): Handlers<MaintenanceService> {
   const { node, store } = context;
@@ -63,7 +66,7 @@ export function maintenanceService(context: EtcdContext): Handlers<MaintenanceSe
     // etcd hashes its whole database, but ours also has records that differ between healthy nodes.
     hash: unary('reads', async (_, call) => {
       const { hash, revision } = await store.hash(0, call);
-      return { header: context.header(revision), hash };
+      return { header: context.header(revision), hash: hash || emptyHash };
     }),
     hashKv: unary('reads', async (request, call) => {
       const { hash, revision, compacted } = await store.hash(Number(request.revision), call);
@@ -89,6 +92,10 @@ export function authService(context: EtcdContext, dispatcher: Dispatcher): Handl
       if (!dispatcher.takesTokens) throw etcdError('E_REFUSED', 'authentication is not enabled');
       if (await dispatcher.verifyToken(password, call)) return { header: context.header(), token: password };
       throw etcdError('E_PERMISSION', 'authentication failed, invalid user ID or password');
+    }),
+    authDisable: read(() => {
+      if (dispatcher.takesTokens) refuse('the tokens are in a file of each node', 'restart it without --client-tokens');
+      return { header: context.header() };
     }),
     authStatus: read(() => ({ header: context.header(), enabled: dispatcher.takesTokens, authRevision: 1 })),
   };

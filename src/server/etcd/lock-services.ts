@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
 import { DeleteRangeRequest } from '../../gen/etcdserverpb/etcd.js';
 import type { ElectionService, LeaderKey } from '../../gen/v3electionpb/election.js';
@@ -78,14 +79,21 @@ async function acquire(
 ) {
   const lease = request.lease === '0' ? randomId() : request.lease;
   if (request.lease === '0') await store.grant(lease, defaultTtlSeconds, call);
+  // A node that has hung reads a request and its cancellation one after the other. Such a call must write nothing.
+  await setImmediate();
+  await setImmediate();
+  call.signal.throwIfAborted();
   const place = await queue.join(lease, request.value);
+  const isLate = call.signal.aborted;
   try {
     const revision = place.isFirst ? place.modRevision : await queue.untilFirst(place);
     call.signal.throwIfAborted();
     return revision === undefined ? undefined : { ...place, lease, revision };
   } catch (thrown) {
     // If this fails too, the key ends with its lease.
-    await queue.leave(place).catch((cause) => logger.debug('a waiter keeps its key', { error: messageOf(cause) }));
+    await queue
+      .leave(place, isLate)
+      .catch((cause) => logger.debug('a waiter keeps its key', { error: messageOf(cause) }));
     throw thrown;
   }
 }

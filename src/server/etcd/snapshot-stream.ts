@@ -6,6 +6,7 @@ import { readRevisions, scanChanges, scanLeases } from '../../kv/machine/index.j
 import type { StateView } from '../../node/ports.js';
 import type { Call } from '../calls/call.js';
 import { type Handler, stream } from '../calls/handler.js';
+import { etcdVersion } from './admin-services.js';
 import type { EtcdContext } from './context.js';
 
 /** Each one holds a past state, and takes time from the node's loop. */
@@ -53,7 +54,7 @@ async function send(context: EtcdContext, view: StateView, call: Call<SnapshotRe
     for (let at = 0; at < chunk.length; at += BLOB_BYTES_MAX) {
       const blob = chunk.subarray(at, at + BLOB_BYTES_MAX);
       remainingBytes = Math.max(0, remainingBytes - blob.length);
-      await call.send({ header, remainingBytes, blob });
+      await call.send({ header, remainingBytes, blob, version: etcdVersion });
     }
   }
 }

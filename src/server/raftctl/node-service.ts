@@ -1,6 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import { isAllowed, permissionOf } from '../../base/permissions.js';
 import type { AuthServiceService } from '../../gen/raftctl/v1/auth.js';
+import { NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { LeaderServiceService } from '../../gen/raftctl/v1/leader.js';
 import type { ListEntriesRequest, ListEntriesResponse, LogServiceService } from '../../gen/raftctl/v1/log.js';
 import type { GetDiagnosticsResponse, NodeServiceService } from '../../gen/raftctl/v1/node.js';
@@ -158,13 +159,30 @@ export function authService(node: NodeApi, clusterId: string | undefined): Handl
     // This call does not queue with the reads: a late answer could send a token to a removed node.
     getMemberIds: unary('reads', () => {
       const { members, removed, configIndex } = node.listMembers();
+      const status = node.status();
       return {
         // A node that missed its removal has an old list, which would discredit the members that came after it.
         members: node.absence() === 'removed' ? [] : members.map(({ id }) => id),
         removed: removed.flatMap(({ member }) => member?.id ?? []),
-        incarnation: node.status().incarnation,
+        incarnation: status.incarnation,
         configIndex,
+        newcomer: status.clusterId === '' ? newcomerOf(status) : undefined,
       };
     }),
   };
+}
+
+function newcomerOf(status: NodeStatus): NodeStatus {
+  const { id, name, address, saysAddress, instance, dataFormat, seeds, seedClusterId, joinError } = status;
+  return NodeStatus.fromPartial({
+    id,
+    name,
+    address,
+    saysAddress,
+    instance,
+    dataFormat,
+    seeds,
+    seedClusterId,
+    joinError,
+  });
 }

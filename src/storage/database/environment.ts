@@ -1,4 +1,4 @@
-import { existsSync, statfsSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { open, type RootDatabase } from 'lmdb';
@@ -25,6 +25,17 @@ export const TABLE_NAMES: readonly string[] = ['log', 'meta', 'state-a', 'state-
 /** Reserved address space; costs neither memory nor disk. Each time it is outgrown, lmdb keeps one more mapping. */
 const MAP_BYTES = 16 * 1024 ** 3;
 
+const LIMITED_MAP_BYTES_MIN = 256 * 1024 ** 2;
+const LIMITS_FILE = '/proc/self/limits';
+
+/** Under `ulimit -v`, address space is scarce, so the map begins at twice the size of the file. */
+function mapBytesFor(dataDir: string): number {
+  const isLimited = existsSync(LIMITS_FILE) && /^Max address space +\d/m.test(readFileSync(LIMITS_FILE, 'latin1'));
+  if (!isLimited) return MAP_BYTES;
+  const file = join(dataDir, DATA_FILE);
+  return Math.max(LIMITED_MAP_BYTES_MIN, existsSync(file) ? 2 * statSync(file).size : 0);
+}
+
 /** One of the two keyspaces. The live one has the state; the idle one receives snapshots. */
 export type KeyspaceNumber = 0 | 1;
 
@@ -45,7 +56,7 @@ export function openEnvironment(dataDir: string, mode: 'reading' | 'writing' = '
       path: dataDir,
       // Otherwise lmdb takes a folder with a dot in its name for a file.
       noSubdir: false,
-      mapSize: MAP_BYTES,
+      mapSize: mapBytesFor(dataDir),
       // A commit resolves only after its flush. With lmdb's default, a meta page can reach the disk before its data
       // pages, and a power cut then destroys the database (docs/storage.md). For the same reason, never
       // set noSync, noMetaSync or useWritemap.

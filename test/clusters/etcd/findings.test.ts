@@ -61,6 +61,7 @@ function observe(faults: Record<number, Fault>, others: Partial<Look> & { endpoi
     balancedUrls: [],
     strangers: [],
     hasTwin: false,
+    skipsLoopback: false,
   };
   const look = { ...survey, members, divergence, hasQuorum: true, ...others };
   return toObservation(look, { endpoints: others.endpoints ?? [] }, nowMs);

@@ -25,12 +25,12 @@ const member = (n: number, state: OldMember['state']): OldMember => {
 const five = (...states: OldMember['state'][]) => [1, 2, 3, 4, 5].map((n) => member(n, states[n - 1] ?? 'stopped'));
 const live = (n: number, revision: number, more: Partial<Source> = {}): Source => ({
   ...{ name: `m${n}`, type: 'member', revision, index: revision + 10, problem: null, memberId: `a${n}` },
-  ...{ clusterId: 'c', members: five(), version: '3.6.4', hasKubernetesKeys: false, ...more },
+  ...{ clusterId: 'c', members: five(), version: '3.6.4', hasKubernetesKeys: false, alarms: [], ...more },
 });
 const file = (path: string, revision: number, more: Partial<Source> = {}) =>
   live(0, revision, {
     ...{ name: path, type: 'snapshot', memberId: undefined, clusterId: undefined },
-    ...{ file: { path, sha256: 'ab', isCompressed: false }, ...more },
+    ...{ file: { path, sha256: 'ab', packing: undefined }, ...more },
   });
 const options = (...acceptedRisks: string[]) => {
   return { dataDir: undefined, acceptedRisks, asksEndpoints: true, now: new Date(0) };

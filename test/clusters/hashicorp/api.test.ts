@@ -265,7 +265,11 @@ test('a stale backup that is refused without a quorum leads to a copy of the dat
     { ...peers('a:1', 'b:1'), '/v1/agent/self': { member: { Tags: { id: 'a' } }, stats: { raft } } },
     answer(500, 'cannot take snapshot now, wait until the configuration entry at 9 has been applied'),
   );
-  const download = openNomad(targetOf([server], { discover: false })).snapshots?.download({ stale: true, reason: '' });
+  const download = openNomad(targetOf([server], { discover: false })).snapshots?.download({
+    stale: true,
+    reason: '',
+    warn() {},
+  });
   await expect(download).rejects.toMatchObject({ code: 'E_REFUSED', hint: expect.stringMatching(/copy its data/) });
 });
 

@@ -26,7 +26,7 @@ async function saveFrom(open: typeof openVault, headers: Record<string, string>)
   afterThisTest(() => server[Symbol.asyncDispose]().finally(() => folder.remove()));
   const endpoints = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`];
   using cluster = open({ endpoints, timeoutMs: 10_000, dialTimeoutMs: 10_000, discover: false });
-  const download = await cluster.snapshots!.download({ stale: false, reason: '' });
+  const download = await cluster.snapshots!.download({ stale: false, reason: '', warn() {} });
   const error = await saveSnapshotFile(join(folder.path, 'backup'), download).then(() => undefined, String);
   return { error, files: readdirSync(folder.path) };
 }

@@ -17,8 +17,8 @@ const sourceOf = (name: string) => readFileSync(join(checkout, `docs/examples/no
 test('the program of the page keeps its state, prints nothing else, and exits by itself', async () => {
   expect(readFileSync(join(checkout, 'docs/embed-a-node.md'), 'utf8')).toContain(sourceOf('counter'));
   const cwd = temporaryFolder();
-  for (const stdout of ['run 1\n', 'run 2\n']) {
-    expect(await promisify(execFile)(process.execPath, [programOf('counter')], { cwd })).toEqual({
+  for (const [stdout, ...flags] of [['run 1\n', '--init'], ['run 2\n']]) {
+    expect(await promisify(execFile)(process.execPath, [programOf('counter'), ...flags], { cwd })).toEqual({
       stdout,
       stderr: '',
     });

@@ -46,7 +46,12 @@ describe('a trail', () => {
   });
 
   function start(recordAudit: AuditTrailOptions['node']['recordAudit'], more: Partial<AuditTrailOptions> = {}) {
-    trail = new AuditTrail({ node: { id: 2, recordAudit }, logger, wallClock: () => 77, ...more });
+    trail = new AuditTrail({
+      node: { id: 2, recordAudit, isLeader: () => false },
+      logger,
+      wallClock: () => 77,
+      ...more,
+    });
   }
   const write = async (event: HistoryEvent) => void written.push(event);
   const follower = (address: string) => () =>

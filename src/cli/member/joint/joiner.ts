@@ -45,7 +45,13 @@ export async function resolveJoiner(
   const id = given.id ?? status?.id ?? resident?.id ?? announcedId(address, current) ?? freshId(current);
   const known = current.members.find((member) => member.id === id);
   if (status && known && known.address !== address) await cluster.checkJoiners([{ id, address }]);
-  if (status?.id === id && status.clusterId === '' && known?.address === address && !isJoining(status, known)) {
+  if (
+    status?.id === id &&
+    !status.isHidden &&
+    status.clusterId === '' &&
+    known?.address === address &&
+    !isJoining(status, known)
+  ) {
     throw new RaftctlError('E_CONFLICT', `node ${id} at ${address} is a member, but its data is gone`, {
       facts: [
         'first check its --data-dir and the mount',

@@ -40,6 +40,8 @@ export class StepRun {
   #handOvers = 0;
   /** The member that the operator has been told to stop. */
   #toStop: string | undefined;
+  /** The promotions and demotions that the cluster has been asked for. */
+  readonly #told = new Set<string>();
   readonly #logged = new Set<string>();
   /** How to start each new member, as last shown. */
   readonly #startTexts = new Map<string, string>();
@@ -124,7 +126,7 @@ export class StepRun {
     if (performance.now() - this.#worseSinceMs < graceMs) return false;
     if (refusal !== undefined) throw refusal;
     const dead = roster.members.filter((other) => !counts(other));
-    const leaves = action === 'remove' || action === 'stop';
+    const leaves = action !== 'add' && action !== 'promote';
     if (!leaves || member.now !== 'voter' || dead.some(({ id }) => id === member.id) || tolerates >= promised)
       return true;
     throw new RaftctlError('E_REFUSED', `the removal of ${member.name} is less safe than planned`, {
@@ -140,6 +142,10 @@ export class StepRun {
   #obstacleTo({ action, actor, member }: Step, roster: Roster): string | undefined {
     const listed = roster.members.find(({ id }) => id === member.id);
     if (action === 'remove' || (action === 'add' && actor === 'command')) return undefined;
+    // The cluster takes some seconds to show that it has been told.
+    const isTold = this.#told.has(`${action} ${member.id}`);
+    if (action === 'demote')
+      return actor === 'command' && !isTold ? undefined : `the cluster has not demoted ${member.name}`;
     if (action === 'stop') {
       this.#toStop = member.name;
       return listed?.liveness === 'live' ? `${member.name} still runs` : `${member.name} is not known to be down`;
@@ -148,7 +154,7 @@ export class StepRun {
       this.#showStart(member, roster);
       return `${member.name} has not ${listed === undefined ? 'joined' : 'started'}`;
     }
-    if (actor === 'command') return this.#learnerObstacle(listed);
+    if (actor === 'command' && !isTold) return this.#learnerObstacle(listed);
     return `the cluster has not promoted ${member.name}${listed.follows ? '' : ', which is not known to replicate'}`;
   }
 
@@ -174,7 +180,11 @@ export class StepRun {
   async #take({ action, member: { id, peerUrl } }: Step, roster: Roster): Promise<void> {
     const { learners } = this.cluster;
     if (id === null) return learners!.add(peerUrl);
-    if (action === 'promote') return learners!.promote(id);
+    if (action === 'promote' && learners !== undefined) return learners.promote(id);
+    if (action === 'promote' || action === 'demote') {
+      await this.cluster.setRole!(id, action === 'promote' ? 'voter' : 'learner');
+      return void this.#told.add(`${action} ${id}`);
+    }
     const left = await this.cluster.remove(roster.members.find((member) => member.id === id)!, roster);
     if (left !== undefined) this.#say(`  ${left}`);
   }

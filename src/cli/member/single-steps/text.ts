@@ -38,6 +38,8 @@ export function stepText({ action, actor, member: { name, peerUrl } }: Step): st
       return actor === 'command'
         ? `promote ${name} when the operator has started it, and it has caught up`
         : `promote ${name} when it has caught up and is stable`;
+    case 'demote':
+      return `demote ${name}, and keep it without a vote`;
     case 'stop':
       return `stop ${name} for good, or it would join again`;
     case 'remove':

@@ -1,7 +1,9 @@
 /** Finds out which of the old members are stopped. One that runs beside the new cluster could serve old data. */
+
 import type { OldMember } from '../../recovery.js';
 import type { SnapshotMember } from '../../snapshots.js';
 import type { PeerPorts } from '../peer-ports.js';
+import { isLocal } from '../peer-ports.js';
 import type { Survey } from '../survey.js';
 
 /** @param survey undefined if no member answers */
@@ -40,13 +42,13 @@ async function stateOf(
   const { status, error } = survey?.members.find((member) => member.id === id) ?? {};
   if (status !== undefined) return { state: 'running', evidence: `it answers, at revision ${status.revision}` };
   const probed = { peerUrls: [...peerAddresses], status, error };
-  const probes = await ports.probe(probed, { hasTwin: survey?.hasTwin ?? false }, true);
+  const probes = await ports.probe(probed, survey ?? { hasTwin: false }, true);
   const open = probes.find(({ state }) => state === 'open');
   if (open !== undefined) return { state: 'running', evidence: `${open.url} accepts connections` };
   const port = probes.find(({ state }) => state !== 'refused') ?? probes[0];
   const evidence = port === undefined ? 'it has no peer URL' : `${port.url} ${port.problem}`;
   if (port?.state !== 'refused') return { state: 'unknown', evidence };
-  // A firewall may close the peer port to this client, so the client port must not contradict it.
   if (error !== undefined && error.code !== 'E_CONN_REFUSED') return { state: 'unknown', evidence: error.message };
-  return { state: 'stopped', evidence };
+  if (peerAddresses.every(isLocal)) return { state: 'stopped', evidence };
+  return { state: 'unknown', evidence: `${evidence}, as a firewall may do too` };
 }

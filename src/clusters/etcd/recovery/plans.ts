@@ -1,8 +1,10 @@
 /** Decides a restore or a recovery from what was found. It makes no call. */
+
 import { isDialable, withoutScheme } from '../../../base/address.js';
 import { RaftctlError, usageError } from '../../../base/errors.js';
 import { majority } from '../../../base/majority.js';
 import { findMember } from '../../../base/member-id.js';
+import { shellWord } from '../../../base/shell-word.js';
 import { counted } from '../../../base/words.js';
 import {
   type ManualPlan,
@@ -14,6 +16,7 @@ import {
 } from '../../recovery.js';
 import { isMemberName } from './old-members.js';
 import type { Source } from './sources.js';
+import { committedIn, covers, needsReplay } from './sources.js';
 import { type Decision, stepsOf } from './steps.js';
 
 type Presence = Pick<OldMember, 'name' | 'state' | 'evidence'>;
@@ -47,8 +50,11 @@ export function restorePlan(
     facts: inState('running', [...found.old, ...found.endpoints]),
     hint: 'stop them; to keep their newer data, see raftctl recover plan --help; to plan while they run',
   };
-  const decision = { base, sources: found.sources, members, others: [], hasOldData: false };
-  const mayBeLost = [`all that was written after revision ${base.revision}`, ...knownLosses(base, found.sources)];
+  // A file without members is an export. A drill runs beside the old cluster, on other machines.
+  const isDrill = running.facts.length > 0 && !found.old.some((old) => members.some((one) => sharesAddress(old, one)));
+  const keepsRevisions = base.members.length === 0 || isDrill;
+  const decision = { base, sources: found.sources, members, others: [], hasOldData: false, keepsRevisions };
+  const mayBeLost = [`all that was written after ${endOf(base)}`, ...knownLosses(base, found.sources)];
   return finish(found, decision, [running, unreachable(found)], mayBeLost, options);
 }
 
@@ -59,7 +65,10 @@ export function recoveryPlan(found: Found, request: RecoveryRequest, options: Pl
   const survivors = old.filter((member) => !lost.includes(member));
   const members = chooseVoters(old, survivors, request.voters);
   const usable = sources.filter(({ problem }) => problem === null);
-  const base = usable.find(({ name, memberId }) => [name, memberId].includes(request.base ?? name));
+  const base =
+    request.base === undefined
+      ? (usable.find((one) => needsReplay(one) && usable.every((other) => covers(one, other))) ?? usable[0])
+      : usable.find(({ name, memberId }) => [name, memberId].includes(request.base));
   if (base === undefined) {
     const facts = sources.map(({ name, problem }) => `${name}: ${problem ?? 'can be used'}`);
     if (request.base !== undefined) throw usageError(`--base: ${request.base} is not a usable source`).with({ facts });
@@ -79,12 +88,14 @@ export function recoveryPlan(found: Found, request: RecoveryRequest, options: Pl
   };
   const others = survivors.filter((member) => !members.includes(member)).map(({ name }) => name);
   const mayBeLost = [
-    `writes after revision ${base.revision}: the lost members may have acknowledged some that no survivor has applied`,
+    `writes after ${endOf(base)}: the lost members may have acknowledged some that no survivor has applied`,
     ...knownLosses(base, sources),
   ];
-  const decision = { base, sources, members, others, hasOldData: true };
+  const decision = { base, sources, members, others, hasOldData: true, keepsRevisions: false };
   return finish(found, decision, [running, unreachable(found), notLatest], mayBeLost, options);
 }
+
+const endOf = (base: Source) => (needsReplay(base) ? `index ${committedIn(base)}` : `revision ${base.revision}`);
 
 const copyHint = 'stop each survivor that sends no snapshot, copy its data directory here, and name that copy';
 
@@ -172,7 +183,9 @@ function chooseVoters(
 ) {
   const isVoter = ({ role }: OldMember) => role === 'voter';
   const voters = survivors.filter(isVoter);
-  if (voters.length >= majority(old.filter(isVoter).length)) {
+  const hasRoles = old.every(({ role }) => role !== 'unknown');
+  if (!hasRoles && words === undefined) throw unknownRoles(old, '--voters NAME,…');
+  if (hasRoles && voters.length >= majority(old.filter(isVoter).length)) {
     throw new RaftctlError('E_REFUSED', 'the members that are not in --lost are a majority', {
       hint: `start and connect ${voters.map(({ name }) => name).join(', ')}: that loses nothing`,
     });
@@ -184,9 +197,20 @@ function chooseVoters(
   throw usageError('no voter survives', 'name a learner with --voters, or see raftctl snapshot restore plan --help');
 }
 
+/** @param flag names the voters of the new cluster */
+export function unknownRoles(old: readonly OldMember[], flag: string): RaftctlError {
+  return new RaftctlError('E_REFUSED', 'the data does not tell which members are voters', {
+    facts: [
+      'etcd 3.5.1 to 3.5.19 keep a member as a learner in the database after its promotion',
+      ...old.map(({ name, role, peerAddresses }) => `${name}  ${role}  ${peerAddresses}`),
+    ],
+    hint: `if a majority of the voters survives, start it; otherwise name the new voters: ${flag}`,
+  });
+}
+
 function newerSources(base: Source, sources: readonly Source[]): string[] {
   return sources
-    .filter(({ revision }) => revision > base.revision)
+    .filter((one) => one.revision > base.revision && !covers(base, one))
     .map((one) => `${one.name} has revision ${one.revision}`);
 }
 
@@ -197,16 +221,17 @@ function unseenSurvivors(survivors: readonly OldMember[], sources: readonly Sour
   return unseen.length > nameless.length ? unseen.map(({ name }) => `the data of ${name} was not compared`) : [];
 }
 
-/** A restore takes only the database. etcd writes that up to 100 ms after the log, so a crash leaves it behind. */
+/** The entries of a log that the plan does not keep. */
 function knownLosses(base: Source, sources: readonly Source[]): string[] {
-  const applied = base.index ?? 0;
-  const inLogs = sources.flatMap(({ name, type, log }) => {
+  const kept = Math.max(base.index ?? 0, committedIn(base));
+  const inLogs = sources.flatMap((source) => {
+    const { name, type, log } = source;
     if (type === 'member' || type === 'snapshot') return [];
     if (log === undefined) return `the last writes of ${name}: its log was not read, and may be ahead of it`;
-    if (log.lastIndex <= applied) return [];
-    const committed = Math.max(0, Math.min(log.commit, log.lastIndex) - applied);
-    const remedy = `, ${committed} of them committed; docs/etcd.md shows how to keep those`;
-    const entries = counted(log.lastIndex - applied, 'later entry', 'later entries');
+    if (log.lastIndex <= kept) return [];
+    const committed = Math.max(0, committedIn(source) - kept);
+    const remedy = `, ${committed} of them committed; to keep those, add --base ${shellWord(name)}`;
+    const entries = counted(log.lastIndex - kept, 'later entry', 'later entries');
     return `${entries} in the log of ${name}${committed > 0 ? remedy : ''}`;
   });
   return [...newerSources(base, sources), ...inLogs];

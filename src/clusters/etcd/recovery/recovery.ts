@@ -5,6 +5,7 @@
  *          ├───────► old-members.ts           probes the old members
  *          └───────► plans.ts ─► steps.ts     chooses and checks, and writes the commands
  */
+
 import { isAbsolute } from 'node:path';
 import { orError, RaftctlError, usageError } from '../../../base/errors.js';
 import { memberName } from '../../../base/member-id.js';
@@ -13,7 +14,7 @@ import type { EtcdConnection } from '../connection.js';
 import type { PeerPorts } from '../peer-ports.js';
 import type { Survey } from '../survey.js';
 import { probeEndpoints, probeMembers } from './old-members.js';
-import { parsePeers, recoveryPlan, restorePlan, sharesAddress } from './plans.js';
+import { parsePeers, recoveryPlan, restorePlan, sharesAddress, unknownRoles } from './plans.js';
 import { memberSources, newestFirst, readSource, type Source } from './sources.js';
 
 export function etcdRecovery(connection: EtcdConnection, ports: PeerPorts): Recovery {
@@ -43,7 +44,13 @@ export function etcdRecovery(connection: EtcdConnection, ports: PeerPorts): Reco
       const current = live[0]?.members ?? base.members;
       const former = base.members.filter((one) => !current.some((now) => now.id === one.id || sharesAddress(now, one)));
       const old = await probeMembers([...current, ...former], survey, ports);
-      const voters = old.filter(({ id }) => current.some((one) => one.id === id && one.role === 'voter' && one.name));
+      if (wanted === undefined && current.some(({ role }) => role === 'unknown')) {
+        throw unknownRoles(old, '--peer NAME=PEER-URL for each');
+      }
+      // A voter without a name has never started.
+      const mayLackNames = (live[0] ?? base).mayLackNames === true;
+      const started = current.filter(({ role, name }) => role === 'voter' && (name !== null || mayLackNames));
+      const voters = old.filter(({ id }) => started.some((one) => one.id === id));
       return restorePlan({ sources: newestFirst([base, ...live]), old, endpoints }, base, wanted ?? voters, options);
     },
 

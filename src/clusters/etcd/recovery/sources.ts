@@ -1,10 +1,19 @@
 /** The places where data may have survived: members that answer, snapshots, and copies of stopped members. */
+
 import { stat } from 'node:fs/promises';
-import { join } from 'node:path';
-import { optional, usageError } from '../../../base/errors.js';
+import { basename, join } from 'node:path';
+import { optional, orError, RaftctlError, usageError } from '../../../base/errors.js';
 import { memberName } from '../../../base/member-id.js';
-import { etcdSnapshot } from '../../../input/formats.js';
-import { asFile, discard, type OnProgress, openSnapshot, reporting } from '../../../input/snapshot-input.js';
+import { etcdSnapshot, ownSnapshot } from '../../../input/formats.js';
+import { inputChunks } from '../../../input/read-input.js';
+import {
+  asFile,
+  discard,
+  type OnProgress,
+  openSnapshot,
+  reporting,
+  type SnapshotInput,
+} from '../../../input/snapshot-input.js';
 import type { PlanSource } from '../../recovery.js';
 import type { SnapshotMember } from '../../snapshots.js';
 import type { EtcdConnection } from '../connection.js';
@@ -24,8 +33,16 @@ export interface Source extends Omit<PlanSource, 'isChosen'> {
   /** Undefined if a member does not let this client read. */
   readonly hasKubernetesKeys: boolean | undefined;
   /** Undefined for a member. */
-  readonly file?: { readonly path: string; readonly sha256: string; readonly isCompressed: boolean } | undefined;
+  readonly file?:
+    | { readonly path: string; readonly sha256: string; readonly packing: SnapshotInput['packing'] }
+    | undefined;
   readonly log?: LogEnd | undefined;
+  /** The types of its alarms. */
+  readonly alarms: readonly string[];
+  /** A member without a name may have started all the same. */
+  readonly mayLackNames?: boolean;
+  /** The file has one valid meta page, which may be that of the commit before the last. */
+  readonly hasBadMetaPage?: boolean;
 }
 
 /** Verifies a snapshot, a database, or the database of a data directory. @throws RaftctlError E_USAGE, E_CORRUPT */
@@ -36,13 +53,14 @@ export async function readSource(name: string, onProgress?: OnProgress): Promise
     throw usageError(`${name} is not a file, and the plan must copy it`, 'save it to a file, and name that');
   }
   const path = isDirectory ? join(name, 'member', 'snap', 'db') : name;
-  const input = await reporting(await openSnapshot(path), onProgress);
+  const isSurvivor = isDirectory || basename(path) === 'db';
+  const input = await reporting(await openSource(path, isSurvivor), onProgress);
   if (input.format !== etcdSnapshot) {
     await discard(input);
     throw usageError(`${path} is ${input.format.name}, which etcd cannot restore`, 'raftctl snapshot --help');
   }
   await using file = await asFile(input);
-  const database = new Database(input, file, (await file.stat()).size);
+  const database = new Database(input, file, (await file.stat()).size, isSurvivor);
   const contents = new Contents();
   let hasKubernetesKeys = false;
   for await (const versions of database.verifying(contents)) {
@@ -61,9 +79,34 @@ export async function readSource(name: string, onProgress?: OnProgress): Promise
     members,
     version: settings.clusterVersion,
     hasKubernetesKeys,
-    file: { path, sha256, isCompressed: input.file === undefined },
+    file: { path, sha256, packing: input.packing },
     log,
+    alarms: [...contents.alarms],
+    mayLackNames: contents.mayHaveOldRecords,
+    hasBadMetaPage: contents.badMetaPage !== undefined,
   };
+}
+
+/** A file is recognised by its first meta page. bbolt opens a member's database without that page too. */
+async function openSource(path: string, isSurvivor: boolean): Promise<SnapshotInput> {
+  const input = await orError(openSnapshot(path));
+  const isUnrecognised = input instanceof RaftctlError ? input.code === 'E_CORRUPT' : input.format === ownSnapshot;
+  if (isSurvivor && isUnrecognised) {
+    if (!(input instanceof RaftctlError)) await discard(input);
+    return { name: path, format: etcdSnapshot, chunks: inputChunks(path), path, file: path };
+  }
+  if (input instanceof RaftctlError) throw input;
+  return input;
+}
+
+/** The index up to which its log is committed. 0 without a log. */
+export function committedIn({ log }: Source): number {
+  return log === undefined ? 0 : Math.min(log.commit, log.lastIndex);
+}
+
+/** etcd writes its database up to 100 ms after its log, so a crash can leave committed entries in the log alone. */
+export function needsReplay(source: Source): boolean {
+  return committedIn(source) > (source.index ?? 0);
 }
 
 /** The members that answer. A snapshot of one has all that it has applied. */
@@ -83,6 +126,7 @@ export async function memberSources(connection: EtcdConnection, survey: Survey):
         clusterId: survey.clusterId,
         members,
         version: status.version,
+        alarms: status.alarms.map(({ type }) => type),
         hasKubernetesKeys: await optional(servesKubernetes(connection, id)),
       },
     ];
@@ -94,6 +138,11 @@ function listedMembers({ members }: Survey): SnapshotMember[] {
   return members.map(({ id, name, isLearner, peerUrls }) => {
     return { id, name: name || null, role: isLearner ? 'learner' : 'voter', peerAddresses: peerUrls };
   });
+}
+
+/** Whether the log of one source has all that another one has applied or committed. */
+export function covers(source: Source, other: Source): boolean {
+  return other.index !== null && committedIn(source) >= Math.max(other.index, committedIn(other));
 }
 
 /** The revision decides. The index then finds changes of leases and users, but etcd 3.4 does not always store it. */

@@ -36,6 +36,7 @@ export interface PlacedRecord extends BoltRecord {
 
 /** etcd accepts requests of 1.5 MiB by default. */
 export const RECORD_BYTES_MAX = 256 * 1024 * 1024;
+const USUAL_PAGE_SIZES = [4096, 8192, 16_384, 32_768, 65_536];
 const KEY_BYTES_MAX = 32_768;
 /** A branch has at least two children, so no real tree is this deep. */
 const DEPTH_MAX = 48;
@@ -86,20 +87,35 @@ export class BoltWalk {
   readonly #reached: Uint8Array;
   #reachedCount = 0;
 
+  /** The id of a meta page that is invalid. The other one is used then, as by bbolt. */
+  readonly badMetaPage: number | undefined;
+  /** Whether the file has the form in which bbolt writes a copy: one root, and no spare page. */
+  readonly isCopy: boolean;
+
   /** @param bytes the size of the database, without a hash after it */
   constructor(
     private readonly fd: number,
     bytes: number,
   ) {
     const first = this.#readMeta(0, 0);
-    this.#pageSize = first.u32(meta.pageSize);
-    if (this.#pageSize < 512 || this.#pageSize % 512 !== 0) throw new Damage('its page size is invalid');
-    const second = this.#readMeta(1, this.#pageSize);
-    if (second.u32(meta.pageSize) !== this.#pageSize) throw new Damage('its meta pages differ in the page size');
-    this.#meta = second.u64(meta.txId) > first.u64(meta.txId) ? second : first;
+    const pageSizes = first ? [first.u32(meta.pageSize)] : USUAL_PAGE_SIZES.filter((size) => 2 * size <= bytes);
+    if (pageSizes.some((size) => size < 512 || size % 512 !== 0)) throw new Damage('its page size is invalid');
+    const second = pageSizes
+      .values()
+      .map((size) => this.#readMeta(1, size))
+      .find(Boolean);
+    const newest = first && second && second.u64(meta.txId) > first.u64(meta.txId) ? second : (first ?? second);
+    if (newest === undefined) throw new Damage('meta page 0 is invalid');
+    this.#meta = newest;
+    this.#pageSize = (first ?? newest).u32(meta.pageSize);
+    if (second && second.u32(meta.pageSize) !== this.#pageSize)
+      throw new Damage('its meta pages differ in the page size');
+    this.badMetaPage = first === undefined ? 0 : second === undefined ? 1 : undefined;
     this.#pageCount = Number(this.#meta.u64(meta.pages));
     const usedBytes = this.#pageCount * this.#pageSize;
     if (usedBytes > bytes || bytes % this.#pageSize !== 0) throw new Damage('it is cut short');
+    const hasOneRoot = !first || !second || first.u64(meta.root) === second.u64(meta.root);
+    this.isCopy = hasOneRoot && usedBytes === bytes;
     this.#reached = new Uint8Array(Math.ceil(this.#pageCount / 8));
   }
 
@@ -149,7 +165,7 @@ export class BoltWalk {
     }
   }
 
-  #readMeta(id: number, position: number): Fields {
+  #readMeta(id: number, position: number): Fields | undefined {
     const bytes = this.#read(position, meta.bytes);
     const page = new Fields(bytes, bytes.readUInt32LE(meta.magic) === MAGIC);
     const isValid =
@@ -158,8 +174,7 @@ export class BoltWalk {
       page.u32(meta.magic) === MAGIC &&
       page.u32(meta.version) === VERSION &&
       page.u64(meta.sum) === metaSum(bytes);
-    if (!isValid) throw new Damage(`meta page ${id} is invalid`);
-    return page;
+    return isValid ? page : undefined;
   }
 
   #rootOf(bucket: Buffer, position: number): TreeNode {

@@ -1,14 +1,24 @@
 /** Verifies etcd's file. etcd hashes whatever it reads from its disk, so the SHA-256 alone proves little. */
-import { createHash, type Hash } from 'node:crypto';
+
+import { createHash, type Hash, hash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
 import { messageOf, usageError } from '../../../base/errors.js';
 import { cannotRead, damagedInput, type SnapshotInput } from '../../../input/snapshot-input.js';
 import type { StoredVersion } from '../../key-file.js';
+import { type FullLineage, markOf, memberMarks } from '../../lineage.js';
 import type { SnapshotMember } from '../../snapshots.js';
 import { BoltWalk, Damage, type PlacedRecord, readAt } from './bolt.js';
 import { KeySet } from './key-set.js';
-import { decodeChange, decodeLease, decodeMember, decodeSetting, otherBuckets, type Settings } from './records.js';
+import {
+  decodeAlarm,
+  decodeChange,
+  decodeLease,
+  decodeMember,
+  decodeSetting,
+  otherBuckets,
+  type Settings,
+} from './records.js';
 
 const SHA256_BYTES = 32;
 /** Every page size is a multiple of this, so the size of a file tells whether it ends with a hash. */
@@ -24,7 +34,16 @@ export class Contents {
   pages = 0;
   /** The number of current keys. Undefined if they are too many to count. */
   keys: number | undefined;
-  readonly members: SnapshotMember[] = [];
+  readonly memberRecords: SnapshotMember[] = [];
+  /** The ids of a cluster follow from its peer URLs, so a mark has the name and the client URLs too. */
+  readonly marks: string[] = [];
+  /** The types of the alarms. A restore keeps them. */
+  readonly alarms = new Set<string>();
+  /** See `BoltWalk`. */
+  badMetaPage: number | undefined;
+  lastChange: StoredVersion | undefined;
+  /** The marks of the changes at the revisions that the caller wants. */
+  readonly writes: Map<number, string[]>;
   readonly settings: Settings = {};
   /** A new store is at revision 1. */
   lastRevision = 1;
@@ -33,6 +52,30 @@ export class Contents {
   /** Counts of records. A later etcd may have added the unknown ones. */
   decoded = 0;
   unknown = 0;
+
+  constructor(revisions: readonly number[] = []) {
+    this.writes = new Map(revisions.map((revision) => [revision, []]));
+  }
+
+  /** etcd 3.5.1 to 3.5.19 never update the record of a member. A later member has no name there, and stays a learner. */
+  get mayHaveOldRecords(): boolean {
+    return this.settings.clusterVersion?.startsWith('3.5.') ?? false;
+  }
+
+  get members(): SnapshotMember[] {
+    return this.memberRecords.map((member) => {
+      const isDoubtful = this.mayHaveOldRecords && member.role === 'learner' && member.name === null;
+      return isDoubtful ? { ...member, role: this.settings.confState?.get(member.id) ?? 'unknown' } : member;
+    });
+  }
+
+  get lineage(): FullLineage {
+    const { revision: position, lastChange, compactedRevision } = this;
+    const known = this.writes.entries().filter(([at]) => at <= position && at > compactedRevision);
+    const kept = this.writes.entries().filter(([at]) => at <= compactedRevision);
+    const lastWrite = lastChange?.modRevision === position ? writeMark(lastChange) : undefined;
+    return { position, lastWrite, writes: new Map(known), keptWrites: new Map(kept), ...memberMarks(this.marks) };
+  }
 
   /** etcd finishes a scheduled compaction when it starts. */
   get compactedRevision(): number {
@@ -45,6 +88,10 @@ export class Contents {
   }
 }
 
+function writeMark({ key, value, createRevision, lease }: StoredVersion): string {
+  return markOf(hash('sha256', key), hash('sha256', value), createRevision, lease);
+}
+
 /** An open file. Its methods throw RaftctlError E_CORRUPT; E_USAGE if it is unreadable, or another program's database. */
 export class Database {
   readonly hasHash: boolean;
@@ -54,14 +101,16 @@ export class Database {
     private readonly input: SnapshotInput,
     private readonly file: FileHandle,
     readonly bytes: number,
+    /** The file is the only copy of a member's data, so it is read as bbolt would. */
+    private readonly isSurvivor = false,
   ) {
     this.hasHash = bytes % SECTOR_BYTES === SHA256_BYTES;
     this.#databaseBytes = this.hasHash ? bytes - SHA256_BYTES : bytes;
   }
 
   /** Checks the whole file. */
-  async verify(): Promise<Contents> {
-    const contents = new Contents();
+  async verify(revisions?: readonly number[]): Promise<Contents> {
+    const contents = new Contents(revisions);
     using keys = new KeySet();
     for await (const versions of this.verifying(contents)) {
       for (const { key, version } of versions) keys.set(key, version > 0);
@@ -77,6 +126,10 @@ export class Database {
     try {
       contents.sha256 = await this.#checkHash(report);
       const walk = new BoltWalk(this.file.fd, this.#databaseBytes);
+      contents.badMetaPage = walk.badMetaPage;
+      if (walk.badMetaPage !== undefined && (this.hasHash || !this.isSurvivor)) {
+        throw new Damage(`meta page ${walk.badMetaPage} is invalid`);
+      }
       if (!this.hasHash) await this.#refusePadding(walk.databaseBytes);
       // Every etcd has these buckets.
       const missing = new Set(['key', 'meta']);
@@ -92,6 +145,8 @@ export class Database {
       if (missing.size === 2 && !this.hasHash)
         throw usageError(`${this.input.name} is a bbolt database, but not etcd's`);
       if (missing.size > 0) throw new Damage(`it lacks the bucket ${[...missing].join(' and ')}`);
+      if (walk.isCopy && !this.hasHash && !this.isSurvivor)
+        throw new Damage('it is a snapshot that has lost its SHA-256');
     } catch (cause) {
       this.#fail(cause);
     }
@@ -189,7 +244,10 @@ export function versionOf(record: PlacedRecord, contents?: Contents): StoredVers
 function addRecord(contents: Contents, bucket: string, record: PlacedRecord): StoredVersion | undefined {
   if (bucket !== 'key') return void contents[addOther(contents, bucket, record) ? 'decoded' : 'unknown']++;
   contents.decoded++;
-  return versionOf(record, contents);
+  const change = versionOf(record, contents);
+  if (change !== undefined) contents.writes.get(change.modRevision)?.push(writeMark(change));
+  contents.lastChange = change;
+  return change;
 }
 
 /** Returns false for a record of an unknown type. */
@@ -200,8 +258,14 @@ function addOther(contents: Contents, bucket: string, record: PlacedRecord): boo
       contents.leases++;
       contents.leaseBytes += record.key.length + record.value.length;
       return true;
-    case 'members':
-      if (contents.members.push(decodeMember(record)) > MEMBERS_MAX) throw new Error('there are too many members');
+    case 'members': {
+      const { clientUrls, ...member } = decodeMember(record);
+      if (contents.memberRecords.push(member) > MEMBERS_MAX) throw new Error('there are too many members');
+      contents.marks.push(markOf(member.name, member.peerAddresses, clientUrls));
+      return true;
+    }
+    case 'alarm':
+      contents.alarms.add(decodeAlarm(record));
       return true;
     case 'auth':
     case 'cluster':

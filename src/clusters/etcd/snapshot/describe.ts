@@ -11,10 +11,13 @@ import type { SnapshotDescription } from '../../snapshots.js';
 import { Contents, Database, versionOf } from './database.js';
 import { decodeLease } from './records.js';
 
-export async function verifyEtcdFile(input: SnapshotInput): Promise<SnapshotDescription> {
+export async function verifyEtcdFile(
+  input: SnapshotInput,
+  revisions?: readonly number[],
+): Promise<SnapshotDescription> {
   await using file = await asFile(input);
   const database = new Database(input, file, (await file.stat()).size);
-  return description(await database.verify(), database);
+  return description(await database.verify(revisions), database);
 }
 
 /** Also groups the current keys by prefix. To find them, it sorts all keys while it verifies the file. */
@@ -80,6 +83,7 @@ function description(contents: Contents, file: Database): SnapshotDescription {
     consistentIndex: known(settings.consistent_index),
     clusterVersion: settings.clusterVersion ?? null,
     authEnabled: settings.authEnabled ?? false,
+    alarms: [...contents.alarms],
   };
   return {
     id: String(revision),
@@ -90,6 +94,7 @@ function description(contents: Contents, file: Database): SnapshotDescription {
     sha256,
     summary: [`revision ${revision}`, keys === null ? '? keys' : counted(keys, 'key')],
     members,
+    lineage: contents.lineage,
     checked: [
       ...(file.hasHash ? ['the SHA-256'] : []),
       `the ${contents.pages} pages in use`,
@@ -106,6 +111,7 @@ function description(contents: Contents, file: Database): SnapshotDescription {
       ['KEYS', orUnknown(keys)],
       ['LEASES', String(leases)],
       ['AUTH', details.authEnabled ? 'enabled' : 'disabled'],
+      ...(details.alarms.length === 0 ? [] : [['ALARMS', details.alarms.join(', ')] as const]),
     ],
   };
 }

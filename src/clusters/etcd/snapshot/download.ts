@@ -1,4 +1,5 @@
 /** Chooses the member that sends a backup. etcd itself checks nothing: any member sends whatever it has. */
+
 import { orError, RaftctlError } from '../../../base/errors.js';
 import { majority } from '../../../base/majority.js';
 import { memberName, memberWord } from '../../../base/member-id.js';
@@ -8,6 +9,7 @@ import type { EtcdConnection, Receiver } from '../connection.js';
 import { findDataProblems } from '../divergence.js';
 import { copyDataHint } from '../errors.js';
 import { alarmsUnlessCorrupt, readBarrier } from '../quorum-calls.js';
+import { hashesOf } from '../state-hashes.js';
 import { newestVoter, type SurveyedMember } from '../survey.js';
 
 const SHA256_BYTES = 32;
@@ -30,6 +32,7 @@ export function etcdSnapshots(connection: EtcdConnection): Snapshots {
         cancel: () => void responses.return(),
         source: id && memberName(id, members),
         bytes: first ? first.blob.length + Number(first.remainingBytes) + SHA256_BYTES : 0,
+        compare: () => compareSource(connection, id, sound),
         damageHint: other
           ? `add --from ${memberWord(other.id, members)}, and then replace the damaged member`
           : `no other voter can send a backup; to keep what this one has, ${copyDataHint}`,
@@ -67,6 +70,43 @@ async function chooseSource(connection: EtcdConnection, from: string | undefined
     );
   }
   return requireSound(id ?? from ?? best?.id);
+}
+
+/** etcd stores no checksums. Only the other voters can show that a value has changed on the disk of the source. */
+async function compareSource(connection: EtcdConnection, source: string | undefined, sound: readonly SurveyedMember[]) {
+  const check = 'the hash against other members';
+  const voters = sound.filter(({ isLearner, status }) => !isLearner && status !== undefined);
+  const unchecked = (reason: string) => ({ notChecked: [{ check, reason }] });
+  if (source === undefined) return unchecked('the source is not known');
+  if (voters.length < 2) return unchecked('no other voter answers');
+  const hashes = await orError(
+    hashesOf(
+      connection,
+      voters.map(({ id }) => id),
+    ),
+  );
+  if (hashes instanceof RaftctlError) return unchecked(hashes.message);
+  const name = (id: string) => memberName(id, sound);
+  const own = hashes.get(source) ?? 'it is not a voter';
+  if (typeof own === 'string') return unchecked(`${name(source)}: ${own}`);
+  const others = [...hashes].filter(([id]) => id !== source);
+  const compared = others.flatMap(([id, other]) =>
+    typeof other !== 'string' && other.compactedTo === own.compactedTo ? { id, hash: other.hash } : [],
+  );
+  if (compared.length === 0) {
+    const reasonOf = (other: unknown) => (typeof other === 'string' ? other : 'it is compacted to another revision');
+    return unchecked(others.map(([id, other]) => `${name(id)}: ${reasonOf(other)}`).join('; '));
+  }
+  const names = (some: typeof compared) => some.map(({ id }) => name(id)).join(', ');
+  const different = compared.filter(({ hash }) => hash !== own.hash);
+  if (different.length === 0) return { checked: [`the hash against ${names(compared)}`] };
+  const mismatch = {
+    message: `the data of its source ${name(source)} differs from that of ${names(different)}`,
+    facts: [{ id: source, hash: own.hash }, ...compared].map(({ id, hash }) => `${name(id)}  hash ${hash}`),
+    hint: 'find the member that differs, and replace it: raftctl cluster verify',
+    isSuspect: compared.length + 1 - different.length < majority(compared.length + 1),
+  };
+  return { mismatch };
 }
 
 /** Waits until a voter has applied all that is committed. Returns its id, unless an alarm CORRUPT hides the answer. */

@@ -11,7 +11,7 @@ import type { SnapshotFormat } from '../../snapshots.js';
 export const etcdFormat: SnapshotFormat = {
   name: 'etcd',
   signature: etcdSnapshot,
-  verify: async (input) => (await import('./describe.js')).verifyEtcdFile(input),
+  verify: async (input, revisions) => (await import('./describe.js')).verifyEtcdFile(input, revisions),
   describe: async (input, depth) => (await import('./describe.js')).inspectEtcdFile(input, depth),
   openKeys: async (input) => (await import('./describe.js')).openEtcdKeys(input),
 };

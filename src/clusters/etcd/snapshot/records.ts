@@ -130,12 +130,19 @@ export function decodeLease({ key, value }: BoltRecord): StoredLease {
 }
 
 /** A record of the bucket `members`. The id is that of the key, because JSON numbers have fewer than 64 bits here. */
-export function decodeMember({ key, value }: BoltRecord): SnapshotMember {
-  const { name = '', peerURLs, isLearner } = decodeObject(value);
+export function decodeMember({ key, value }: BoltRecord): SnapshotMember & { readonly clientUrls: unknown } {
+  const { name = '', peerURLs, clientURLs: clientUrls, isLearner } = decodeObject(value);
   const urls: unknown = peerURLs ?? [];
   const hasUrls = Array.isArray(urls) && urls.every((url) => typeof url === 'string');
   check(typeof name === 'string' && hasUrls, 'it is not a member');
-  return { id: decodeMemberId(key), name: name || null, role: isLearner ? 'learner' : 'voter', peerAddresses: urls };
+  const role = isLearner ? 'learner' : 'voter';
+  return { id: decodeMemberId(key), name: name || null, role, peerAddresses: urls, clientUrls };
+}
+
+/** The type of an alarm, which is a key without a value. */
+export function decodeAlarm({ key }: BoltRecord): string {
+  const [, type = 0] = decode(key, ['int', 'int']);
+  return ['NONE', 'NOSPACE', 'CORRUPT'][type] ?? String(type);
 }
 
 function decodeMemberId(key: Buffer): string {
@@ -146,11 +153,21 @@ function decodeMemberId(key: Buffer): string {
 /** Far more than a member or a configuration needs. */
 const JSON_BYTES_MAX = 64 * 1024;
 
-function decodeObject(bytes: Buffer): Record<string, unknown> {
+function decodeObject(bytes: Buffer, reviver?: Parameters<typeof JSON.parse>[1]): Record<string, unknown> {
   check(bytes.length <= JSON_BYTES_MAX, 'it is too long');
-  const parsed: unknown = JSON.parse(bytes.toString());
+  const parsed: unknown = JSON.parse(bytes.toString(), reviver);
   check(typeof parsed === 'object' && parsed !== null, 'it is not a JSON object');
   return parsed as Record<string, unknown>;
+}
+
+/** The roles in Raft's own configuration, by id. Its ids have more bits than a number of JavaScript. */
+function decodeConfState(bytes: Buffer): ReadonlyMap<string, 'voter' | 'learner'> {
+  const { voters, learners } = decodeObject(bytes, (_, value, context?: { source?: string }) =>
+    typeof value === 'number' ? BigInt(context?.source ?? value).toString(16) : value,
+  );
+  const withRole = (ids: unknown, role: 'voter' | 'learner') =>
+    Array.isArray(ids) ? ids.map((id) => [String(id), role] as const) : [];
+  return new Map([...withRole(voters, 'voter'), ...withRole(learners, 'learner')]);
 }
 
 function decodeCounter(bytes: Buffer): bigint {
@@ -174,10 +191,10 @@ const settings = {
   term: decodeCounter,
   scheduledCompactRev: decodeRevision,
   finishedCompactRev: decodeRevision,
-  confState: decodeObject,
+  confState: decodeConfState,
   storageVersion: decodeVersion,
   clusterVersion: decodeVersion,
-  downgrade: decodeObject,
+  downgrade: (bytes: Buffer) => decodeObject(bytes),
   authEnabled: decodeSwitch,
   authRevision: decodeCounter,
 };
@@ -200,8 +217,6 @@ export const otherBuckets: ReadonlyMap<string, (record: BoltRecord) => unknown> 
   string,
   (record: BoltRecord) => unknown
 >([
-  // An alarm is a key without a value.
-  ['alarm', ({ key }) => decode(key, ['int', 'int'])],
   ['authRoles', (record) => checkNamed(record, ['bytes', ['int', 'bytes', 'bytes']])],
   ['authUsers', (record) => checkNamed(record, ['bytes', 'bytes', 'bytes', ['int']])],
   ['members_removed', ({ key }) => decodeMemberId(key)],

@@ -128,8 +128,17 @@ function* shapeChecks({ facts: { now, target }, goal }: Draft): Iterable<StepChe
 }
 
 /** The values of `--accept-risk`. `lag-unknown` is not a check, because it shows only after a learner has started. */
-export function risksOf({ risks, joinsItself }: Pick<StepRules, 'risks' | 'joinsItself'>): string[] {
-  return [...Object.keys(risks), 'successor-live', ...(joinsItself ? [] : ['leader-data', 'lag-unknown'])];
+export function risksOf({
+  risks,
+  joinsItself,
+  setsRoles,
+}: Pick<StepRules, 'risks' | 'joinsItself' | 'setsRoles'>): string[] {
+  return [
+    ...Object.keys(risks),
+    'successor-live',
+    ...(joinsItself ? [] : ['leader-data']),
+    ...(joinsItself && !setsRoles ? [] : ['lag-unknown']),
+  ];
 }
 
 /** The risks of all products. */

@@ -37,9 +37,14 @@ export function goalOf(request: MemberRequest, roster: Roster, assume: (message:
     throw usageError('no voter would be left: a cluster needs at least one');
   }
   for (const member of staying) {
-    if (member.now === 'voter' && member.after === 'learner') {
+    if (member.now === 'voter' && member.after === 'learner' && !roster.rules.setsRoles) {
       const hint = 'remove it, and add it again with an empty data directory';
       throw usageError(`${member.name} is a voter, and this cluster cannot turn a voter into a learner`, hint);
+    }
+    const staysLearner = roster.members.some((other) => other.id === member.id && other.staysLearner);
+    if (member.now === 'learner' && member.after === 'voter' && staysLearner && !roster.rules.setsRoles) {
+      const hint = 'see the settings for non-voters and redundancy zones in its configuration';
+      throw usageError(`the cluster keeps ${member.name} without a vote on purpose`, hint);
     }
     const twin = staying.find((other) => other !== member && member.isNew && collide(member, other));
     if (twin !== undefined) throw taken(twin.name, twin.peerUrl, roster);
@@ -64,7 +69,7 @@ function changedMembers(request: MemberRequest, roster: Roster, assume: (message
     case 'demote':
       return request.members.map((word) => becomes(requireMember(word, roster), 'learner'));
     case 'remove':
-      return removal(request.members, request.ignoreMissing, roster, assume);
+      return removal(request.members, request.ignoreMissing, roster);
     case 'replace':
       return replacement(request, roster, assume);
     case 'change':
@@ -72,16 +77,15 @@ function changedMembers(request: MemberRequest, roster: Roster, assume: (message
   }
 }
 
-/** An interrupted run may have removed some of the members. If none is left, a typing error is more likely. */
-function removal(words: readonly string[], ignoreMissing: boolean, roster: Roster, assume: (message: string) => void) {
-  const found = words.flatMap((word) => findMember(word, roster.members) ?? []);
-  for (const word of words) {
-    if (ignoreMissing || findMember(word, roster.members)) continue;
-    if (found.length === 0)
-      throw notFound(word, roster).with({ hint: 'give one of these ids or names, unless it is removed already' });
-    assume(goneText(word, roster));
+/** The cluster does not list removed members, so it cannot tell one from a mistyped name. */
+function removal(words: readonly string[], ignoreMissing: boolean, roster: Roster) {
+  const missing = words.find((word) => findMember(word, roster.members) === undefined);
+  if (missing === undefined || ignoreMissing) {
+    return words.flatMap((word) => findMember(word, roster.members) ?? []).map((member) => becomes(member, null));
   }
-  return found.map((member) => becomes(member, null));
+  throw notFound(missing, roster).with({
+    hint: 'give one of these ids or names; if it is removed already, add --ignore-missing',
+  });
 }
 
 function replacement(request: ReplaceRequest, roster: Roster, assume: (message: string) => void): GoalMember[] {
@@ -91,7 +95,10 @@ function replacement(request: ReplaceRequest, roster: Roster, assume: (message: 
   if (old === undefined) {
     const joiner = joinerOf(given, 'voter', roster);
     // The cluster does not list removed members. A typing error must not add a voter to a complete cluster.
-    if (joiner.id === null && roster.members.filter(({ role }) => role === 'voter').length % 2 === 1) {
+    const isComplete = roster.members.filter(({ role }) => role === 'voter').length % 2 === 1;
+    // Without an operator who reads the plan, only the new member itself shows that an earlier run has begun.
+    const isDoubtful = request.isUnattended ? joiner.id === null || isComplete : joiner.id === null && isComplete;
+    if (joiner.now !== 'voter' && isDoubtful) {
       const hint = `if it is removed already: raftctl member add ${joiner.name}=${peerUrl} --voter`;
       throw notFound(word, roster).with({ hint });
     }

@@ -4,7 +4,7 @@ import { ascending, except, memberIds, type TargetSets } from '../target.js';
 import { STOPPED, tolerance } from '../tolerance.js';
 import type { StepRules } from './roster.js';
 
-/** The present state of a cluster, and the wanted one. A voter cannot become a learner. */
+/** The present state of a cluster, and the wanted one. */
 export interface StepFacts extends Pick<StepRules, 'additionNeeds' | 'learnersMax'> {
   readonly now: TargetSets;
   readonly target: TargetSets;
@@ -20,7 +20,7 @@ export interface StepFacts extends Pick<StepRules, 'additionNeeds' | 'learnersMa
 
 /** One change of the configuration. `add` always adds a learner, so a member that never starts costs no quorum. */
 interface Move {
-  readonly action: 'add' | 'promote' | 'remove';
+  readonly action: 'add' | 'promote' | 'demote' | 'remove';
   readonly id: number;
 }
 
@@ -83,6 +83,9 @@ function movesFrom({ voters, learners }: TargetSets, { target, live, leader, reu
   const dead = leaving.filter((id) => !live.has(id));
   const living = leaving.filter((id) => live.has(id)).sort((a, b) => Number(a === leader) - Number(b === leader));
   const promoted = learners.filter((id) => target.voters.includes(id));
+  const demoted = voters
+    .filter((id) => target.learners.includes(id))
+    .sort((a, b) => Number(a === leader) - Number(b === leader));
   const isBlocked = (id: number) => reuses.some((reuse) => reuse.id === id && leaving.includes(reuse.old));
   const added = except(memberIds(target), members).filter((id) => !isBlocked(id));
   // Members of the same kind are interchangeable. Trying only the first keeps the search small.
@@ -90,12 +93,28 @@ function movesFrom({ voters, learners }: TargetSets, { target, live, leader, reu
     reuses.some(({ old }) => old === id) ? id : voters.includes(id) || target.voters.includes(id);
   const moves = (action: Move['action'], ids: readonly number[]) =>
     ids.filter((id) => id === ids.find((other) => kindOf(other) === kindOf(id))).map((id) => ({ action, id }));
-  return [...moves('remove', dead), ...moves('promote', promoted), ...moves('add', added), ...moves('remove', living)];
+  return [
+    ...moves('remove', dead),
+    ...moves(
+      'demote',
+      demoted.filter((id) => !live.has(id)),
+    ),
+    ...moves('promote', promoted),
+    ...moves('add', added),
+    ...moves(
+      'demote',
+      demoted.filter((id) => live.has(id)),
+    ),
+    ...moves('remove', living),
+  ];
 }
 
 function applied({ voters, learners }: TargetSets, { action, id }: Move): TargetSets {
   const set = (ids: readonly number[], hasIt: boolean) => (hasIt ? ascending([...ids, id]) : except(ids, [id]));
-  return { voters: set(voters, action === 'promote'), learners: set(learners, action === 'add') };
+  return {
+    voters: set(voters, action === 'promote'),
+    learners: set(learners, action === 'add' || action === 'demote'),
+  };
 }
 
 function rulesAgainstAddition({ voters, learners }: TargetSets, live: ReadonlySet<number>, facts: StepFacts) {

@@ -5,7 +5,7 @@ import { tolerance } from '../tolerance.js';
 import { checksOf } from './checks.js';
 import { collide, type Goal, type GoalMember } from './goal.js';
 import { expectedLive, type SingleStep, type StepFacts, safestOrder } from './order.js';
-import { counts, type Roster, type RosterMember, type StepRules } from './roster.js';
+import { counts, type Roster, type RosterMember } from './roster.js';
 
 export type StepPlan = ReturnType<typeof planSteps>;
 export type Step = StepPlan['steps'][number];
@@ -46,7 +46,7 @@ export function planSteps(goal: Goal, roster: Roster) {
   );
   const steps = stages.map(({ action, id, ...after }, at) => ({
     action,
-    actor: actorOf(action, roster.rules),
+    actor: actorOf(action, goal[id - 1]!, roster),
     member: goal[id - 1]!,
     /** Whether the command moves the leadership first. Without a leader, writes would stop for an election. */
     movesLeader: at === movesAt && roster.rules.successorBy !== 'nobody',
@@ -68,9 +68,11 @@ function needsStop({ action, id }: SingleStep, goal: Goal, { members, rules }: R
   return action === 'remove' && rules.rejoins && leaving?.liveness !== 'down';
 }
 
-function actorOf(action: SingleStep['action'] | 'stop', { joinsItself }: StepRules): Actor {
+function actorOf(action: SingleStep['action'] | 'stop', { id }: GoalMember, { rules, members }: Roster): Actor {
   if (action === 'stop') return 'operator';
-  if (action === 'remove' || !joinsItself) return 'command';
+  if (action === 'remove' || !rules.joinsItself) return 'command';
+  const staysLearner = members.some((member) => member.id === id && member.staysLearner);
+  if (action === (staysLearner ? 'promote' : 'demote')) return 'command';
   return action === 'add' ? 'operator' : 'cluster';
 }
 

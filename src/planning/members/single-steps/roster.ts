@@ -19,6 +19,8 @@ export interface RosterMember {
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
   readonly role: Role;
+  /** The cluster keeps it as a learner, or is about to demote it for that. */
+  readonly staysLearner?: boolean | undefined;
   /** Whether its process runs. */
   readonly liveness: 'live' | 'down' | 'unknown';
   /** Whether it is known to lead, or to follow the leader. */
@@ -39,6 +41,8 @@ export interface RosterMember {
 export interface StepRules {
   /** A new member joins by itself when it is started, and the cluster promotes it. Otherwise the command does both. */
   readonly joinsItself: boolean;
+  /** The command can tell the cluster to keep a member as a learner, or to promote it. */
+  readonly setsRoles?: boolean | undefined;
   /** A removed member that still runs would join again, so the operator must stop it first. */
   readonly rejoins: boolean;
   /** The cluster may remove a dead member at any time. */
