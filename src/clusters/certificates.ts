@@ -1,12 +1,12 @@
 /** Finds the certificates of a cluster and of this client. It only begins handshakes, and sends no secret. */
-import { X509Certificate } from 'node:crypto';
+
 import { isLocalAddress, isSecureUrl, parseAddress, withoutScheme } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import { memberName } from '../base/member-id.js';
 import { foreignContext } from '../client/security/tls.js';
 import type { Target } from './model.js';
 import type { Certificate, Member, NotChecked, Observation, SecurePort } from './observation.js';
-import { certificatesIn, probePort } from './port-probe.js';
+import { certificatesIn, isSignedBy, probePort } from './port-probe.js';
 
 /** A certificate, with the member, the endpoint or the client that presents it. */
 export interface HeldCertificate extends Certificate {
@@ -108,9 +108,11 @@ async function serverPortOf({ error, certificates }: Member, address: string, pr
 /** The CA file may be a bundle of public authorities, so only those that occur in a chain count. */
 function ownCertificates({ tls }: Target, trusted: readonly Certificate[], presented: readonly Certificate[]) {
   const own = certificatesIn(tls?.cert, 'client');
-  const inChains = presented.flatMap(({ use, subject }) => (use === 'authority' ? [subject] : []));
-  const issuer = tls?.cert && new X509Certificate(tls.cert).issuer?.replaceAll('\n', ', ');
-  const used = trusted.filter(({ subject }) => inChains.length === 0 || [issuer, ...inChains].includes(subject));
+  const hasChains = presented.some(({ use }) => use === 'authority');
+  const signs = ({ x509: issuer }: Certificate) => [...own, ...presented].some(({ x509 }) => isSignedBy(x509, issuer));
+  const isPresented = ({ x509 }: Certificate) =>
+    presented.some((one) => one.x509?.fingerprint256 === x509?.fingerprint256);
+  const used = trusted.filter((one) => signs(one) || isPresented(one) || !(hasChains || trusted.some(signs)));
   return [...own, ...used].map((one) => ({ ...one, holder: thisClient }));
 }
 
@@ -118,7 +120,9 @@ function gapsOf(port: HeldPort, trusted: readonly Certificate[]): NotChecked[] {
   const { holder, use, address, certificates, lacksRoot, problem = 'was not asked' } = port;
   const check = `${use} certificate of ${holder}`;
   if (certificates.length === 0) return [{ check, reason: `${address} ${problem}` }];
+  const last = certificates.at(-1)?.x509;
   // An intermediate authority in the CA file is a trust anchor, and needs no root.
-  if (!lacksRoot || trusted.some(({ subject }) => subject === certificates.at(-1)?.subject)) return [];
+  if (!lacksRoot || trusted.some(({ x509 }) => x509?.fingerprint256 === last?.fingerprint256 || isSignedBy(last, x509)))
+    return [];
   return [{ check: `authority of the ${check}`, reason: 'it is not presented; add it to the CA file of this client' }];
 }

@@ -2,6 +2,7 @@
  * The result of one look at a cluster, in the same terms for every kind. A fact that is not known is absent, or has
  * the value `unknown`. It is never 0, and no rule reads it as "down" or as "fine".
  */
+import type { X509Certificate } from 'node:crypto';
 import type { RaftctlError } from '../base/errors.js';
 import type { MemberId } from '../base/member-id.js';
 import type { ClockData, ClusterFigures, CommitMark, Latency, MemberFigures } from './figures.js';
@@ -166,6 +167,8 @@ export interface Certificate {
   readonly subject?: string | undefined;
   readonly startsMs?: number | undefined;
   readonly endsMs: number;
+  /** Absent if only its dates were told. */
+  readonly x509?: X509Certificate | undefined;
 }
 
 /** The certificates that a port has presented. */

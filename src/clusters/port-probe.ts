@@ -104,7 +104,14 @@ function withIssuers(leaf: DetailedPeerCertificate | null): X509Certificate[] {
   const chain = new Set<DetailedPeerCertificate>();
   // A root is its own issuer.
   for (let link = leaf; link?.raw !== undefined && !chain.has(link); link = link.issuerCertificate) chain.add(link);
-  return [...chain].map(({ raw }) => new X509Certificate(raw));
+  const linked = [...chain].map(({ raw }) => new X509Certificate(raw));
+  // OpenSSL may have chosen an issuer by its name, which an old authority shares with its successor.
+  const wrong = linked.findIndex((issuer, at) => at > 0 && !isSignedBy(linked[at - 1], issuer));
+  return wrong < 0 ? linked : linked.slice(0, wrong);
+}
+
+export function isSignedBy(certificate: X509Certificate | undefined, issuer: X509Certificate | undefined): boolean {
+  return issuer !== undefined && certificate?.issuer === issuer.subject && certificate.verify(issuer.publicKey);
 }
 
 /** The dates of all certificates in a PEM file. Those after the first are its issuers. */
@@ -114,9 +121,11 @@ export function certificatesIn(pem: string | Uint8Array | undefined, use: Certif
   return blocks.map((block, at) => datesOf(new X509Certificate(block), at === 0 ? use : 'authority'));
 }
 
-function datesOf({ subject, validFromDate, validToDate }: X509Certificate, use: Certificate['use']): Certificate {
+function datesOf(x509: X509Certificate, use: Certificate['use']): Certificate {
+  const { subject, validFromDate, validToDate } = x509;
   return {
     use,
+    x509,
     subject: subject?.replaceAll('\n', ', '),
     startsMs: validFromDate.getTime(),
     endsMs: validToDate.getTime(),

@@ -183,6 +183,12 @@ export class Directory {
     this.leader = address === undefined ? undefined : { id: to, address, term: leader.term + 1 };
   }
 
+  /** Whether a node may be a member, by what this client has heard before. An endpoint may be newer than its list. */
+  mayBeMember(id: number, address: string): boolean {
+    const { members } = this.#listed;
+    return !this.outsiders.has(id) && (members.size === 0 || members.has(id) || this.addresses().includes(address));
+  }
+
   /** Why the certified node is not the expected one at this address; undefined if it is acceptable. */
   objectionTo(address: string, { clusterId, nodeId }: { clusterId: string; nodeId: number }): string | undefined {
     this.#certifiedId ??= clusterId;

@@ -88,12 +88,9 @@ export class TokenGuard {
     if (unexpected !== undefined) return withheld(address, unexpected, 'compare the address with: raftctl member list');
 
     const reporters = currentReporters(witnesses.filter((one) => one.clusterId === clusterId && one.nodeId !== nodeId));
-    // Without a witness, only an address that the caller or a member has given can be trusted.
-    const isKnown =
-      directory.addresses().includes(address) || witnesses.some(({ report }) => report?.members.includes(nodeId));
     const objector = reporters.find(({ report }) => !report.members.includes(nodeId));
     if (objector !== undefined) directory.outsiders.add(nodeId);
-    else if (reporters.length > 0 || (!directory.outsiders.has(nodeId) && isKnown)) return undefined;
+    else if (reporters.length > 0 || directory.mayBeMember(nodeId, address)) return undefined;
     const source = objector === undefined ? '' : `, says node ${objector.nodeId} at ${objector.address}`;
     return withheld(address, `node ${nodeId} is not a member${source}`, 'give only the endpoints of current members');
   }

@@ -105,8 +105,8 @@ async function readArchive(tar: AsyncIterable<Buffer>): Promise<{ meta: Meta; is
   }
   const missing = [META, STATE, SUMS].find((name) => !hashes.has(name));
   if (meta === undefined || missing !== undefined) throw new Error(`it lacks ${missing}`);
-  // The products read up to the two blocks that end an archive, and refuse the padding that the program tar adds.
-  if (zeros.all - zeros.ofEntry > 2 * BLOCK_BYTES) {
+  // Nomad and Consul read up to the two blocks that end an archive, and refuse the padding that the program tar adds.
+  if (!hashes.has(SEALED_SUMS) && zeros.all - zeros.ofEntry > 2 * BLOCK_BYTES) {
     throw new Error('it has padding after its end, as if it was packed again with tar; a restore refuses that');
   }
   // The order of the two lines varies.

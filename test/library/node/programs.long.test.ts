@@ -54,7 +54,7 @@ async function threeProcesses<Result>(name: string) {
   const [cwd, ports] = [temporaryFolder(), await freePorts(6)];
   const address = (id: number) => `127.0.0.1:${ports[id - 1]}`;
   const start = async (id: number) => {
-    const args = [programOf(name), `${id}`, address(id), `${ports[id + 2]}`, ...(id === 1 ? [] : [address(1)])];
+    const args = [programOf(name), `${id}`, address(id), `${ports[id + 2]}`, id === 1 ? '--init' : address(1)];
     const child = spawn(process.execPath, args, { cwd, stdio: ['ignore', 'pipe', 'inherit'] });
     const ended = ending(child);
     const kill = () => child.kill('SIGKILL') && ended;

@@ -38,13 +38,16 @@ export const diskRules = {
         ...(status.stateMachine === 'kv' ? ['to see what fills the store: raftctl kv usage'] : []),
       ];
       if (space === 'low' || space === 'full') {
+        // It needs room for a second state beside its own. To drop its own first would lose entries that it has acknowledged.
+        const isStuck = space === 'full' && view.ledBy !== undefined && view.ledBy.id !== id;
+        const replace = `or start a node with a new id and an empty data directory: raftctl member replace ${id} --with HOST:PORT`;
         const effect = space === 'low' ? 'takes no writes as a leader' : 'acknowledges no more entries';
         yield {
           ...finding,
           code: 'W_NO_SPACE',
           severity: 'acts-now',
           what: `${free}: it ${effect}${spaceSince === null ? '' : ` (since ${formatTime(spaceSince)})`}`,
-          next: next.with(0, `${next[0]}: the node resumes automatically`),
+          next: [...next.with(0, `${next[0]}: the node resumes automatically`), ...(isStuck ? [replace] : [])],
           explains: space === 'full' ? ['W_LAG'] : [],
           checks: { storage: 'fail', ...(space === 'full' && { replication: 'fail' }) },
           forMs: spaceSince === null ? null : now.getTime() - Date.parse(spaceSince),
