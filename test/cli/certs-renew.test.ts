@@ -93,12 +93,10 @@ test('--only and --days choose, and a dry run writes nothing', async () => {
   expect(['node-1.pem', 'dana.pem'].map(daysLeft)).toEqual([2, 5]);
 });
 
-test('shortens no certificate unasked', async () => {
-  create({ days: 1000 });
-  expect(await renew()).toMatchObject({
-    renewed: [],
-    skipped: { 'dana.pem': expect.stringContaining('already lasts') },
-  });
+test.each([1, 30, 1000])('a certificate of %i days keeps that lifetime', async (days) => {
+  create({ daysAgo: 0.5, days });
+  expect((await renew()).renewed).toEqual(['dana.pem', 'node-1.pem']);
+  expect(['node-1.pem', 'dana.pem'].map(daysLeft)).toEqual([days, days]);
 });
 
 test('an expired node is renewed, and an expired client only by name', async () => {
@@ -131,7 +129,7 @@ test('skips what its authority has not signed, and refuses such a file by name',
 });
 
 test.each([
-  [3600, 'not for 365 days'],
+  [3600, 'not for 3650 days'],
   [3700, 'has expired'],
 ])('an authority of %i days must be renewed too, and old and new files then work together', async (daysAgo, words) => {
   create({ daysAgo, days: 3650 });
@@ -142,7 +140,7 @@ test.each([
   expect(contents()).toEqual(before);
 
   expect((await renew('--authority')).renewed[0]).toBe('ca.pem');
-  expect(['ca.pem', 'node-1.pem'].map(daysLeft)).toEqual([3650, 365]);
+  expect(['ca.pem', 'node-1.pem'].map(daysLeft)).toEqual([3650, 3650]);
   expect(textOf('ca-key.pem')).toBe(before['ca-key.pem']);
   expect(isCertifiedBy([certificateIn('ca.pem')], new X509Certificate(before['node-1.pem']!))).toBe(true);
   expect(isCertifiedBy([new X509Certificate(before['ca.pem']!)], certificateIn('node-1.pem'))).toBe(true);

@@ -337,17 +337,14 @@ test.each([
   expect(text()).toContain('currentContext: a');
 });
 
-test('a context that verifies no server does not get the token of a verified address', async () => {
-  const { ca, cert, key } = authority.issue('tls', undefined);
-  const tls = { cert: readFileSync(cert), key: readFileSync(key) };
-  const [prod, lab] = [await serve(tls), await serve(tls)];
-  write(config, `contexts: { lab: { kind: vault, endpoints: ["${lab.url}"], tls: { skipVerify: true } } }`);
-  only({ VAULT_ADDR: prod.url, VAULT_CACERT: ca, VAULT_TOKEN: secret });
-  expect((await raftctl('status --context lab')).stderr).toContain('context lab does not verify its servers');
+test('a context does not get an exported token, with or without an exported address', async () => {
+  const [prod, lab] = [await serve(), await serve()];
+  write(config, `contexts: { lab: { kind: vault, endpoints: ["${lab.url}"] } }`);
+  for (const address of [{}, { VAULT_ADDR: prod.url }, { VAULT_ADDR: lab.url }]) {
+    only({ ...address, VAULT_TOKEN: secret });
+    expect((await raftctl('status --context lab')).stderr).toContain('context lab does not ask for it');
+  }
   expect(lab.seen()).not.toContain(secret);
-  only({ VAULT_TOKEN: secret });
-  await raftctl('status --context lab');
-  expect(lab.seen()).toContain(secret);
 });
 
 describe('--all-contexts', () => {

@@ -117,7 +117,7 @@ test('cluster maintain does not count on a voter that is cut off, but still name
   expect(planMaintenance(toObservation(view), compacting).refusal?.message).toMatchSnapshot();
 });
 
-test('cluster maintain says so if it would clear NOSPACE without knowing the quota', () => {
+test('cluster maintain says that it does not clear NOSPACE without knowing the quota', () => {
   const { warnings } = planMaintenance(toObservation(steady()), { ...usual, isFull: true });
-  expect(warnings).toContainEqual(expect.stringContaining('the room is not checked'));
+  expect(warnings).toContainEqual(expect.stringContaining('only --force clears NOSPACE'));
 });

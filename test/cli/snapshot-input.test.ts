@@ -2,14 +2,15 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { gzipSync, zstdCompressSync } from 'node:zlib';
+import { buffer } from 'node:stream/consumers';
+import { createZipArchive, gzipSync, ZipEntry, zstdCompressSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { packTar } from 'modern-tar';
 import { afterAll, afterEach, expect, test, vi } from 'vitest';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 import { readRestorable } from '../../src/offline/snapshot-files.js';
 import { installSnapshotFile, withStore } from '../../src/storage/offline/index.js';
-import { etcdSnapshot as etcd, etcdDatabase } from '../clusters/etcd/snapshot/database.js';
+import { etcdSnapshot as etcd, etcdDatabase, memberDatabase } from '../clusters/etcd/snapshot/database.js';
 import { entriesOf, tarOf } from '../clusters/hashicorp/archive-bytes.js';
 import { kvRecords } from '../kv/machine/kv-client.js';
 import { clusterSpec, snapshotFile } from '../storage/snapshot-bytes.js';
@@ -84,7 +85,6 @@ test('a recovery installs the snapshot inside a gzip file', async () => {
 const archive = await packTar([{ header: { name: 'prod.snap', size: own.length }, body: own }]);
 
 test.each([
-  ['is a zip archive', Buffer.concat([Buffer.from('504b0304', 'hex'), own])],
   ['is compressed with zstd', zstdCompressSync(own)],
   ['is a tar archive', archive],
   ['is a tar archive (inside gzip)', gzipSync(archive)],
@@ -104,6 +104,20 @@ test.each([
   }
 });
 
+test('a zip file with one snapshot is read, as k3s and RKE2 write it', async () => {
+  const zipOf = async (...entries: Buffer[]) => {
+    const files = entries.map((bytes, at) => ZipEntry.createSync(`etcd-snapshot-${at}`, bytes));
+    return buffer(createZipArchive(files));
+  };
+  const zip = await zipOf(etcd);
+  expect(await run('verify', fileWith(zip))).toMatchObject({ exitCode: 0 });
+  expect(await run('verify', fileWith(zip.subarray(0, -30)))).toMatchObject({ exitCode: 14 });
+  expect(await run('verify', fileWith(await zipOf(etcd.subarray(0, -1))))).toMatchObject({ exitCode: 14 });
+  const stderr = expect.stringContaining('is a zip archive, and not a');
+  expect(await run('verify', fileWith(await zipOf(etcd, etcd)))).toMatchObject({ exitCode: 2, stderr });
+  expect(await run('verify', pipeIn(zip))).toMatchObject({ exitCode: 2, stderr });
+});
+
 test('commands that cannot read a snapshot of Vault, Nomad or Consul name it', async () => {
   for (const [verb = '', ...more] of [['decode'], ['diff', empty], ['restore:plan', '--dry-run']]) {
     const stderr = expect.stringContaining('is a snapshot of Vault, Nomad or Consul, which this command cannot');
@@ -119,7 +133,9 @@ test('a recovery names a snapshot of etcd, which it cannot install', async () =>
 
 test('the database of an etcd member is verified without a hash, and a part of it is damaged', async () => {
   const stdout = expect.stringContaining('not checked: the SHA-256');
-  expect(await run('verify', fileWith(etcdDatabase()))).toMatchObject({ exitCode: 0, stdout });
+  expect(await run('verify', fileWith(memberDatabase()))).toMatchObject({ exitCode: 0, stdout });
+  const stderr = expect.stringContaining('has lost its SHA-256');
+  expect(await run('verify', fileWith(etcdDatabase()))).toMatchObject({ exitCode: 14, stderr });
   expect(await run('verify', fileWith(etcdDatabase().subarray(0, 8192)))).toMatchObject({ exitCode: 14 });
 });
 

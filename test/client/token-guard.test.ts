@@ -181,14 +181,16 @@ test('a refused node gets the token after it has become a member', async () => {
 });
 
 test.each([
-  ['a new node', 3, undefined, true],
-  ['a removed voter', 2, undefined, false],
-  ['a removed voter that is named by its id', 2, 2, true],
-  ['another node than the named one', 2, 3, false],
-])('at the address of a joiner, %s', async (_, id, named, getsToken) => {
+  ['a new node', 3, undefined],
+  ['a removed voter', 2, undefined],
+  ['a removed voter that is named by its id', 2, 2],
+  ['another node than the named one', 2, 3],
+])('at the address of a joiner, %s gets no token', async (_, id, named) => {
   const [member, joiner] = [await startNode(1, { members: [1], removed: [2] }), await startNode(id, {})];
+  joiner.beforeAnswer = vi.fn(async () => {});
   await Promise.allSettled([connect(member).statusIfUp(joiner.address, named)]);
-  expect(joiner.hasToken).toBe(getsToken);
+  expect(joiner.beforeAnswer).toHaveBeenCalled();
+  expect(joiner.hasToken).toBe(false);
 });
 
 test('if the endpoints have certificates of two clusters, neither gets the token', async () => {

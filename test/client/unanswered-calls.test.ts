@@ -123,11 +123,11 @@ test('the library names its own option for repeating a change without an answer'
 });
 
 test.each([
-  ['at the deadline', timeoutMs],
-  ['early', 0],
-])('a member whose read is reset %s does not count as serving', async (_, elapsedMs) => {
+  ['at the deadline has failed it', timeoutMs, false],
+  ['early is not judged by it', 0, undefined],
+])('a member whose read is reset %s', async (_, elapsedMs, serves) => {
   const etcd = await etcdThat(resetAfter(elapsedMs));
-  expect(await etcd.servesReads()).toBe(false);
+  expect(await etcd.servesReads()).toBe(serves);
 });
 
 test('a member that refuses a read for lack of a login counts as serving', async () => {

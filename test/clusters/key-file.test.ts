@@ -15,7 +15,7 @@ import { KeyspacePrefix, prefixed } from '../../src/node/state/keyspace.js';
 import { Kv, kvRecords } from '../kv/machine/kv-client.js';
 import { canListOpenFiles, openFiles } from '../storage/open-files.js';
 import { snapshotFile, temporaryFolder } from '../storage/store-fixture.js';
-import { etcdDatabase, etcdSnapshot, layoutOf, withHash } from './etcd/snapshot/database.js';
+import { etcdDatabase, etcdSnapshot, layoutOf, memberDatabase, withHash } from './etcd/snapshot/database.js';
 
 function fileWith(bytes: Uint8Array): string {
   const path = join(temporaryFolder(), 'made.snap');
@@ -123,7 +123,7 @@ describe("etcd's file", () => {
   test.each([
     ['a snapshot', etcdSnapshot],
     ['a compressed snapshot', gzipSync(etcdSnapshot)],
-    ["a member's database", etcdDatabase()],
+    ["a member's database", memberDatabase()],
   ])('%s has its keys, leases and history', async (_, bytes) => {
     await using file = await open(fileWith(bytes));
     expect(file).toMatchObject({ format: 'etcd', revision: 9, compactedRevision: 3, keys: 91 });

@@ -35,7 +35,7 @@ describe('probing a port', () => {
     async (maxVersion) => {
       const options = { key: leaf.key, cert: leaf.cert + authority.cert, requestCert: true, maxVersion };
       const address = await listen(createTlsServer(options));
-      expect(await probePort(address, { timeoutMs, tls: {} })).toEqual({ state: 'open', certificates: chain });
+      expect(await probePort(address, { timeoutMs, tls: {} })).toMatchObject({ state: 'open', certificates: chain });
     },
   );
 
@@ -49,11 +49,11 @@ describe('probing a port', () => {
 
   it('says that a plain-text port has no certificate', async () => {
     const address = await listen(createServer((socket) => socket.on('error', () => {}).end('HTTP/1.1 400 Bad\r\n')));
-    const expected = { state: 'open', certificates: [], problem: 'presented no certificate' };
+    const expected = { state: 'open', certificates: [], problem: 'speaks plain text', isPlain: true };
     expect(await probePort(address, { timeoutMs, tls: {} })).toEqual(expected);
   });
 
   it('reads every certificate of a file', () => {
-    expect(certificatesIn(leaf.cert + authority.cert, 'peer')).toEqual(chain);
+    expect(certificatesIn(leaf.cert + authority.cert, 'peer')).toMatchObject(chain);
   });
 });

@@ -1,4 +1,5 @@
 /** Restores from snapshots of etcd. test/clusters/etcd/moving.long.test.ts has the real one. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -9,7 +10,7 @@ import { KV_KEY_BYTES_MAX, KV_REQUEST_BYTES_DEFAULT } from '../../src/base/kv-li
 import { offlineHash } from '../../src/offline/index.js';
 import { withStore } from '../../src/storage/offline/index.js';
 import { runCommand } from '../cli/run-command.js';
-import { etcdDatabase, etcdSnapshot } from '../clusters/etcd/snapshot/database.js';
+import { etcdSnapshot, memberDatabase } from '../clusters/etcd/snapshot/database.js';
 import { comparable, type ListedStore, readStore, writeEtcdFile, written } from '../etcd-file/stores.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { freePorts } from '../harness/ports.js';
@@ -51,7 +52,7 @@ async function started() {
 
 test.each([
   ['snapshot', etcdSnapshot],
-  ['database', etcdDatabase()],
+  ['database', memberDatabase()],
 ])('every node gets the same state, with the current keys and the leases of a real %s', async (_, bytes) => {
   writeFileSync(pathOf('etcd.db'), bytes);
   writeFileSync(pathOf('etcd.db.gz'), gzipSync(bytes));

@@ -64,6 +64,7 @@ const etcdFlags = [
   '--peer-urls',
   '--advertise-client-urls',
   '--cert-file',
+  '--listen-client-urls',
   '--listen-peer-urls',
   '--peer-cert-file',
   '--cluster',

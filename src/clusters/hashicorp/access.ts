@@ -210,16 +210,14 @@ function allowsPlainText({ flags, chosen, names, env }: Request, url: string): b
 }
 
 /** Why no secret of the environment may go to these endpoints, whichever cluster they are. */
-function objection(request: Request, { endpoints, skipVerify }: Target): [reason: string, hint: string] | undefined {
+function objection(request: Request, { endpoints }: Target): [reason: string, hint: string] | undefined {
   const { chosen, names, env } = request;
   if (chosen.context !== undefined) {
     return [`context ${chosen.context.name} does not ask for it`, 'give the context a tokenFile, or add --token-file'];
   }
   const plain = endpoints.filter((url) => !isSecureUrl(url));
-  if (isSecureUrl(exportedUrl(names, env) ?? '')) {
-    const hint = `if it is meant for them: unset ${names.address}`;
-    if (plain[0] !== undefined) return [`${names.address} has TLS, and ${plain[0]} has not`, hint];
-    if (skipVerify && !skipsVerify(names, env)) return [`${chosen.source} does not verify its servers`, hint];
+  if (isSecureUrl(exportedUrl(names, env) ?? '') && plain[0] !== undefined) {
+    return [`${names.address} has TLS, and ${plain[0]} has not`, `if it is meant for them: unset ${names.address}`];
   }
   const unchosen = plain.find((url) => !allowsPlainText(request, url));
   return unchosen === undefined ? undefined : [`${unchosen} has no TLS`, 'to send it anyway, write http://'];

@@ -83,7 +83,7 @@ const stepDownMs = 3000;
 export const DOWNLOAD_PAUSE_MS = 10 * 60_000;
 
 const splitHint =
-  'if they should be one cluster, it has split: run raftctl doctor with each alone; otherwise leave the wrong ones out';
+  'leave the wrong ones out; if they should be one cluster, it has split, so give each alone to: raftctl doctor';
 
 export class Api {
   /** The last marks of each endpoint of the cluster. The first one that answers decides which cluster that is. */

@@ -3,7 +3,14 @@ import { formatAddress } from '../../base/address.js';
 import type { Finding } from '../observation.js';
 import { countAt, listAt, serversMax, textAt } from './fields.js';
 import type { Peer } from './survey.js';
-import type { Dialect } from './witnesses.js';
+
+/** How a product marks its servers in gossip. A scope is a region or a datacenter. */
+export interface GossipDialect {
+  /** The tags that a server of this scope has. */
+  tags(scope: string): Readonly<Record<string, string>>;
+  /** A server's name without its scope. */
+  shortName(name: string, scope: string): string;
+}
 
 /** Nomad wraps the list of members. */
 export const entriesOf = (members: unknown) => [...listAt(members), ...listAt(members, 'Members')];
@@ -12,7 +19,7 @@ export const entriesOf = (members: unknown) => [...listAt(members), ...listAt(me
 const statuses = ['none', 'alive', 'leaving', 'left', 'failed'];
 
 /** The servers of this cluster in gossip, by id. Gossip also has clients, and the servers of other regions. */
-export function gossipOf(entries: readonly unknown[], dialect: Dialect, scope: string) {
+export function gossipOf(entries: readonly unknown[], dialect: GossipDialect, scope: string) {
   const tags = Object.entries(dialect.tags(scope));
   const servers = entries.filter((entry) => tags.every(([key, value]) => textAt(entry, 'Tags', key) === value));
   const rumours = servers.slice(0, 4 * serversMax).map((entry) => ({

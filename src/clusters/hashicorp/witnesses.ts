@@ -3,17 +3,13 @@
 import { optional, orError, RaftctlError } from '../../base/errors.js';
 import type { Call, Contact } from './api.js';
 import { countAt, fieldAt, flagAt, listAt, serversMax, textAt } from './fields.js';
-import { raftAddressOf } from './gossip.js';
+import { type GossipDialect, raftAddressOf } from './gossip.js';
 import type { Peer, Server } from './survey.js';
 
 /** The differences between the two products. */
-export interface Dialect {
+export interface Dialect extends GossipDialect {
   /** Reads `/v1/agent/self`. */
   self(json: unknown): Self;
-  /** The tags that a server of this scope has in gossip. */
-  tags(scope: string): Readonly<Record<string, string>>;
-  /** A server's name without its scope. */
-  shortName(name: string, scope: string): string;
   /** The rules that a token needs. */
   readonly needs: Readonly<Record<'self' | 'gossip' | 'configuration' | 'autopilot', string>>;
   /** A read that the leader answers only after a majority has confirmed it. */

@@ -163,7 +163,9 @@ export async function surveyVault(api: Api, memory: Memory, options: LookOptions
   const unread = failure && (leader !== undefined || saysNothing(failure)) ? unreadOutage(failure) : undefined;
   const isPartial = memory.peers === undefined;
   // An address that a standby names may be the active server of a cluster that works.
-  const mayBeActive = contacts.some(({ error }) => error !== undefined && error.code !== 'E_CONN_REFUSED');
+  const mayBeActive =
+    contacts.some(({ error }) => error !== undefined && error.code !== 'E_CONN_REFUSED') ||
+    named.some((url) => !contacts.some((contact) => contact.url === originOf(url)));
   const unlisted = {
     check: 'the list of members',
     reason: 'only an active server tells it; the endpoints are shown instead',

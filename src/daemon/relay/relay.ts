@@ -104,7 +104,7 @@ export class Relay {
         if (refusal === undefined) pending = this.#submit(CommandKind.MACHINE, payload, settle);
         else settle(refusal);
       };
-      const release = limitCall(options, () => (pending ?? this.#opener)?.lastError ?? this.#refusal(), settle);
+      const release = limitCall(options, () => pending?.lastError ?? this.#refusal(), settle);
       this.#pendingCount++;
       if (this.#sessions.isKnown) return start();
       this.#held.add(start);
@@ -171,7 +171,7 @@ export class Relay {
 
   /** Why a proposal that was never sent still waits. */
   #refusal(): RaftctlError | undefined {
-    return this.#pause?.reason.changed === 'no' ? this.#pause.reason : undefined;
+    return [this.#pause?.reason, this.#opener?.lastError].find((reason) => reason?.changed === 'no');
   }
 
   #followLeader(): void {

@@ -12,11 +12,9 @@ import type { Dispatcher } from '../calls/dispatcher.js';
 import { type Handlers, read, unary } from '../calls/handler.js';
 import { auditedTransfer } from '../raftctl/node-service.js';
 import type { EtcdContext } from './context.js';
+import { etcdVersion } from './context.js';
 import { etcdError } from './errors.js';
 import { snapshotStream } from './snapshot-stream.js';
-
-/** The release of etcd whose API is served. Clients choose features by it, and some cannot parse a suffix. */
-export const etcdVersion = '3.6.0';
 
 /** etcd's Cluster service. It only lists: etcd's requests cannot carry the checks of a membership change. */
 export function clusterService(context: EtcdContext): Handlers<ClusterService> {

@@ -8,6 +8,9 @@ import type { NodeConfig } from '../../node/options.js';
 import type { RaftNode } from '../../node/raft-node.js';
 import type { AuditTrail } from '../callers/audit-trail.js';
 
+/** The release of etcd whose API is served. Clients choose features by it, and some cannot parse a suffix. */
+export const etcdVersion = '3.6.0';
+
 /** A connection to the lease clock of one leader. It never retries. */
 export interface LeaseLine {
   check(checks: readonly LeaseCheck[]): Promise<LeaseTime[]>;

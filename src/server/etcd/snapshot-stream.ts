@@ -6,8 +6,7 @@ import { readRevisions, scanChanges, scanLeases } from '../../kv/machine/index.j
 import type { StateView } from '../../node/ports.js';
 import type { Call } from '../calls/call.js';
 import { type Handler, stream } from '../calls/handler.js';
-import { etcdVersion } from './admin-services.js';
-import type { EtcdContext } from './context.js';
+import { type EtcdContext, etcdVersion } from './context.js';
 
 /** Each one holds a past state, and takes time from the node's loop. */
 export const ETCD_SNAPSHOTS_MAX = 4;

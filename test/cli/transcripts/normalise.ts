@@ -16,6 +16,7 @@ const patterns: readonly (readonly [RegExp, string])[] = [
   [/\b\d{4}-\d\d-\d\d\b/g, '<date>'],
   [/\b[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}\b/g, '<uuid>'],
   [/(?<=raftctl-)[\da-f]{16}-\d{8}T[\d.]{10}Z/g, '<id>-<iso-time>'],
+  [/(?<=<iso-time>-n\d+)-s[\w.-]+?(?=\.snap)/g, '-<series>'],
   [/~[\w-]{22}/g, '~<digest>'],
   [/\b[\da-f]{64}\b/g, '<sha256>'],
   [/\b[\da-f]{32}\b/g, '<id>'],

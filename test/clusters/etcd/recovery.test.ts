@@ -101,10 +101,14 @@ describe('a recovery of etcd', () => {
     expect(recover(both).notes.at(-1)).toMatch(/m3, m4, m5.*second cluster, so keep them stopped/);
   });
 
-  test('counts the entries of a log that the chosen data lacks', () => {
+  test('keeps the committed entries of a log, and counts those that the chosen data lacks', () => {
     const log = { memberId: 'a1', clusterId: 'c', commit: 19, lastIndex: 20 };
-    const { mayBeLost } = recover([live(2, 7), file('dir', 5, { type: 'directory', memberId: 'a1', log })]);
-    expect(mayBeLost[1]).toMatch(/^3 later entries in the log of dir, 2 of them committed/);
+    const sources = [live(2, 7), file('dir', 5, { type: 'directory', memberId: 'a1', log })];
+    const kept = recover(sources);
+    expect([chosen(kept), kept.mayBeLost[1]]).toEqual(['dir', '1 later entry in the log of dir']);
+    expect(kept.steps[1]?.title).toMatch(/^Apply the committed entries/);
+    const { mayBeLost } = recover(sources, five(), { base: 'm2' });
+    expect(mayBeLost[1]).toBe('3 later entries in the log of dir, 2 of them committed; to keep those, add --base dir');
   });
 });
 
@@ -114,8 +118,8 @@ describe('a restore of etcd', () => {
 
   test.each([
     ['3.4.0', true, /etcdctl snapshot restore (?!.*bump)/],
-    ['3.5.0', true, /etcdutl snapshot restore .* --bump-revision=1000000000 --mark-compacted$/m],
-    ['3.10.0', false, /etcdutl snapshot restore (?!.*bump)/],
+    ['3.5.0', true, /etcdutl snapshot restore .* --bump-revision="\$\(cat \S+\)" --mark-compacted$/m],
+    ['3.10.0', false, /etcdutl snapshot restore .* --bump-revision=/],
   ])('uses the tool of %s', (version, hasKubernetesKeys, wanted) => {
     expect(restore(file('a.db', 5, { version, hasKubernetesKeys }))).toMatch(wanted);
   });

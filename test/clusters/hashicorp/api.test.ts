@@ -68,13 +68,19 @@ const targetOf = (servers: { url: string }[], more: Partial<Target> = {}): Targe
   discover: true,
   ...more,
 });
+const raftFigures = { term: '2', commit_index: '9', last_log_index: '9', last_log_term: '2' };
 const read = { path: '/v1/page', needs: 'a right' };
 const write = { ...read, method: 'PUT' } as const;
 
 describe('the token', () => {
   test('follows a redirect to the active server of the same cluster', async () => {
     const active = await mock(vaultPages('a'));
-    const standby = await mock(vaultPages('a', active.url), redirect(`${active.url}/v1/page`));
+    const nodes = [{ api_address: active.url }];
+    const pages = { ...vaultPages('a', active.url), '/v1/sys/ha-status': { data: { nodes } } };
+    const standby = await mock(pages, redirect(`${active.url}/v1/page`));
+    await expect(new Api(vault, targetOf([standby])).call(read), 'it may be a tunnel').rejects.toThrow('is local to');
+    expect(active.secrets).toEqual([]);
+    nodes.push({ api_address: standby.url });
     expect((await new Api(vault, targetOf([standby])).call(read)).url).toBe(active.url);
     expect(active.secrets).toEqual(['secret']);
   });
@@ -241,10 +247,14 @@ test('the servers of other regions in gossip are left out', async () => {
   const member = (id: string, region: string, expect: string) => {
     return { Name: `${id}.${region}`, Status: 'alive', Tags: { role: 'nomad', id, region, expect } };
   };
-  const raft = { state: 'Leader', term: '2', latest_configuration: '[{Suffrage:Voter ID:a Address:a:1}]' };
+  const raft = { ...raftFigures, state: 'Leader', latest_configuration: '[{Suffrage:Voter ID:a Address:a:1}]' };
   const server = await mock({
     ...peers('a:1'),
-    '/v1/agent/self': { config: { Region: 'eu' }, member: member('a', 'eu', '1'), stats: { raft } },
+    '/v1/agent/self': {
+      config: { Region: 'eu' },
+      member: member('a', 'eu', '1'),
+      stats: { raft, nomad: { leader_addr: 'a:1' } },
+    },
     '/v1/agent/members': { Members: [member('a', 'eu', '1'), member('b', 'us', '5')] },
   });
   const seen = await openNomad(targetOf([server], { discover: false })).observe();
@@ -258,11 +268,15 @@ test('the servers of other regions in gossip are left out', async () => {
 
 test('a stale backup that is refused without a quorum leads to a copy of the data directory', async () => {
   const raft = {
+    ...raftFigures,
     state: 'Candidate',
     latest_configuration: '[{Suffrage:Voter ID:a Address:a:1} {Suffrage:Voter ID:b Address:b:1}]',
   };
   const server = await mock(
-    { ...peers('a:1', 'b:1'), '/v1/agent/self': { member: { Tags: { id: 'a' } }, stats: { raft } } },
+    {
+      ...peers('a:1', 'b:1'),
+      '/v1/agent/self': { member: { Tags: { id: 'a' } }, stats: { raft, nomad: { leader_addr: '' } } },
+    },
     answer(500, 'cannot take snapshot now, wait until the configuration entry at 9 has been applied'),
   );
   const download = openNomad(targetOf([server], { discover: false })).snapshots?.download({

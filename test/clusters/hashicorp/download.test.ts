@@ -19,7 +19,10 @@ const archive = gzipSync(await tarOf(entriesOf('state')));
 async function saveFrom(open: typeof openVault, headers: Record<string, string>) {
   const server = createServer(({ url = '' }, response) => {
     if (url.endsWith('/snapshot')) response.writeHead(200, headers).end(archive);
-    else response.end(/peers|regions/.test(url) ? '["127.0.0.1:4647"]' : '{"sealed":false,"cluster_id":"a"}');
+    else
+      response.end(
+        /peers|regions/.test(url) ? '["127.0.0.1:4647"]' : '{"sealed":false,"cluster_id":"a","is_self":true}',
+      );
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const folder = temporaryFolder();

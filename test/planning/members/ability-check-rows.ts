@@ -27,13 +27,13 @@ const shows = (...certificateNames: string[]): SaidFacts => ({ abilities: { feat
 /** Cases for the checks of features and certificates. */
 export const abilityCheckRows: CheckRow[] = [
   ['feature-compat', three, {}, fourth, 'ok: 4 did not report this yet'],
-  ['feature-compat', three, {}, { voters: [1, 3] }, 'ok: 0 new nodes, with the 9 features that the cluster uses'],
+  ['feature-compat', three, {}, { voters: [1, 3] }, 'ok: 0 new nodes, with the 10 features that the cluster uses'],
   [
     'feature-compat',
     three,
     saying({ 4: knows(...all) }),
     fourth,
-    'ok: 1 new node, with the 9 features that the cluster uses',
+    'ok: 1 new node, with the 10 features that the cluster uses',
   ],
   [
     'feature-compat',

@@ -16,6 +16,7 @@ import {
 } from '../../../src/gen/raftctl/v1/member.js';
 import { NodeServiceClient, NodeServiceService } from '../../../src/gen/raftctl/v1/node.js';
 import { SnapshotServiceClient, SnapshotServiceService } from '../../../src/gen/raftctl/v1/snapshot.js';
+import { BEGUN } from '../../../src/node/history/begun-calls.js';
 import { AuditTrail, type AuditTrailOptions, pendingAuditMax } from '../../../src/server/callers/audit-trail.js';
 import type { Caller } from '../../../src/server/callers/callers.js';
 import { waitUntil } from '../../wait-until.js';
@@ -152,11 +153,12 @@ describe('a trail', () => {
 describe('every change but those of the state machine leaves a record', () => {
   let node: FakeNode;
   let control: ControlServer;
-  const records: HistoryEvent[] = [];
+  const [records, begun]: [HistoryEvent[], HistoryEvent[]] = [[], []];
   beforeEach(async () => {
     node = new FakeNode();
     records.length = 0;
-    node.recordAudit = async (event) => void records.push(event);
+    begun.length = 0;
+    node.recordAudit = async (event) => void (event.audit?.result === BEGUN ? begun : records).push(event);
     control = await ControlServer.start(node);
   });
   afterEach(() => control.stop());
@@ -193,6 +195,7 @@ describe('every change but those of the state machine leaves a record', () => {
     const spec = { clusterId: 'ab'.repeat(16), name: '', members: [member], voters: [1], learners: [] };
     await unary(control.client(ClusterServiceClient), ClusterServiceService.bootstrap, { spec, nodeId: 1 });
     await waitUntil(() => records.length === 12);
+    expect(begun.map(({ cause }) => cause)).toEqual(['snapshot save']);
     expect(records[0]).toMatchObject({
       by: 'anybody (not verified)',
       reason: 'why',

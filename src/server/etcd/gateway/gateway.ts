@@ -8,8 +8,9 @@ import { ElectionService } from '../../../gen/v3electionpb/election.js';
 import { LockService } from '../../../gen/v3lockpb/lock.js';
 import { parseTimeout } from '../../calls/call.js';
 import type { Dispatcher } from '../../calls/dispatcher.js';
-import { etcdVersion, lacksSpace } from '../admin-services.js';
+import { lacksSpace } from '../admin-services.js';
 import type { EtcdContext } from '../context.js';
+import { etcdVersion } from '../context.js';
 import { HttpCall, sendError } from './http-call.js';
 
 /** The method of each path below `/v3/`. Source: the HTTP options of etcd's `rpc.proto`. */

@@ -11,6 +11,9 @@ export const etcdSnapshot: Buffer = gunzipSync(readFileSync('test/clusters/etcd/
 /** A new copy of its database. */
 export const etcdDatabase = (): Buffer => Buffer.from(etcdSnapshot.subarray(0, -32));
 
+/** The file of a member with the same data. bbolt keeps spare pages there. */
+export const memberDatabase = (): Buffer => Buffer.concat([etcdDatabase(), Buffer.alloc(PAGE)]);
+
 /** As etcd sends a database, however damaged it is. */
 export function withHash(database: Buffer): Buffer {
   return Buffer.concat([database, createHash('sha256').update(database).digest()]);
