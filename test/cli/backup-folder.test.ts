@@ -30,7 +30,7 @@ afterEach(() => {
   fs.rmSync(folder, { recursive: true, force: true });
 });
 
-/** A short name, as version 0.1.0 wrote it. */
+/** A short name, which has no series. */
 const backupName = (cluster: string, timeMs: number, isCompressed: boolean) =>
   nameOf({ cluster, timeMs }, isCompressed);
 const names = () => fs.readdirSync(folder).sort();

@@ -5,7 +5,7 @@
  *     etcd-cdf818194e3a8c32-20270108T231500.123Z-n12-s5f2a9c.1-r4711-w0b17e3-m1c9f00a41b27.snap.gz
  *     └──── cluster ──────┘ └────── time ──────┘ run └ series ┘ └──────── lineage ───────┘
  *
- * A *short name* ends after the time. Version 0.1.0 wrote those.
+ * A *short name* ends after the time, so its file must be read to be compared.
  */
 
 import { hash } from 'node:crypto';

@@ -28,6 +28,7 @@ const patterns: readonly (readonly [RegExp, string])[] = [
   [/127\.0\.0\.1:\d+/g, '127.0.0.1:<port>'],
   [/(?<=\b(?:term|[iI]ndex:?|last|commit|applied|process|transaction) )[1-9]\d*(\.\.\d+)?/g, '<n>'],
   [/(?<=^(?:TERM|INDEX|RECORDS|LOG) +)\d+(\.\.\d+)?/gm, '<n>'],
+  [/(?<=index <n> -> )\d+/g, '<n>'],
   [/(?<=^TERMS +)\d+: \d+\.\.\d+( +\d+: \d+\.\.\d+)*/gm, '<n>: <n>'],
   [/(?<=^ID +)\d+-\d+$/gm, '<n>-<n>'],
   [/(?<= @|^@|--if-config-index )(?!1\b)\d+/g, '<n>'],
