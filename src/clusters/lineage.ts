@@ -32,6 +32,9 @@ export const MARK_CHARS = 6;
 /** One shared member shows the same cluster, so a sample is enough. */
 export const MARKED_MEMBERS_MAX = 5;
 
+/** A restore of etcd bumps the revision by at least this, as etcd's manual advises. It may keep the cluster's id. */
+const BUMP_MIN = 1_000_000_000;
+
 /** A short hash of some facts. */
 export function markOf(...facts: readonly unknown[]): string {
   return hash('sha256', JSON.stringify(facts)).slice(0, MARK_CHARS);
@@ -47,7 +50,7 @@ export function memberMarks(current: readonly string[], former: readonly string[
  * - `proven`: it has the last write of the earlier one.
  * - `alike`: it shares a member, its data is not older, and nothing contradicts that it continues the earlier one.
  * - `older`: it shares a member, but its data is older.
- * - `diverged`: it shares a member, but has another write at the earlier one's revision.
+ * - `diverged`: it shares a member, but has another write at the earlier one's revision, or a restore has bumped it.
  * - `unrelated`: it shares no member.
  */
 export type Relation = 'proven' | 'alike' | 'older' | 'diverged' | 'unrelated';
@@ -57,7 +60,7 @@ export function relationOf(now: FullLineage, earlier: Lineage): Relation {
   if (hasWrite) return 'proven';
   if (!sharesMember(now, earlier)) return 'unrelated';
   if (now.position < earlier.position) return 'older';
-  return hasWrite === false ? 'diverged' : 'alike';
+  return hasWrite === false || now.position - earlier.position >= BUMP_MIN ? 'diverged' : 'alike';
 }
 
 /** Whether a snapshot may take the place of an earlier one. */

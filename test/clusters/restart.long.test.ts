@@ -98,7 +98,8 @@ function story(open: () => Promise<Subject>): void {
   let cluster: Subject;
   /** The work of the script for a member. The script fails if this rejects. */
   let script: (name: string) => unknown;
-  const restart = 'raftctl cluster restart --yes --json -e "$ENDPOINTS"';
+  const restartWatching = (time: string) => `raftctl cluster restart --stay-up ${time} --yes --json -e "$ENDPOINTS"`;
+  const restart = restartWatching('500ms');
   /** The quotes, the spaces and the nested command must survive in a hint. */
   const exec = String.raw`--exec "./restart '{name}'  'a\\b; raftctl status.' \$HOME"`;
 
@@ -200,6 +201,24 @@ function story(open: () => Promise<Subject>): void {
     const resumed = await shell(hint).document();
     expect(resumed, resumed.stderr).toMatchObject({ exitCode: 0, data: { restarted: { 1: { proven: true } } } });
     expect(asked).toEqual([one, one, other]);
+  });
+
+  test('a member that crashes after its return stops the run, and no other is touched', async () => {
+    const asked: string[] = [];
+    script = async (one) => {
+      asked.push(one);
+      await cluster.stop(one);
+      await cluster.start(one);
+    };
+    const run = shell(`${restartWatching('1m')} ${exec} --only ${cluster.names.slice(1)}`);
+    await waitUntil(() => run.output.stderr.includes('watching that it stays up'));
+    const [first = ''] = asked;
+    await cluster.stop(first);
+    const message = expect.stringContaining(`${first} has stopped again`);
+    expect(await run.document()).toMatchObject({ exitCode: 12, data: { restarted: [] }, errors: [{ message }] });
+    expect(asked).toEqual([first]);
+    await cluster.start(first);
+    expect(await shell('raftctl wait healthy --timeout 45s -e "$ENDPOINTS"').ended).toMatchObject({ exitCode: 0 });
   });
 
   test('Ctrl-C prints the command that continues', async () => {

@@ -2,10 +2,11 @@ import { X509Certificate } from 'node:crypto';
 import { chmodSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { CertificateAuthority, newToken, tokenLine } from '../../src/credentials/index.js';
 import { Credentials } from '../../src/daemon/credentials.js';
 import type { TlsFiles } from '../../src/daemon/index.js';
+import { TokenTable } from '../../src/server/callers/tokens.js';
 import { RecordingLogger } from '../server/control-server.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
@@ -203,4 +204,25 @@ describe('credentials', () => {
     await credentials.refresh();
     expect(credentials.tokens?.ownerOf(token)).toBeUndefined();
   });
+});
+
+test('no token is valid after its file has been missing for a minute, and all are again when it returns', async () => {
+  const token = newToken();
+  const write = () => writeFileSync(tokens, tokenLine('admin', 'ci', token), { mode: 0o600 });
+  write();
+  const credentials = await open();
+  const loaded = credentials.tokens?.digest;
+  const now = vi.spyOn(performance, 'now');
+  onTestFinished(() => now.mockRestore());
+  rmSync(tokens);
+  const tableAt = async (ms: number) => {
+    now.mockReturnValue(ms);
+    await credentials.refresh();
+    return credentials.tokens;
+  };
+  for (const ms of [0, 59_999]) expect((await tableAt(ms))?.digest).toBe(loaded);
+  expect(await tableAt(60_000)).toBe(TokenTable.unavailable);
+  expect(credentials.status().credentialsProblem).toContain('no token is valid');
+  write();
+  expect((await tableAt(61_000))?.digest).toBe(loaded);
 });

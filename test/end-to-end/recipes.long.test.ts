@@ -16,7 +16,8 @@ interface ShellResult {
 }
 
 /** The script from `raftctl help scripting`. */
-const [rollingRestart = ''] = /^ {2}raftctl cluster restart .*/m.exec(helpTopics['scripting']?.text() ?? '') ?? [];
+const [recipe = ''] = /^ {2}raftctl cluster restart .*/m.exec(helpTopics['scripting']?.text() ?? '') ?? [];
+const rollingRestart = `${recipe} --stay-up 200ms`;
 
 /**
  * Runs the documented recipes in a real shell. `ssh` is a stub that asks this test to restart the node. `jq` is a stub

@@ -118,6 +118,7 @@ export class ExampleShell {
       .replace(/ \/(etc|var)\//g, ' ./$1/')
       .replace('01HZX3P2QK7V', '"$CHANGE"')
       .replace(/ssh \{\w+\} systemctl restart raftnode/, 'raftctl restart-node {id}')
+      .replace('raftctl cluster restart', '$& --stay-up 200ms')
       .replace('--since 48210', '--since 1')
       .replace('voter-down>30s', 'voter-down>1s')
       .replace(/ --(duration|port) \w+/g, '')

@@ -14,7 +14,15 @@ import { type BackupFile, CLOCK_SKEW_MS_MAX, fileNamesIn, listBackups } from './
 import { type BackupName, backupName, clusterLabel, parseBackupName, seriesOf } from './backup-name.js';
 import { expiredBackups, type Retention } from './retention.js';
 import { type SavedSnapshot, saveSnapshotFile } from './save.js';
-import { continuesShortNames, isPlaced, type PlacedBackup, type Placement, placeBackup, positionOf } from './series.js';
+import {
+  earlierInSeries,
+  isInSeries,
+  isPlaced,
+  type PlacedBackup,
+  type Placement,
+  placeBackup,
+  positionOf,
+} from './series.js';
 
 /** A partial file that has not changed for this long belongs to a run that was killed. */
 const LEFTOVER_AGE_MS = 3_600_000;
@@ -151,8 +159,7 @@ export async function removeExpired(folder: string, added: AddedBackup, retentio
   }
   const all = await orError(listBackups(folder));
   if (all instanceof RaftctlError) return { ...nothing, error: notRemoved(backup, [all.message]) };
-  const files = all.filter((file) => seriesOf(file) === seriesOf(backup) || continuesShortNames(backup, file));
-  const earlier = files.filter((file) => file.timeMs < backup.timeMs && positionOf(file) <= positionOf(backup));
+  const earlier = earlierInSeries(backup, all);
   // A short name may belong to a twin, so it takes the place of no long one.
   const long = expiredBackups([backup, ...earlier.filter(isPlaced)], retention);
   const short = expiredBackups([backup, ...earlier], retention).filter((file) => !isPlaced(file));
@@ -167,7 +174,7 @@ export async function removeExpired(folder: string, added: AddedBackup, retentio
       (thrown: unknown) => failures.push(`${file.path}: ${reasonOf(thrown)}`),
     );
   }
-  const future = files.filter(({ timeMs }) => timeMs > Date.now() + CLOCK_SKEW_MS_MAX);
+  const future = all.filter((file) => isInSeries(backup, file) && file.timeMs > Date.now() + CLOCK_SKEW_MS_MAX);
   const keeping = (code: string, kept: readonly BackupFile[], which: string, advice: string) => {
     const message = `keeping ${counted(kept.length, 'backup')} ${which}, such as ${kept[0]?.path}; ${advice}`;
     return kept.length === 0 ? [] : [{ code, message }];

@@ -118,6 +118,17 @@ export function newestData<Backup extends BackupName>(series: readonly Backup[])
   return series.toSorted((a, b) => positionOf(b) - positionOf(a) || b.timeMs - a.timeMs)[0];
 }
 
+/** The files that a new backup may replace. Those with a later date or newer data are not among them. */
+export function earlierInSeries<Backup extends BackupName>(backup: BackupName, all: readonly Backup[]): Backup[] {
+  return all.filter(
+    (file) => isInSeries(backup, file) && file.timeMs < backup.timeMs && positionOf(file) <= positionOf(backup),
+  );
+}
+
+export function isInSeries(backup: BackupName, file: BackupName): boolean {
+  return seriesOf(file) === seriesOf(backup) || continuesShortNames(backup, file);
+}
+
 /** Whether a backup is in the series that continues the short names of its cluster. */
 export function continuesShortNames({ cluster, place }: BackupName, short: BackupName): boolean {
   return short.place === undefined && place?.generation === 0 && cluster === short.cluster;

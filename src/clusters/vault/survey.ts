@@ -80,6 +80,8 @@ export async function surveyVault(api: Api, memory: Memory, options: LookOptions
   const named = known.flatMap((contact) => (contact.isOwn && contact.identity?.urls) || []);
   await api.learnAdvertised([...advertised, ...named]);
   const met = await api.meet([...advertised, ...named], known, signal);
+  // Loopback addresses can be dialled only now, and may lead to two active servers.
+  if ([...known, ...met].filter(isActive).length > 1 && met.some(isActive)) await api.contacts(signal);
   const contacts = [...known, ...(await Promise.all(met.map((contact) => unredacted(contact, askLeader))))];
 
   const peers = memory.peers ?? standIns(contacts, api.endpoints);
