@@ -131,7 +131,8 @@ export const settings: Readonly<Record<string, Setting>> = {
     check: "prints 'answer 42' etcdctl get answer; raftctl snapshot diff prod-now.snap etcd-now.db --detailed-exitcode",
   },
   'docs/rolling-restart.md': {
-    given: 'real_ssh; raftctl wait healthy; cat ../n?/pid >old-pids',
+    given: `real_ssh; raftctl wait healthy; cat ../n?/pid >old-pids
+      raftctl() { command raftctl "$@" $([ "$2" != restart ] || echo --stay-up=500ms); }`,
     before: { '--only': 'prints "" grep -xf old-pids ../n?/pid; raftctl leader transfer 1; crash n2' },
     check: 'raftctl leader transfer 2',
   },

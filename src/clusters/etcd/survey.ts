@@ -158,6 +158,12 @@ function listedBy({ members }: Answer, id: string): readonly string[] {
   return (members instanceof RaftctlError ? undefined : members.find(({ ID }) => hexId(ID) === id)?.clientURLs) ?? [];
 }
 
+async function listAt(ask: Ask, url: string) {
+  const list = await ask(url, ClusterService.memberList, { linearizable: false });
+  if (list.members.length > 0) return list;
+  throw new RaftctlError('E_VERSION_SKEW', `${url} lists no members`);
+}
+
 async function probe(
   ask: Ask,
   url: string,
@@ -168,7 +174,7 @@ async function probe(
     ask(url, MaintenanceService.status, {}).catch((error) =>
       isDenial(error) ? (error as RaftctlError) : Promise.reject(error),
     ),
-    orError(ask(url, ClusterService.memberList, { linearizable: false })),
+    orError(listAt(ask, url)),
   ]);
   const answeredMs = performance.now();
   if (response instanceof RaftctlError && list instanceof RaftctlError) throw response;

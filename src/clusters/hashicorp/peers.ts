@@ -24,5 +24,6 @@ export async function identifyByPeers(
       .slice(0, serversMax)
       .flatMap((peer) => textAt(peer) ?? []),
     answers: [answer],
+    failed: own.status === 500 ? [ownPath] : [],
   };
 }

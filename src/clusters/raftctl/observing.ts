@@ -1,9 +1,9 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { optional, RaftctlError } from '../../base/errors.js';
+import { optional, orError, RaftctlError } from '../../base/errors.js';
 import { MISSED_PING_MS } from '../../base/limits.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import type { Cluster } from '../model.js';
-import type { Observation } from '../observation.js';
+import type { NotChecked, Observation } from '../observation.js';
 import { certificatesIn } from '../port-probe.js';
 import type { Records } from '../records.js';
 import type { RaftctlAdapter } from './adapter.js';
@@ -62,14 +62,22 @@ async function examine(client: RaftctlAdapter): Promise<Observation> {
   // A node that is known to be down is not worth another dial timeout.
   const isSlow = nodes.some(({ running, error }) => !running && error?.code === 'E_CONN_TIMEOUT');
   const second = isCatchingUp || !isSlow ? await client.view() : first;
-  const change = changeId === null ? undefined : await optional(client.changes.get(changeId));
-  const history = await optional(client.listEvents({ since: 0, types: [], limit: eventsMax }));
+  const notChecked: NotChecked[] = [];
+  const read = async <Result>(check: string, call: Promise<Result>) => {
+    const result = await orError(call);
+    if (!(result instanceof RaftctlError)) return result;
+    notChecked.push({ check, reason: result.message });
+    return undefined;
+  };
+  const change = changeId === null ? undefined : await read('the running change', client.changes.get(changeId));
+  const history = await read('recent events', client.listEvents({ since: 0, types: [], limit: eventsMax }));
   const suspects = client.context.settings.discover ? await findMisplaced(client, statusesOf(second)) : [];
   // A suspect may have failed since the last view.
   const view = suspects.length > 0 ? await client.view() : second;
   const misplaced = statusesOf(view).filter(({ id }) => suspects.some((suspect) => suspect.id === id));
   const earlier = isCatchingUp ? first : undefined;
-  return toObservation(view, new Date(), { earlier, change, events: history?.events, misplaced });
+  const seen = toObservation(view, new Date(), { earlier, change, events: history?.events, misplaced });
+  return { ...seen, notChecked: [...seen.notChecked, ...notChecked] };
 }
 
 /** The nodes that answered at an endpoint, but do not answer at their address in the member list. */
