@@ -69,8 +69,8 @@ function held(): RaftctlError {
 
 /** The calls on the lease that is the claim on etcd and on raftctl's own nodes. */
 export interface LeaseCalls {
-  /** @returns false if the lease exists */
-  grant(id: string, ttlSeconds: number): Promise<boolean>;
+  /** @returns the time to live, which the cluster may have raised; 0 if the lease exists */
+  grant(id: string, ttlSeconds: number): Promise<number>;
   /** @returns the time to live that it was granted with, or 0 if it does not exist */
   renew(id: string): Promise<number>;
   revoke(id: string): Promise<unknown>;
@@ -83,12 +83,12 @@ const CLAIM_LEASE_ID = String(0x72_61_66_74_63_74_6cn);
 export function leaseClaims(calls: LeaseCalls): Claims {
   // A lease has no owner. If ours expires in an outage, the time to live tells it from that of the next run.
   const ttlSeconds = randomInt(CLAIM_SECONDS_MAX / 3, CLAIM_SECONDS_MAX);
-  let isGranted = false;
-  const isOwn = async () => isGranted && (await calls.renew(CLAIM_LEASE_ID)) === ttlSeconds;
+  let granted = 0;
+  const isOwn = async () => granted > 0 && (await calls.renew(CLAIM_LEASE_ID)) === granted;
   return {
     async hold() {
-      isGranted = (await isOwn()) || (await calls.grant(CLAIM_LEASE_ID, ttlSeconds));
-      return isGranted;
+      if (!(await isOwn())) granted = await calls.grant(CLAIM_LEASE_ID, ttlSeconds);
+      return granted > 0;
     },
     async release() {
       if (await isOwn()) await optional(calls.revoke(CLAIM_LEASE_ID));

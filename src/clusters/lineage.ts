@@ -13,6 +13,8 @@ export interface Lineage {
   readonly members: readonly string[];
   /** For etcd: the mark of the write at `position`. */
   readonly lastWrite?: string | undefined;
+  /** For etcd: the mark of all the keys and the history that it has. */
+  readonly content?: string | undefined;
   /** For raftctl's own nodes: the mark of their bootstrap, which a restore keeps. */
   readonly founding?: string | undefined;
 }
@@ -23,8 +25,10 @@ export interface FullLineage extends Lineage {
   readonly allMembers: readonly string[];
   /** The marks of all its writes at the revisions that the reader was asked for. */
   readonly writes?: ReadonlyMap<number, readonly string[]> | undefined;
-  /** The same for compacted revisions, of which only the current values are left. */
-  readonly keptWrites?: ReadonlyMap<number, readonly string[]> | undefined;
+  /** For the same revisions, the marks of its content up to each. A compaction changes them. */
+  readonly contents?: ReadonlyMap<number, string> | undefined;
+  /** Whether it has never been compacted. */
+  readonly hasWholeHistory?: boolean | undefined;
 }
 
 /** The length of a mark, in hex digits. */
@@ -47,7 +51,7 @@ export function memberMarks(current: readonly string[], former: readonly string[
 
 /**
  * How a snapshot relates to an earlier one with the same cluster id.
- * - `proven`: it has the last write of the earlier one.
+ * - `proven`: it has the whole content of the earlier one, or shares a member and has its last write.
  * - `alike`: it shares a member, its data is not older, and nothing contradicts that it continues the earlier one.
  * - `older`: it shares a member, but its data is older.
  * - `diverged`: it shares a member, but has another write at the earlier one's revision, or a restore has bumped it.
@@ -56,11 +60,11 @@ export function memberMarks(current: readonly string[], former: readonly string[
 export type Relation = 'proven' | 'alike' | 'older' | 'diverged' | 'unrelated';
 
 export function relationOf(now: FullLineage, earlier: Lineage): Relation {
-  const hasWrite = hasLastWrite(now, earlier);
-  if (hasWrite) return 'proven';
+  const hasData = hasDataOf(now, earlier);
+  if (hasData) return 'proven';
   if (!sharesMember(now, earlier)) return 'unrelated';
   if (now.position < earlier.position) return 'older';
-  return hasWrite === false || now.position - earlier.position >= BUMP_MIN ? 'diverged' : 'alike';
+  return hasData === false || isBumped(now, earlier) ? 'diverged' : 'alike';
 }
 
 /** Whether a snapshot may take the place of an earlier one. */
@@ -75,15 +79,22 @@ export function continues(relation: Relation | undefined): boolean {
 export function isRestoredFrom(now: FullLineage, backups: readonly Lineage[]): boolean {
   const hasFounding = ({ founding, position }: Lineage) => founding === now.founding && position < now.position;
   if (now.founding !== undefined) return backups.every((backup) => hasFounding(backup) && !sharesMember(now, backup));
-  return backups.some((backup) => hasLastWrite(now, backup) && sharesMember(now, backup));
+  return backups.some((backup) => sharesMember(now, backup) && (hasDataOf(now, backup) || isBumped(now, backup)));
 }
 
 function sharesMember({ allMembers }: FullLineage, { members }: Lineage): boolean {
   return members.some((mark) => allMembers.includes(mark));
 }
 
-/** Undefined if the snapshots do not show it. */
-function hasLastWrite({ writes, keptWrites }: FullLineage, { position, lastWrite }: Lineage): boolean | undefined {
+function isBumped(now: Lineage, earlier: Lineage): boolean {
+  return now.position - earlier.position >= BUMP_MIN;
+}
+
+/** Undefined if the snapshots do not show it. Twins from one script may end with the same write. */
+function hasDataOf(now: FullLineage, earlier: Lineage): boolean | undefined {
+  const { position, lastWrite, content } = earlier;
   if (lastWrite === undefined) return undefined;
-  return keptWrites?.get(position)?.includes(lastWrite) || writes?.get(position)?.includes(lastWrite);
+  const own = now.contents?.get(position);
+  if (own !== undefined && content !== undefined && (own === content || now.hasWholeHistory)) return own === content;
+  return sharesMember(now, earlier) ? now.writes?.get(position)?.includes(lastWrite) : undefined;
 }

@@ -100,7 +100,13 @@ describe('retention', () => {
 
 test('a name gives back its series and time, and no changed name gives the same', () => {
   for (const id of ['a', randomUUID(), '../x', 'F'.repeat(99)]) {
-    const lineage = { position: 7, lastWrite: '0b17e3', founding: undefined, members: ['1c9f00', 'a41b27'] };
+    const lineage = {
+      position: 7,
+      lastWrite: '0b17e3',
+      content: '77d2c4',
+      founding: undefined,
+      members: ['1c9f00', 'a41b27'],
+    };
     const place = { run: 12, family: '5f2a9c', generation: 1, lineage };
     const parts = { cluster: clusterLabel('vault', id), timeMs: Date.UTC(2027, 1, 28, 23, 59, 59, 999), place };
     const name = nameOf(parts, false);

@@ -99,6 +99,13 @@ test.each([1, 30, 1000])('a certificate of %i days keeps that lifetime', async (
   expect(['node-1.pem', 'dana.pem'].map(daysLeft)).toEqual([days, days]);
 });
 
+test('a certificate that lasts as long as its authority does not stop the renewal of the others', async () => {
+  create({ daysAgo: 5, days: 3650 });
+  await renew('--only', 'node-1', '--days', '30');
+  const skipped = { 'dana.pem': expect.stringContaining('would outlast ca.pem') };
+  expect(await renew()).toEqual({ renewed: ['node-1.pem'], skipped });
+});
+
 test('an expired node is renewed, and an expired client only by name', async () => {
   create({ days: 7 });
   expect(await renew()).toEqual({

@@ -34,7 +34,11 @@ class Model {
   /** After a loss, only a fall shows it. So the cluster must not pass this position before its next backup. */
   ceiling = Infinity;
 
-  constructor(readonly product: Product) {}
+  /** @param endsAlike its last write is the same as that of its twin at the same revision */
+  constructor(
+    readonly product: Product,
+    readonly endsAlike = false,
+  ) {}
 
   write(count: number): void {
     const { writes, position } = this.data;
@@ -62,14 +66,20 @@ class Model {
     const general = { position, ...memberMarks(this.members) };
     if (this.product === 'raftctl') return { ...general, founding: this.founding };
     if (this.product !== 'etcd') return general;
-    const marksAt = (at: number) => writes.flatMap((write) => (write.position === at ? markOf(write.number) : []));
-    // Every second key was overwritten, so a compaction has removed its mark.
-    const keptAt = (at: number) => (at % 2 === 0 ? marksAt(at) : []);
+    const marksAt = (at: number) =>
+      writes.flatMap((write) => (write.position === at ? markOf(this.endsAlike ? at : write.number) : []));
+    // Every second key was overwritten, so a compaction has removed it.
+    const kept = writes.filter((write) => write.position > compactedTo || write.position % 2 === 0);
+    const contentAt = (at: number) => markOf(kept.filter((write) => write.position <= at));
     return {
       ...general,
       lastWrite: marksAt(position)[0],
       writes: new Map(asked.filter((at) => at > compactedTo && at <= position).map((at) => [at, marksAt(at)])),
-      keptWrites: new Map(asked.filter((at) => at <= compactedTo).map((at) => [at, keptAt(at)])),
+      content: contentAt(position),
+      contents: new Map(
+        asked.filter((at) => kept.some((write) => write.position === at)).map((at) => [at, contentAt(at)]),
+      ),
+      hasWholeHistory: compactedTo === 0,
     };
   }
 }
@@ -165,7 +175,7 @@ test.each(products)('on %s, a backup is removed only if another one has all its 
 test.each(products)('on %s, ordinary jobs of twins keep only what their flags say', (product) => {
   for (const one of seeds) {
     const random = seededRandom(one);
-    const models = [new Model(product), new Model(product)];
+    const models = [new Model(product, true), new Model(product, true)];
     const folder = new Folder(randomInt(random, 1, 4));
     for (let run = 0; run < 20; run++) {
       for (const model of models) {

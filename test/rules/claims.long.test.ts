@@ -4,7 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { CLAIM_SECONDS_MAX, takeClaim } from '../../src/clusters/claim.js';
+import { CLAIM_SECONDS_MAX, leaseClaims, takeClaim } from '../../src/clusters/claim.js';
 import { openCluster as openConsul } from '../../src/clusters/consul/cluster.js';
 import { openCluster as openEtcd } from '../../src/clusters/etcd/cluster.js';
 import type { Cluster } from '../../src/clusters/model.js';
@@ -110,6 +110,15 @@ function story(startSubject: () => Promise<Subject & { readonly maintain?: reado
     await expect.poll(isFree, { interval: 500, timeout: 2 * CLAIM_SECONDS_MAX * 1000 }).toBe(true);
   });
 }
+
+test('a run knows its lease if the cluster has raised its time to live', async () => {
+  let exists = false;
+  const grant = async () => (exists ? 0 : 60);
+  const claims = leaseClaims({ grant, renew: async () => 60, revoke: async () => {} });
+  expect(await claims.hold()).toBe(true);
+  exists = true;
+  expect(await claims.hold()).toBe(true);
+});
 
 test('a cluster without claims gets a warning', async () => {
   const warnings: string[] = [];

@@ -64,7 +64,11 @@ export async function renewCerts(plan: RenewalPlan, now: Date) {
   const found = chosenNames(dir, only).map((name) => {
     const file = readSigned(join(dir, name), ca.certificate);
     if (only && 'reason' in file) throw usageError(`${file.file} cannot be renewed: ${file.reason}`);
-    return 'reason' in file ? file : (objection(file, plan, now) ?? file);
+    return 'reason' in file
+      ? file
+      : (objection(file, plan, now) ??
+          (withAuthority ? undefined : outlasting(file, ca.certificate, plan, now)) ??
+          file);
   });
   const chosen = found.flatMap((file) => ('reason' in file ? [] : { ...file, days: plan.days ?? daysOf(file) }));
   if (!withAuthority) requireLasting(authority, dir, now, Math.max(0, ...chosen.map(({ days }) => days)));
@@ -161,6 +165,22 @@ function objection({ path, certificate }: CertificateFile, plan: RenewalPlan, no
   const command = `raftctl certs renew --dir ${shellWord(plan.dir)} --only ${shellWord(basename(path, '.pem'))}${days}`;
   if (isOutsider) return { file: path, reason: `this node is not a member. If it is about to join: ${command}` };
   return { file: path, reason: `this client has expired on ${date}. To let it in again: ${command}` };
+}
+
+/** A certificate of many years would soon outlast its authority. That must not stop the renewal of the others. */
+function outlasting(
+  file: CertificateFile,
+  authority: X509Certificate,
+  plan: RenewalPlan,
+  now: Date,
+): Skipped | undefined {
+  const [ends, inDays] = [file.certificate.validToDate, (days: number) => new Date(now.getTime() + days * DAY_MS)];
+  if (plan.days !== undefined || plan.only || ends < inDays(365) || inDays(daysOf(file)) <= authority.validToDate)
+    return undefined;
+  return {
+    file: file.path,
+    reason: `it lasts until ${ends.toISOString().slice(0, 10)}, and a new one would outlast ca.pem`,
+  };
 }
 
 function daysOf({ certificate: { validFromDate, validToDate } }: CertificateFile): number {

@@ -2,8 +2,8 @@
  * The name of a file in a folder of backups. It is the only record, so a copy of the folder works like the original,
  * and a renamed file is no longer one of ours. Rotation compares names, and opens no file that has such a name:
  *
- *     etcd-cdf818194e3a8c32-20270108T231500.123Z-n12-s5f2a9c.1-r4711-w0b17e3-m1c9f00a41b27.snap.gz
- *     └──── cluster ──────┘ └────── time ──────┘ run └ series ┘ └──────── lineage ───────┘
+ *     etcd-cdf818194e3a8c32-20270108T231500.123Z-n12-s5f2a9c.1-r4711-w0b17e377d2c4-m1c9f00a41b27.snap.gz
+ *     └──── cluster ──────┘ └────── time ──────┘ run └ series ┘ └─────────── lineage ──────────┘
  *
  * A *short name* ends after the time, so its file must be read to be compared.
  */
@@ -36,7 +36,7 @@ const count = String.raw`0|[1-9]\d{0,18}`;
 const BACKUP_NAME = new RegExp(
   String.raw`^(?<cluster>[a-z]+-[0-9a-f]{1,16})-(?<time>\d{8}T\d{6}\.\d{3}Z)` +
     String.raw`(?:-n(?<run>${count})-s(?<family>${mark})\.(?<generation>${count})-r(?<position>${count})` +
-    `(?:-w(?<lastWrite>${mark}))?(?:-f(?<founding>${mark}))?-m(?<members>(?:${mark})*))?` +
+    `(?:-w(?<lastWrite>${mark})(?<content>${mark})?)?(?:-f(?<founding>${mark}))?-m(?<members>(?:${mark})*))?` +
     String.raw`\.snap(?:\.gz)?$`,
 );
 
@@ -55,8 +55,13 @@ export function backupName(
   return `${parts.filter(Boolean).join('-')}.snap${isCompressed ? '.gz' : ''}`;
 }
 
-function placeParts({ run, family, generation, lineage: { position, lastWrite, founding, members } }: Place) {
-  const marks = [lastWrite && `w${lastWrite}`, founding && `f${founding}`, `m${members.join('')}`];
+function placeParts({
+  run,
+  family,
+  generation,
+  lineage: { position, lastWrite, content = '', founding, members },
+}: Place) {
+  const marks = [lastWrite && `w${lastWrite}${content}`, founding && `f${founding}`, `m${members.join('')}`];
   return [`n${run}`, `s${family}.${generation}`, `r${position}`, ...marks];
 }
 
@@ -68,13 +73,13 @@ function timeText(timeMs: number): string {
 /** The inverse of `backupName`. Undefined for any other name. */
 export function parseBackupName(name: string): BackupName | undefined {
   const groups = BACKUP_NAME.exec(name)?.groups ?? {};
-  const { cluster, time, run, family, generation, position, lastWrite, founding, members = '' } = groups;
+  const { cluster, time, run, family, generation, position, lastWrite, content, founding, members = '' } = groups;
   if (cluster === undefined || time === undefined) return undefined;
   const timeMs = Date.parse(time.replace(/^(....)(..)(..)T(..)(..)/, '$1-$2-$3T$4:$5:'));
   if (Number.isNaN(timeMs) || timeText(timeMs) !== time) return undefined;
   if (family === undefined) return { cluster, timeMs };
   const marks = members.match(new RegExp(mark, 'g')) ?? [];
-  const lineage = { position: Number(position), lastWrite, founding, members: marks };
+  const lineage = { position: Number(position), lastWrite, content, founding, members: marks };
   return { cluster, timeMs, place: { run: Number(run), family, generation: Number(generation), lineage } };
 }
 

@@ -122,11 +122,12 @@ async function compareShortNames(path: string, lineage: FullLineage, files: read
 }
 
 function warningOf({ reason, other, place }: Placement): Warning | undefined {
-  if (other === undefined || reason === 'continues' || reason === 'first') return undefined;
+  if (other === undefined || reason === 'continues') return undefined;
   const [series, from] = [seriesOf(other), positionOf(other)];
   const fall = `its data ends at ${place.lineage.position}, and that of ${series} at ${from}`;
   if (reason === 'stale') return { code: 'W_STALE_BACKUP', message: `this backup replaces no other: ${fall}` };
   const cause = {
+    first: `it is of another cluster than ${series}`,
     restored: `the cluster was restored since the backups of ${series}`,
     older: `the cluster may have lost data: ${fall}`,
     alike: `the stale backups of ${series} show a fall of its data`,

@@ -28,7 +28,8 @@ export interface NewBackup {
 
 export interface Placement extends Omit<PlacedBackup, 'timeMs'> {
   /**
-   * - `continues`, `first`: the ordinary cases.
+   * - `continues`: the ordinary case.
+   * - `first`: it is the first of its cluster. Any `other` is of another cluster.
    * - `stale`: it joins a series that has newer data, and expires nothing.
    * - `restored`: it starts the series that replaces `other`.
    * - `short`: it starts a series, although `other` has a short name of the same cluster.
@@ -85,7 +86,8 @@ export function placeBackup(
   }
   const place = { run, family: markOf(cluster, lineage.members, run), generation: 1, lineage };
   const other = closest ?? (hasId ? sameId[0] : undefined);
-  if (other === undefined || other.relation === 'proven') return { cluster, place, reason: 'first' };
+  if (other === undefined || other.relation === 'proven')
+    return { cluster, place, reason: 'first', other: all[0]?.newest };
   return { cluster, place, reason: other.relation, other: other.newest };
 }
 

@@ -331,10 +331,7 @@ export class Client {
     });
   }
 
-  /**
-   * Closes all connections. Watches end, and other calls fail with E_STOPPED. Only a handshake or unsent data
-   * for a silent machine can then delay the exit of the process, because grpc-js cannot cancel them.
-   */
+  /** Closes all connections. Watches end, and other calls fail with E_STOPPED. */
   close(): void {
     this.#runner.close();
   }

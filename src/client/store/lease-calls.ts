@@ -24,14 +24,17 @@ export function grantLease(context: ClientContext, ttlSeconds: number): Promise<
   return callLeader(context, attempt, { idempotent: true, hint: 'an unused lease expires by itself' });
 }
 
-/** Grants a lease with the caller's id. A retry could not tell its own lease from another's. @returns false if it exists */
-export async function grantLeaseWithId(context: ClientContext, id: string, ttlSeconds: number): Promise<boolean> {
+/**
+ * Grants a lease with the caller's id. A retry could not tell its own lease from another's.
+ * @returns its time to live, or 0 if it exists
+ */
+export async function grantLeaseWithId(context: ClientContext, id: string, ttlSeconds: number): Promise<number> {
   const grant = unary(LeaseService.leaseGrant, { ID: id, TTL: String(ttlSeconds) });
   const result = await orError(
     callLeader(context, grant, { idempotent: false, hint: 'an unused lease expires by itself' }),
   );
   if (result instanceof RaftctlError && result.code !== 'E_CONFLICT') throw result;
-  return !(result instanceof RaftctlError);
+  return result instanceof RaftctlError ? 0 : Number(result.TTL);
 }
 
 /** @throws RaftctlError E_NOT_FOUND if the lease has ended */

@@ -10,8 +10,8 @@ export function etcdClaims(connection: EtcdConnection): Claims {
       const result = await orError(
         connection.change('voter', LeaseService.leaseGrant, { ID, TTL: String(ttlSeconds) }),
       );
-      if (!(result instanceof RaftctlError)) return true;
-      if (result.code === 'E_CONFLICT') return false;
+      if (!(result instanceof RaftctlError)) return Number(result.TTL);
+      if (result.code === 'E_CONFLICT') return 0;
       throw result;
     },
     async renew(ID) {

@@ -50,9 +50,8 @@ export function restorePlan(
     facts: inState('running', [...found.old, ...found.endpoints]),
     hint: 'stop them; to keep their newer data, see raftctl recover plan --help; to plan while they run',
   };
-  // A file without members is an export. A drill runs beside the old cluster, on other machines.
-  const isDrill = running.facts.length > 0 && !found.old.some((old) => members.some((one) => sharesAddress(old, one)));
-  const keepsRevisions = base.members.length === 0 || isDrill;
+  // A file without members is an export of raftctl's own nodes, and that move loses nothing.
+  const keepsRevisions = base.members.length === 0;
   const decision = { base, sources: found.sources, members, others: [], hasOldData: false, keepsRevisions };
   const mayBeLost = [`all that was written after ${endOf(base)}`, ...knownLosses(base, found.sources)];
   return finish(found, decision, [running, unreachable(found)], mayBeLost, options);

@@ -3,6 +3,7 @@
 import { createHash, type Hash, hash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
+import { crc32 } from 'node:zlib';
 import { messageOf, usageError } from '../../../base/errors.js';
 import { cannotRead, damagedInput, type SnapshotInput } from '../../../input/snapshot-input.js';
 import type { StoredVersion } from '../../key-file.js';
@@ -44,6 +45,9 @@ export class Contents {
   lastChange: StoredVersion | undefined;
   /** The marks of the changes at the revisions that the caller wants. */
   readonly writes: Map<number, string[]>;
+  /** The CRC-32 of the records of keys so far, and its value after each of those revisions. */
+  crc = 0;
+  readonly crcs = new Map<number, number>();
   readonly settings: Settings = {};
   /** A new store is at revision 1. */
   lastRevision = 1;
@@ -72,9 +76,13 @@ export class Contents {
   get lineage(): FullLineage {
     const { revision: position, lastChange, compactedRevision } = this;
     const known = this.writes.entries().filter(([at]) => at <= position && at > compactedRevision);
-    const kept = this.writes.entries().filter(([at]) => at <= compactedRevision);
     const lastWrite = lastChange?.modRevision === position ? writeMark(lastChange) : undefined;
-    return { position, lastWrite, writes: new Map(known), keptWrites: new Map(kept), ...memberMarks(this.marks) };
+    return {
+      ...{ position, lastWrite, content: lastWrite && markOf(this.crc), writes: new Map(known) },
+      contents: new Map(this.crcs.entries().map(([at, crc]) => [at, markOf(crc)])),
+      hasWholeHistory: compactedRevision === 0,
+      ...memberMarks(this.marks),
+    };
   }
 
   /** etcd finishes a scheduled compaction when it starts. */
@@ -245,7 +253,11 @@ function addRecord(contents: Contents, bucket: string, record: PlacedRecord): St
   if (bucket !== 'key') return void contents[addOther(contents, bucket, record) ? 'decoded' : 'unknown']++;
   contents.decoded++;
   const change = versionOf(record, contents);
-  if (change !== undefined) contents.writes.get(change.modRevision)?.push(writeMark(change));
+  contents.crc = crc32(record.value, contents.crc);
+  if (change !== undefined && contents.writes.has(change.modRevision)) {
+    contents.writes.get(change.modRevision)?.push(writeMark(change));
+    contents.crcs.set(change.modRevision, contents.crc);
+  }
   contents.lastChange = change;
   return change;
 }
