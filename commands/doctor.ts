@@ -2,11 +2,11 @@ import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { fileFlag, overwriteFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
 import { withCredentials } from '../src/cli/command/hints.js';
 import { allContextsFlag } from '../src/cli/context/fleet-flag.js';
-import { refuseToOverwrite } from '../src/cli/files/write-file.js';
 import { clocksText, doctorText } from '../src/cli/health/doctor.js';
 import { bundleText, writeBundle } from '../src/cli/health/support-bundle.js';
-import { usualWidth } from '../src/cli/terminal/table.js';
 import { assess, diagnose, doctorError } from '../src/diagnosis/assess.js';
+import { usualWidth } from '../src/output/table.js';
+import { refuseToOverwrite } from '../src/output/write-file.js';
 
 export default class Doctor extends ClusterCommand<typeof Doctor> {
   static override summary = 'find what is wrong, why, and what to do next';

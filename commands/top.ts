@@ -1,12 +1,12 @@
 import { RaftctlError } from '../src/base/errors.js';
 import { wholeClusterFlags } from '../src/cli/command/flags.js';
-import { pause } from '../src/cli/load/index.js';
-import type { Follow } from '../src/cli/status/observations.js';
 import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
 import { emptyTimeline, record, sampleMs, toWatchedData } from '../src/cli/top/timeline.js';
 import { runTop } from '../src/cli/top/top.js';
-import type { Advice, Observation } from '../src/clusters/observation.js';
 import { type Assessment, assess } from '../src/diagnosis/assess.js';
+import type { Advice, Observation } from '../src/model/observation.js';
+import { pause } from '../src/operations/load/index.js';
+import type { Follow } from '../src/operations/waiting/follow.js';
 
 export default class Top extends WatchCommand<typeof Top> {
   static override summary = 'watch the cluster live, full screen';

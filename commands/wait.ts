@@ -1,7 +1,7 @@
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { durationFlag, wholeClusterFlags, wordArg } from '../src/cli/command/flags.js';
-import { conditionLine, conditionWords, parseCondition, waitFor } from '../src/cli/health/wait.js';
-import { fitSentence, usualWidth } from '../src/cli/terminal/table.js';
+import { conditionLine, conditionWords, parseCondition, waitFor } from '../src/operations/waiting/conditions.js';
+import { fitSentence, usualWidth } from '../src/output/table.js';
 
 export default class Wait extends ClusterCommand<typeof Wait> {
   static override summary = 'wait for a condition: leader, healthy, …';

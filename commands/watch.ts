@@ -1,7 +1,5 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
-import { variablesOf } from '../src/cli/command/connection.js';
-import { safeJson } from '../src/cli/command/documents.js';
 import { wholeClusterFlags } from '../src/cli/command/flags.js';
 import {
   eventLine,
@@ -12,7 +10,9 @@ import {
   watchNotices,
 } from '../src/cli/status/events.js';
 import { sinceFlag, withinPeriod } from '../src/cli/status/period.js';
-import { LineWriter } from '../src/cli/terminal/interrupted.js';
+import { variablesOf } from '../src/clusters/choosing/resolve.js';
+import { LineWriter } from '../src/output/interrupted.js';
+import { safeJson } from '../src/output/json.js';
 
 export default class Watch extends ClusterCommand<typeof Watch> {
   static override summary = 'print events as they happen';

@@ -63,6 +63,15 @@ describe('the checkout', () => {
 
   test('has no import cycle', () => expect(importCycles(tree)).toEqual([]));
 
+  test('has no two folders that import each other', () => {
+    const folderOf = (path: string) => path.replace(/^src\//, '').split('/')[0];
+    const edges = areas.flatMap(({ path, imports, types = '', onDemand = '' }) =>
+      `${imports} ${types} ${onDemand}`.split(/ +/).map((other) => [folderOf(path), folderOf(other)]),
+    );
+    const isMutual = ([from, to]: unknown[]) => from !== to && edges.some(([a, b]) => a === to && b === from);
+    expect(edges.filter(isMutual)).toEqual([]);
+  });
+
   test('uses only public interfaces of Node and of libraries', () => expect(privateInterfaces(tree)).toEqual([]));
 
   test('documents every error code once, with its exit code, and no code that does not exist', () => {

@@ -1,6 +1,6 @@
-import { LatencyHistogram, type LatencySummary } from '../../src/cli/load/index.js';
 import { GetRequest, KvServiceService, PutRequest } from '../../src/gen/raftctl/v1/kv.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
+import { LatencyHistogram, type LatencySummary } from '../../src/operations/load/index.js';
 import { BareCaller } from './bare-caller.js';
 
 /** Calls to one node, all at once. */

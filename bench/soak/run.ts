@@ -1,4 +1,4 @@
-import { closedLoop } from '../../src/cli/load/index.js';
+import { closedLoop } from '../../src/operations/load/index.js';
 import { readOptions, runCommand, text, wholeNumber } from '../../test/command-line/options.js';
 import { fillKeys } from '../clusters/fill.js';
 import { startCluster } from '../clusters/raftctl-cluster.js';

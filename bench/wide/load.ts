@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../src/base/errors.js';
 import { retry } from '../../src/base/poll.js';
-import { closedLoop } from '../../src/cli/load/index.js';
+import { closedLoop } from '../../src/operations/load/index.js';
 import { carryOutOrders } from '../order-process.js';
 import { post } from './gateway.js';
 import { libraryOf } from './library.js';

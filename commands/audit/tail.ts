@@ -1,10 +1,10 @@
 import { auditFilterFlags, matchesFilter, toAuditData } from '../../src/cli/access/audit.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { safeJson } from '../../src/cli/command/documents.js';
 import { wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { requireLines, watchNotices } from '../../src/cli/status/events.js';
 import { sinceFlag, withinPeriod } from '../../src/cli/status/period.js';
-import { LineWriter } from '../../src/cli/terminal/interrupted.js';
+import { LineWriter } from '../../src/output/interrupted.js';
+import { safeJson } from '../../src/output/json.js';
 
 export default class AuditTail extends ClusterCommand<typeof AuditTail> {
   static override summary = 'stream audit records, one JSON document per line';

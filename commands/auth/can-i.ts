@@ -3,7 +3,7 @@ import { RaftctlError, usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { wordArg } from '../../src/cli/command/flags.js';
 import { allVerbs, checkVerbs, findVerb } from '../../src/cli/command/verb-methods.js';
-import { renderTable } from '../../src/cli/terminal/table.js';
+import { renderTable } from '../../src/output/table.js';
 
 export default class AuthCanI extends ClusterCommand<typeof AuthCanI> {
   static override summary = 'check whether you may run a command: exit 0 for yes, 4 for no';

@@ -1,7 +1,7 @@
 import { Args, Flags } from '@oclif/core';
-import { makeToken } from '../../src/cli/access/certificates.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { fileFlag } from '../../src/cli/command/flags.js';
+import { makeToken } from '../../src/operations/certificates/create.js';
 
 export default class AuthToken extends BaseCommand<typeof AuthToken> {
   static override summary = 'create a token for a client';

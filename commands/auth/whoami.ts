@@ -1,5 +1,5 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { factsText } from '../../src/cli/terminal/style.js';
+import { factsText } from '../../src/output/style.js';
 
 export default class AuthWhoami extends ClusterCommand<typeof AuthWhoami> {
   static override summary = 'show your name and role in the cluster';

@@ -10,10 +10,10 @@ import {
   sizeFlag,
   wholeClusterFlags,
 } from '../../src/cli/command/flags.js';
-import { writeDocumentFile } from '../../src/cli/files/write-file.js';
 import { benchText, checkBenchFile, toBenchData } from '../../src/cli/measure/bench.js';
 import { LoadCommand } from '../../src/cli/measure/load.js';
 import { lowDisk, whileHealthy } from '../../src/cli/measure/perf-check.js';
+import { writeDocumentFile } from '../../src/output/write-file.js';
 
 export default class BenchRun extends LoadCommand<typeof BenchRun> {
   static override summary = 'measure throughput and latency';

@@ -3,7 +3,7 @@ import { orError, RaftctlError } from '../../src/base/errors.js';
 import { checkError, checkText, renewalHint, toCheckData } from '../../src/cli/access/certificate-check.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { flagType, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { takeInventory } from '../../src/clusters/certificates.js';
+import { takeInventory } from '../../src/clusters/probing/certificates.js';
 import { ofOneCluster } from '../../src/diagnosis/members.js';
 
 /** Unlike a timeout, it may be longer than a timer can wait. */

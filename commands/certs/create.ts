@@ -1,12 +1,12 @@
 import { Flags } from '@oclif/core';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { dirFlag, numberFlag } from '../../src/cli/command/flags.js';
 import {
   certsText,
   createCerts,
   parseClientCertificate,
   parseNodeCertificate,
-} from '../../src/cli/access/certificates.js';
-import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { dirFlag, numberFlag } from '../../src/cli/command/flags.js';
+} from '../../src/operations/certificates/create.js';
 
 export default class CertsCreate extends BaseCommand<typeof CertsCreate> {
   static override summary = 'create a CA, and certificates for nodes and clients';

@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
 import { optional, orError, RaftctlError } from '../../src/base/errors.js';
-import { renewalText, renewCerts } from '../../src/cli/access/certificate-renewal.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { chooseCluster, isOtherKind } from '../../src/cli/command/connection.js';
 import { dirFlag, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { chooseCluster, isOtherKind } from '../../src/clusters/choosing/resolve.js';
+import { renewalText, renewCerts } from '../../src/operations/certificates/renew.js';
 
 export default class CertsRenew extends ClusterCommand<typeof CertsRenew> {
   static override summary = 'renew the certificates of certs create, in place';

@@ -1,10 +1,10 @@
 import { formatBytes, formatDuration } from '../../src/base/words.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dirFlag, durationFlag, sizeFlag } from '../../src/cli/command/flags.js';
-import { LatencyHistogram } from '../../src/cli/load/index.js';
 import { checkText } from '../../src/cli/measure/checks.js';
 import { checkDiskError, toCheckDiskData } from '../../src/cli/measure/disk-check.js';
-import { tidyWhenInterrupted } from '../../src/cli/terminal/interrupted.js';
+import { LatencyHistogram } from '../../src/operations/load/index.js';
+import { tidyWhenInterrupted } from '../../src/output/interrupted.js';
 
 export default class CheckDisk extends BaseCommand<typeof CheckDisk> {
   static override summary = 'check whether a disk is good enough for a node';

@@ -2,11 +2,11 @@ import { Flags } from '@oclif/core';
 import { isSecureUrl, toSecureUrl } from '../../src/base/address.js';
 import { usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { chooseCluster, isOtherKind, mayBeOwnNodes } from '../../src/cli/command/connection.js';
 import { ofFlag } from '../../src/cli/command/errors.js';
-import { findDuplicate } from '../../src/cli/command/flag-values.js';
 import { nameFlag, wholeClusterFlags, zonedAddressFlag } from '../../src/cli/command/flags.js';
-import { resolvePlaces } from '../../src/cli/command/node-names.js';
+import { chooseCluster, isOtherKind, mayBeOwnNodes } from '../../src/clusters/choosing/resolve.js';
+import { resolvePlaces } from '../../src/input/member-names.js';
+import { findDuplicate } from '../../src/input/values.js';
 
 export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBootstrap> {
   static override summary = 'form a cluster from new nodes';

@@ -2,12 +2,17 @@ import { Flags } from '@oclif/core';
 import { orError, RaftctlError, rethrowAfterChanges } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { runMaintenance } from '../../src/cli/health/maintain.js';
-import { isShortOfRoom, planCompaction, planMaintenance, servingMembers } from '../../src/cli/health/maintain-plan.js';
-import { planText, resultText, toSizes } from '../../src/cli/health/maintain-text.js';
-import { confirm } from '../../src/cli/terminal/confirm.js';
 import { takeClaim } from '../../src/clusters/claim.js';
 import type { Space } from '../../src/clusters/upkeep.js';
+import {
+  isShortOfRoom,
+  planCompaction,
+  planMaintenance,
+  servingMembers,
+} from '../../src/operations/maintenance/plan.js';
+import { runMaintenance } from '../../src/operations/maintenance/run.js';
+import { planText, resultText, toSizes } from '../../src/operations/maintenance/text.js';
+import { confirm } from '../../src/output/confirm.js';
 
 export default class ClusterMaintain extends ClusterCommand<typeof ClusterMaintain> {
   static override summary = 'compact and defragment etcd, and clear NOSPACE';

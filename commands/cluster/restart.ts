@@ -10,17 +10,17 @@ import {
   riskFlag,
   wholeClusterFlags,
 } from '../../src/cli/command/flags.js';
-import { resolveMembers } from '../../src/cli/command/node-names.js';
-import { parseExec, type Step, stepsOf } from '../../src/cli/restart/exec.js';
-import { OUTAGE, planRestart, restartText } from '../../src/cli/restart/plan.js';
-import { resumeHint } from '../../src/cli/restart/resume.js';
-import { RestartRun } from '../../src/cli/restart/run.js';
-import { confirm } from '../../src/cli/terminal/confirm.js';
-import { beforeFatalSignal } from '../../src/cli/terminal/interrupted.js';
-import { escapeControl } from '../../src/cli/terminal/style.js';
+import { resumeHint } from '../../src/cli/health/resume-restart.js';
 import { takeClaim } from '../../src/clusters/claim.js';
-import type { Member, Observation } from '../../src/clusters/observation.js';
 import { membersOf, ofOneCluster, requireMembers } from '../../src/diagnosis/members.js';
+import { resolveMembers } from '../../src/input/member-names.js';
+import type { Member, Observation } from '../../src/model/observation.js';
+import { parseExec, type Step, stepsOf } from '../../src/operations/restart/exec.js';
+import { OUTAGE, planRestart, restartText } from '../../src/operations/restart/plan.js';
+import { RestartRun } from '../../src/operations/restart/run.js';
+import { confirm } from '../../src/output/confirm.js';
+import { beforeFatalSignal } from '../../src/output/interrupted.js';
+import { escapeControl } from '../../src/output/style.js';
 
 export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart> {
   static override summary = 'restart the members one at a time, the leader last';

@@ -4,8 +4,8 @@ import { connectionFlags, fileFlag, flagType, inGroup, nameFlag } from '../../sr
 import { ContextCommand, contextData } from '../../src/cli/context/context-command.js';
 import { editConfig, setContext } from '../../src/cli/context/edit.js';
 import { newContext } from '../../src/cli/context/new-context.js';
-import { type FiledContext, toContext } from '../../src/cli/files/contexts.js';
-import { escapeControl, factsText } from '../../src/cli/terminal/style.js';
+import { type FiledContext, toContext } from '../../src/clusters/choosing/contexts.js';
+import { escapeControl, factsText } from '../../src/output/style.js';
 
 const { endpoints, kind, cacert, cert, key, 'tls-server-name': serverName, insecure } = connectionFlags;
 

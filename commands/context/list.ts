@@ -1,7 +1,7 @@
-import { clusterVariables } from '../../src/cli/command/flags.js';
 import { ContextCommand, contextData } from '../../src/cli/context/context-command.js';
-import { type FiledContext, listContexts } from '../../src/cli/files/contexts.js';
-import { type Columns, renderColumns } from '../../src/cli/terminal/table.js';
+import { clusterVariables } from '../../src/clusters/access/variables.js';
+import { type FiledContext, listContexts } from '../../src/clusters/choosing/contexts.js';
+import { type Columns, renderColumns } from '../../src/output/table.js';
 
 export default class ContextList extends ContextCommand<typeof ContextList> {
   static override summary = 'list the saved clusters';

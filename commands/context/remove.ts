@@ -3,8 +3,8 @@ import { shellWord } from '../../src/base/shell-word.js';
 import { contextArg } from '../../src/cli/command/flags.js';
 import { ContextCommand, contextData } from '../../src/cli/context/context-command.js';
 import { editConfig, removeContext } from '../../src/cli/context/edit.js';
-import { unknownContext } from '../../src/cli/files/contexts.js';
-import { escapeControl } from '../../src/cli/terminal/style.js';
+import { unknownContext } from '../../src/clusters/choosing/contexts.js';
+import { escapeControl } from '../../src/output/style.js';
 
 export default class ContextRemove extends ContextCommand<typeof ContextRemove> {
   static override summary = 'forget a saved cluster';

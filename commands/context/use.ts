@@ -1,8 +1,8 @@
 import { contextArg } from '../../src/cli/command/flags.js';
 import { ContextCommand } from '../../src/cli/context/context-command.js';
 import { editConfig, setCurrent } from '../../src/cli/context/edit.js';
-import { findContext } from '../../src/cli/files/contexts.js';
-import { escapeControl } from '../../src/cli/terminal/style.js';
+import { findContext } from '../../src/clusters/choosing/contexts.js';
+import { escapeControl } from '../../src/output/style.js';
 
 export default class ContextUse extends ContextCommand<typeof ContextUse> {
   static override summary = 'choose the cluster that commands use by default';

@@ -5,9 +5,9 @@ import { counted } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { proposalIdFlag } from '../../src/cli/command/flags.js';
 import { kvWriteOutput, noSuchKey, prefixDeletedOutput } from '../../src/cli/kv/kv.js';
-import { confirm } from '../../src/cli/terminal/confirm.js';
-import { escapeControl } from '../../src/cli/terminal/style.js';
-import type { Keys } from '../../src/clusters/keys.js';
+import type { Keys } from '../../src/clusters/keys/keys.js';
+import { confirm } from '../../src/output/confirm.js';
+import { escapeControl } from '../../src/output/style.js';
 
 export default class KvDelete extends ClusterCommand<typeof KvDelete> {
   static override summary = 'delete a key, or all keys with a prefix';

@@ -3,7 +3,7 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { consistencyFlag, numberFlag } from '../../src/cli/command/flags.js';
 import { toKvValueData } from '../../src/cli/kv/kv.js';
 import { afterFlagFor, hexFlag, keyNames, pairsTable, snapshotFlag } from '../../src/cli/kv/values.js';
-import type { KeyReader } from '../../src/clusters/keys.js';
+import type { KeyReader } from '../../src/clusters/keys/keys.js';
 
 export default class KvList extends ClusterCommand<typeof KvList> {
   static override summary = 'list keys in order';

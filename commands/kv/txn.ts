@@ -4,10 +4,10 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { fileArg, proposalIdFlag } from '../../src/cli/command/flags.js';
 import { comparisonFailed, txnOutput } from '../../src/cli/kv/kv.js';
 import { readTxn } from '../../src/cli/kv/txn-input.js';
-import { confirm } from '../../src/cli/terminal/confirm.js';
-import { escapeControl } from '../../src/cli/terminal/style.js';
 import type { KvTxn as Txn } from '../../src/client/index.js';
-import type { Keys } from '../../src/clusters/keys.js';
+import type { Keys } from '../../src/clusters/keys/keys.js';
+import { confirm } from '../../src/output/confirm.js';
+import { escapeControl } from '../../src/output/style.js';
 
 export default class KvTxn extends ClusterCommand<typeof KvTxn> {
   static override summary = 'compare and change several keys at once';

@@ -6,10 +6,10 @@ import { consistencyFlag, durationFlag, numberFlag } from '../../src/cli/command
 import { withKeyFile } from '../../src/cli/kv/snapshot-file.js';
 import { type Database, type Layout, storedOutput, writesOutput } from '../../src/cli/kv/usage-report.js';
 import { snapshotFlag } from '../../src/cli/kv/values.js';
-import { progressBar } from '../../src/cli/terminal/progress-bar.js';
-import { isUtf8 } from '../../src/cli/terminal/style.js';
-import { measureCluster, measureFile, measureWrites } from '../../src/clusters/usage/measure.js';
-import { USAGE_DEPTH_MAX } from '../../src/clusters/usage/prefix-tree.js';
+import { measureCluster, measureFile, measureWrites } from '../../src/clusters/keys/usage/measure.js';
+import { USAGE_DEPTH_MAX } from '../../src/clusters/keys/usage/prefix-tree.js';
+import { progressBar } from '../../src/output/progress-bar.js';
+import { isUtf8 } from '../../src/output/style.js';
 
 export default class KvUsage extends ClusterCommand<typeof KvUsage> {
   static override summary = 'show what fills the database';

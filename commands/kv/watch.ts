@@ -4,8 +4,8 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../src/cli/command/flags.js';
 import { kvEventLine } from '../../src/cli/kv/kv.js';
 import { requireLines } from '../../src/cli/status/events.js';
-import { LineWriter } from '../../src/cli/terminal/interrupted.js';
-import { escapeControl } from '../../src/cli/terminal/style.js';
+import { LineWriter } from '../../src/output/interrupted.js';
+import { escapeControl } from '../../src/output/style.js';
 
 export default class KvWatch extends ClusterCommand<typeof KvWatch> {
   static override summary = 'print changes of keys as they happen';

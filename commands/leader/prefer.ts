@@ -2,7 +2,7 @@ import { Args, Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { reasonFlag } from '../../src/cli/command/flags.js';
-import { escapeControl } from '../../src/cli/terminal/style.js';
+import { escapeControl } from '../../src/output/style.js';
 
 export default class LeaderPrefer extends ClusterCommand<typeof LeaderPrefer> {
   static override summary = 'keep the leader in a zone';

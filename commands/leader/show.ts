@@ -1,8 +1,8 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { originOf } from '../../src/cli/command/documents.js';
-import { awaitLeader } from '../../src/cli/status/observations.js';
-import { escapeControl } from '../../src/cli/terminal/style.js';
 import { termText } from '../../src/diagnosis/members.js';
+import { awaitLeader } from '../../src/operations/waiting/follow.js';
+import { escapeControl } from '../../src/output/style.js';
 
 export default class LeaderShow extends ClusterCommand<typeof LeaderShow> {
   static override summary = 'show the leader';

@@ -2,10 +2,10 @@ import { Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
 import { memberWord } from '../../src/base/member-id.js';
 import { memberArg, numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
-import { resolveMember } from '../../src/cli/command/node-names.js';
 import { alreadyMoved, LeadershipCommand, sessionOf, transferOutput, yesFlag } from '../../src/cli/node/leading.js';
 import type { Transfer } from '../../src/clusters/model.js';
-import type { Member } from '../../src/clusters/observation.js';
+import { resolveMember } from '../../src/input/member-names.js';
+import type { Member } from '../../src/model/observation.js';
 
 export default class LeaderTransfer extends LeadershipCommand<typeof LeaderTransfer> {
   static override summary = 'move the leadership to another voter';

@@ -2,10 +2,10 @@ import { Flags } from '@oclif/core';
 import { RaftctlError, usageError } from '../../src/base/errors.js';
 import { fileArg, inputFlag } from '../../src/cli/command/flags.js';
 import { changeCommandFlags, refusePlanFlags } from '../../src/cli/member/change-flags.js';
-import { readDeclaration } from '../../src/cli/member/declaration.js';
-import type { Change, Plan } from '../../src/cli/member/engine.js';
 import { MemberCommand } from '../../src/cli/member/member-command.js';
-import { readPlanFile } from '../../src/cli/member/plan-file.js';
+import { readDeclaration } from '../../src/operations/members/declaration.js';
+import type { Change, Plan } from '../../src/operations/members/engine.js';
+import { readPlanFile } from '../../src/operations/members/plan-file.js';
 
 export default class MemberApply extends MemberCommand<typeof MemberApply> {
   static override summary = 'make the members match a file, or run a saved plan';

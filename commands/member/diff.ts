@@ -2,18 +2,18 @@ import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { inputFlag } from '../../src/cli/command/flags.js';
 import { typedConnection } from '../../src/cli/command/hints.js';
-import { fileCommand } from '../../src/cli/member/declaration.js';
+import { clusterIdOf } from '../../src/clusters/membership.js';
+import { assess, outageOf } from '../../src/diagnosis/assess.js';
+import { ofOneCluster } from '../../src/diagnosis/members.js';
+import { fileCommand } from '../../src/operations/members/declaration.js';
 import {
   compareMembers,
   differenceError,
   type MemberDiffData,
   memberDiffText,
-} from '../../src/cli/member/member-diff.js';
-import { readSpec } from '../../src/cli/member/member-file.js';
-import { readMembers } from '../../src/cli/status/member-list.js';
-import { clusterIdOf } from '../../src/clusters/membership.js';
-import { assess, outageOf } from '../../src/diagnosis/assess.js';
-import { ofOneCluster } from '../../src/diagnosis/members.js';
+} from '../../src/operations/members/member-diff.js';
+import { readSpec } from '../../src/operations/members/member-file.js';
+import { readMembers } from '../../src/operations/members/member-list.js';
 
 export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
   static override summary = 'compare the members with a file';

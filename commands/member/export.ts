@@ -1,11 +1,11 @@
 import { counted } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { fileArg, overwriteFlag } from '../../src/cli/command/flags.js';
-import { refuseToOverwrite, standardOutput, writeWholeFile } from '../../src/cli/files/write-file.js';
-import { specOf, specText } from '../../src/cli/member/member-file.js';
-import { readMembers } from '../../src/cli/status/member-list.js';
 import { clusterIdOf } from '../../src/clusters/membership.js';
 import { ofOneCluster } from '../../src/diagnosis/members.js';
+import { specOf, specText } from '../../src/operations/members/member-file.js';
+import { readMembers } from '../../src/operations/members/member-list.js';
+import { refuseToOverwrite, standardOutput, writeWholeFile } from '../../src/output/write-file.js';
 
 export default class MemberExport extends ClusterCommand<typeof MemberExport> {
   static override summary = 'export the members as YAML';

@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { sortFlag } from '../../src/cli/command/flags.js';
-import { memberListText, readMembers } from '../../src/cli/status/member-list.js';
 import { sortRows } from '../../src/cli/status/nodes.js';
+import { memberListText, readMembers } from '../../src/operations/members/member-list.js';
 
 export default class MemberList extends ClusterCommand<typeof MemberList> {
   static override summary = 'list the members';

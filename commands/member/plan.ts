@@ -2,13 +2,13 @@ import { Flags } from '@oclif/core';
 import { RaftctlError } from '../../src/base/errors.js';
 import { shellWord } from '../../src/base/shell-word.js';
 import { fileFlag, inputFlag, overwriteFlag } from '../../src/cli/command/flags.js';
-import { refuseToOverwrite, writeDocumentFile } from '../../src/cli/files/write-file.js';
 import { planFlags, promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
-import { readDeclaration } from '../../src/cli/member/declaration.js';
-import { type Change, checkWarnings } from '../../src/cli/member/engine.js';
 import { MemberCommand } from '../../src/cli/member/member-command.js';
-import { sealPlan } from '../../src/cli/member/plan-file.js';
 import { plannedRequest, requestFlags } from '../../src/cli/member/request-flags.js';
+import { readDeclaration } from '../../src/operations/members/declaration.js';
+import { type Change, checkWarnings } from '../../src/operations/members/engine.js';
+import { sealPlan } from '../../src/operations/members/plan-file.js';
+import { refuseToOverwrite, writeDocumentFile } from '../../src/output/write-file.js';
 
 export default class MemberPlan extends MemberCommand<typeof MemberPlan> {
   static override summary = 'plan a membership change, and save the plan';

@@ -1,8 +1,8 @@
 import { findMember } from '../../src/base/member-id.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { memberArg } from '../../src/cli/command/flags.js';
-import { memberOutput, readMembers } from '../../src/cli/status/member-list.js';
 import { requireMembers } from '../../src/diagnosis/members.js';
+import { memberOutput, readMembers } from '../../src/operations/members/member-list.js';
 
 export default class MemberShow extends ClusterCommand<typeof MemberShow> {
   static override summary = 'show a member, or a removed voter';

@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
 import { normalizeEndpoint } from '../../src/base/address.js';
-import { priorityRange } from '../../src/cli/command/flag-values.js';
 import { flagType, memberArg, nameFlag, numberFlag, reasonFlag, zoneFlag } from '../../src/cli/command/flags.js';
 import { planFlags } from '../../src/cli/member/change-flags.js';
 import { MemberCommand } from '../../src/cli/member/member-command.js';
+import { priorityRange } from '../../src/input/values.js';
 
 export default class MemberUpdate extends MemberCommand<typeof MemberUpdate> {
   static override summary = 'change the address, name, zone or priority of a member';

@@ -1,12 +1,12 @@
 import { RaftctlError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { memberArg, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { resolveMember } from '../../src/cli/command/node-names.js';
 import { notCheckedRemark, notCheckedText } from '../../src/cli/health/not-checked.js';
-import { escapeControl } from '../../src/cli/terminal/style.js';
-import { usualWidth } from '../../src/cli/terminal/table.js';
 import { ofOneCluster } from '../../src/diagnosis/members.js';
 import { toOkToStopData } from '../../src/diagnosis/ok-to-stop.js';
+import { resolveMember } from '../../src/input/member-names.js';
+import { escapeControl } from '../../src/output/style.js';
+import { usualWidth } from '../../src/output/table.js';
 
 export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
   static override summary = 'check that writes would continue without these nodes';

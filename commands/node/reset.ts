@@ -1,12 +1,12 @@
 import { Flags } from '@oclif/core';
 import { optional, usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { isClusterNamed } from '../../src/cli/command/connection.js';
 import { ofFlag } from '../../src/cli/command/errors.js';
 import { backupDirFlag, confirmFlag, dataDirFlag, memberFlag, riskFlag } from '../../src/cli/command/flags.js';
 import { checkMeant, checkRemoved, resetText, STILL_MEMBER } from '../../src/cli/recovery/reset.js';
-import { confirmName } from '../../src/cli/terminal/confirm.js';
 import type { ClusterView } from '../../src/client/index.js';
+import { isClusterNamed } from '../../src/clusters/choosing/resolve.js';
+import { confirmName } from '../../src/output/confirm.js';
 
 export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   static override summary = 'empty the data directory of a removed, stopped node';

@@ -8,7 +8,7 @@ import {
   UNIDENTIFIED_NODE,
 } from '../../src/cli/recovery/old-members.js';
 import { checkSuperseded, unfencedText } from '../../src/cli/recovery/reset.js';
-import { confirmName } from '../../src/cli/terminal/confirm.js';
+import { confirmName } from '../../src/output/confirm.js';
 
 export default class NodeUnfence extends BaseCommand<typeof NodeUnfence> {
   static override summary = 'lift the fence of a stopped node';

@@ -2,7 +2,7 @@ import { formatBytes } from '../../src/base/words.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { backupDirFlag, confirmFlag, dataDirFlag } from '../../src/cli/command/flags.js';
 import { offlineHeader } from '../../src/cli/recovery/offline.js';
-import { confirmName } from '../../src/cli/terminal/confirm.js';
+import { confirmName } from '../../src/output/confirm.js';
 
 export default class OfflineCompact extends BaseCommand<typeof OfflineCompact> {
   static override summary = 'shrink the database of a stopped node';

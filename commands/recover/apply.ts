@@ -3,7 +3,7 @@ import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { confirmFlag, dataDirFlag, dirFlag, fileArg, fileFlag } from '../../src/cli/command/flags.js';
 import { readSealed } from '../../src/cli/recovery/plan-command.js';
 import { recoveredText, stepText } from '../../src/cli/recovery/recover.js';
-import { confirmName } from '../../src/cli/terminal/confirm.js';
+import { confirmName } from '../../src/output/confirm.js';
 
 export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
   static override summary = 'step 3: apply a recovery plan on one stopped node';

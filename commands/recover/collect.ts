@@ -1,7 +1,7 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag, fileFlag, overwriteFlag } from '../../src/cli/command/flags.js';
-import { refuseToOverwrite, writeDocumentFile } from '../../src/cli/files/write-file.js';
 import { collectedText } from '../../src/cli/recovery/recover.js';
+import { refuseToOverwrite, writeDocumentFile } from '../../src/output/write-file.js';
 import { sealDocument } from '../../src/planning/recovery/index.js';
 
 export default class RecoverCollect extends BaseCommand<typeof RecoverCollect> {

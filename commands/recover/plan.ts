@@ -1,10 +1,8 @@
 import { Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
 import { shellWord } from '../../src/base/shell-word.js';
-import { localUser } from '../../src/cli/command/connection.js';
 import { ofFlag } from '../../src/cli/command/errors.js';
 import { fileArg, memberFlag, memberSetFlag, riskFlag } from '../../src/cli/command/flags.js';
-import { eachOnce, resolveNode } from '../../src/cli/command/node-names.js';
 import {
   checkQuorumLost,
   probeAddresses,
@@ -20,6 +18,8 @@ import {
 } from '../../src/cli/recovery/plan-command.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
 import { Risk } from '../../src/clusters/recovery.js';
+import { eachOnce, resolveNode } from '../../src/input/member-names.js';
+import { localUser } from '../../src/operations/members/local-user.js';
 import { NOT_LATEST_BASE, planRecovery, sealDocument, WRONG_CLOCK } from '../../src/planning/recovery/index.js';
 
 const ownRisks = [NOT_LATEST_BASE, RUNNING_NODE, UNIDENTIFIED_NODE, WRONG_CLOCK];

@@ -1,10 +1,10 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { defaultContext, isClusterNamed } from '../../src/cli/command/connection.js';
 import { fileArg } from '../../src/cli/command/flags.js';
 import { probeAddresses, silenceWarning, unknownAddresses } from '../../src/cli/recovery/old-members.js';
 import { readSealed } from '../../src/cli/recovery/plan-command.js';
 import { checkRecovery, recoveryError } from '../../src/cli/recovery/recover.js';
-import { renderTable } from '../../src/cli/terminal/table.js';
+import { defaultContext, isClusterNamed } from '../../src/clusters/choosing/resolve.js';
+import { renderTable } from '../../src/output/table.js';
 
 export default class RecoverVerify extends ClusterCommand<typeof RecoverVerify> {
   static override summary = 'step 4: check that a recovered cluster matches its plan';

@@ -1,13 +1,13 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { safeJson } from '../../src/cli/command/documents.js';
 import { fileArg } from '../../src/cli/command/flags.js';
 import { keyFileLines, toRecordLine } from '../../src/cli/snapshot/contents.js';
 import { requireLines } from '../../src/cli/status/events.js';
-import { LineWriter } from '../../src/cli/terminal/interrupted.js';
-import { progressBar } from '../../src/cli/terminal/progress-bar.js';
-import { openKeyFile } from '../../src/clusters/snapshot-formats.js';
 import { ownSnapshot } from '../../src/input/formats.js';
 import { type OnProgress, openSnapshot, reporting } from '../../src/input/snapshot-input.js';
+import { LineWriter } from '../../src/output/interrupted.js';
+import { safeJson } from '../../src/output/json.js';
+import { progressBar } from '../../src/output/progress-bar.js';
+import { openKeyFile } from '../../src/snapshots/readers.js';
 
 export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
   static override summary = 'print the records of a snapshot file, one JSON document per line';
@@ -37,7 +37,7 @@ export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
 async function* linesOf(path: string, onProgress: OnProgress): AsyncGenerator<object[]> {
   const input = await openSnapshot(path);
   if (input.format === ownSnapshot) {
-    const { decodeSnapshot } = await import('../../src/offline/snapshot-files.js');
+    const { decodeSnapshot } = await import('../../src/snapshots/raftctl/contents.js');
     for await (const record of decodeSnapshot(await reporting(input, onProgress))) yield [toRecordLine(record)];
     return;
   }

@@ -1,7 +1,6 @@
 import { Flags } from '@oclif/core';
 import { RaftctlError } from '../../src/base/errors.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { safeJson } from '../../src/cli/command/documents.js';
 import { fileArg } from '../../src/cli/command/flags.js';
 import {
   collectDifferences,
@@ -12,11 +11,12 @@ import {
   nameText,
   recordDifferences,
 } from '../../src/cli/snapshot/diff.js';
-import { LineWriter } from '../../src/cli/terminal/interrupted.js';
-import { progressBar } from '../../src/cli/terminal/progress-bar.js';
-import { openKeyFile } from '../../src/clusters/snapshot-formats.js';
 import { ownSnapshot } from '../../src/input/formats.js';
 import { discard, type OnProgress, openSnapshot, reporting } from '../../src/input/snapshot-input.js';
+import { LineWriter } from '../../src/output/interrupted.js';
+import { safeJson } from '../../src/output/json.js';
+import { progressBar } from '../../src/output/progress-bar.js';
+import { openKeyFile } from '../../src/snapshots/readers.js';
 
 export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   static override summary = 'compare two snapshot files, key by key';
@@ -65,7 +65,7 @@ async function* differencesOf(
   const before = inputs.adopt(await openSnapshot(pathBefore), discard);
   const after = inputs.adopt(await openSnapshot(pathAfter), discard);
   if (before.format === ownSnapshot && after.format === ownSnapshot) {
-    const { diffSnapshots } = await import('../../src/offline/snapshot-files.js');
+    const { diffSnapshots } = await import('../../src/snapshots/raftctl/contents.js');
     return yield* recordDifferences(diffSnapshots(before, await reporting(after, onBytes)));
   }
   await using old = await openKeyFile(before, onBytes);

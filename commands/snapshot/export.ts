@@ -1,11 +1,11 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { fileArg, overwriteFlag } from '../../src/cli/command/flags.js';
-import { refuseToOverwrite } from '../../src/cli/files/write-file.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
-import { saveSnapshotFile } from '../../src/cli/snapshot/save.js';
-import { progressBar } from '../../src/cli/terminal/progress-bar.js';
-import { openKeyFile } from '../../src/clusters/snapshot-formats.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
+import { saveSnapshotFile } from '../../src/operations/backup/save.js';
+import { progressBar } from '../../src/output/progress-bar.js';
+import { refuseToOverwrite } from '../../src/output/write-file.js';
+import { openKeyFile } from '../../src/snapshots/readers.js';
 
 export default class SnapshotExport extends BaseCommand<typeof SnapshotExport> {
   static override summary = 'write the keys of a snapshot as a snapshot of etcd';
@@ -26,7 +26,7 @@ export default class SnapshotExport extends BaseCommand<typeof SnapshotExport> {
   async execute() {
     const { snapshot, file } = this.args;
     await refuseToOverwrite(file, this.flags.overwrite);
-    const { planEtcdSnapshot } = await import('../../src/etcd-file/snapshot-writer.js');
+    const { planEtcdSnapshot } = await import('../../src/snapshots/etcd/snapshot-writer.js');
     using bar = progressBar('exporting', 'bytes');
     await using keys = await openKeyFile(await openSnapshot(snapshot), bar.update);
     const chunks = (await planEtcdSnapshot(keys)).chunks();

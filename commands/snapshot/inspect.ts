@@ -1,9 +1,9 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { fileArg, numberFlag } from '../../src/cli/command/flags.js';
 import { inspectionOutput } from '../../src/cli/snapshot/report.js';
-import { progressBar } from '../../src/cli/terminal/progress-bar.js';
-import { describeSnapshot } from '../../src/clusters/snapshot-formats.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
+import { progressBar } from '../../src/output/progress-bar.js';
+import { describeSnapshot } from '../../src/snapshots/readers.js';
 
 export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect> {
   static override summary = 'summarize a snapshot file';

@@ -1,6 +1,5 @@
 import { Flags } from '@oclif/core';
 import { RaftctlError, usageError } from '../../src/base/errors.js';
-import type { Output } from '../../src/cli/command/base-command.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import {
   dirFlag,
@@ -11,20 +10,21 @@ import {
   reasonFlag,
   wholeClusterFlags,
 } from '../../src/cli/command/flags.js';
-import { resolveMember } from '../../src/cli/command/node-names.js';
-import { refuseToOverwrite, standardOutput } from '../../src/cli/files/write-file.js';
-import { listBackups } from '../../src/cli/snapshot/backup-folder.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
-import { addBackup, prepareBackupFolder, type Rotation, removeExpired } from '../../src/cli/snapshot/rotation.js';
+import type { Download } from '../../src/clusters/snapshots.js';
+import { resolveMember } from '../../src/input/member-names.js';
+import { listBackups } from '../../src/operations/backup/backup-folder.js';
+import { addBackup, prepareBackupFolder, type Rotation, removeExpired } from '../../src/operations/backup/rotation.js';
 import {
   refuseTerminal,
   type SavedSnapshot,
   saveSnapshotFile,
   streamSnapshot,
   withRestarts,
-} from '../../src/cli/snapshot/save.js';
-import { escapeControl } from '../../src/cli/terminal/style.js';
-import type { Download } from '../../src/clusters/snapshots.js';
+} from '../../src/operations/backup/save.js';
+import type { Output } from '../../src/output/result.js';
+import { escapeControl } from '../../src/output/style.js';
+import { refuseToOverwrite, standardOutput } from '../../src/output/write-file.js';
 
 const keepFlag = (description: string) => numberFlag({ description, min: 1, dependsOn: ['dir'] });
 

@@ -1,11 +1,11 @@
 import { durationMsOf, parseDuration } from '../../src/base/amounts.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { fileArg, flagType } from '../../src/cli/command/flags.js';
-import { filesToVerify } from '../../src/cli/snapshot/backup-folder.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
-import { progressBar } from '../../src/cli/terminal/progress-bar.js';
-import { verifySnapshot } from '../../src/clusters/snapshot-formats.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
+import { filesToVerify } from '../../src/operations/backup/backup-folder.js';
+import { progressBar } from '../../src/output/progress-bar.js';
+import { verifySnapshot } from '../../src/snapshots/readers.js';
 
 /** An age may be longer than a timer can wait. */
 const ageFlag = flagType('DURATION', (text) => durationMsOf(text) ?? parseDuration(text));

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import type { Hook } from '@oclif/core';
 import { ExitCode } from '../base/error-codes.js';
 import { reasonOf, usageError } from '../base/errors.js';
-import { writtenFiles } from './files/write-file.js';
-import { escapeControl } from './terminal/style.js';
+import { escapeControl } from '../output/style.js';
+import { writtenFiles } from '../output/write-file.js';
 
 /** Runs the command that the arguments name, and exits. @param root folder of the package */
 export async function runProgram(root: string): Promise<never> {

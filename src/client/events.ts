@@ -2,11 +2,12 @@ import { RaftctlError } from '../base/errors.js';
 import { whyNotReady } from '../base/readiness.js';
 import type { EventType, HistoryEvent, ListEventsRequest, ListEventsResponse } from '../gen/raftctl/v1/history.js';
 import { HistoryServiceService as History } from '../gen/raftctl/v1/history.js';
+import { mayPassAfterStart } from '../rpc/keys/watch.js';
+import { mayDistrust } from '../rpc/status-error.js';
 import { backOff, callAny, unary } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
 import { followRecovery } from './routing/lookout.js';
 import { explainAbsence } from './routing/no-leader.js';
-import { mayDistrust } from './routing/status-error.js';
 import {
   type Answer,
   answersOf,
@@ -17,7 +18,6 @@ import {
   sharedProbe,
   survey,
 } from './routing/survey.js';
-import { mayPassAfterStart } from './store/watch.js';
 
 /** Which events to watch. */
 export interface WatchOptions {

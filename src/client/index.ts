@@ -46,16 +46,6 @@ export type {
   UpdateMemberRequest,
 } from '../gen/raftctl/v1/member.js';
 export type { SaveSnapshotResponse } from '../gen/raftctl/v1/snapshot.js';
-export type { ClusterSight, ClusterView, ClusterWatchOptions, NodeView, Stranger } from './cluster-view.js';
-export type { LeaderSight } from './leadership.js';
-export { type Client, createClient } from './library/client.js';
-export type { ClusterEvent, EventOptions, LeaderChange, LogEntry, LogPage } from './library/cluster-types.js';
-export type * from './library/data-types.js';
-export type { OnOutage } from './member-changes.js';
-export type { ClientOptions, TlsOptions } from './routing/options.js';
-export { hasHungUp, isTokenWithheld, seemsDown } from './routing/status-error.js';
-export { isJoining } from './routing/survey.js';
-export { grantLeaseWithId, renewLease, revokeLease } from './store/lease-calls.js';
 export type {
   KvComparison,
   KvEvent,
@@ -65,4 +55,15 @@ export type {
   KvPair,
   KvTxn,
   KvTxnResult,
-} from './store/types.js';
+} from '../rpc/keys/types.js';
+export { hasHungUp, isTokenWithheld, seemsDown } from '../rpc/status-error.js';
+export type { TlsOptions } from '../rpc/tls.js';
+export type { ClusterSight, ClusterView, ClusterWatchOptions, NodeView, Stranger } from './cluster-view.js';
+export type { LeaderSight } from './leadership.js';
+export { type Client, createClient } from './library/client.js';
+export type { ClusterEvent, EventOptions, LeaderChange, LogEntry, LogPage } from './library/cluster-types.js';
+export type * from './library/data-types.js';
+export type { OnOutage } from './member-changes.js';
+export type { ClientOptions } from './routing/options.js';
+export { isJoining } from './routing/survey.js';
+export { grantLeaseWithId, renewLease, revokeLease } from './store/lease-calls.js';

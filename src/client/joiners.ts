@@ -4,12 +4,12 @@ import { RaftctlError } from '../base/errors.js';
 import { formatMismatch, ID_REUSE, isNamesake, namesakeText, sameReleaseHint } from '../base/peer-facts.js';
 import { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import { type ListMembersResponse, type Member, MemberServiceService } from '../gen/raftctl/v1/member.js';
+import { isTokenWithheld, seemsDown } from '../rpc/status-error.js';
 import { viewCluster } from './cluster-view.js';
 import { callAny, unary } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
 import { foundersOf, mayShareBootstrap } from './routing/directory.js';
 import { defaultTimeoutMs } from './routing/options.js';
-import { isTokenWithheld, seemsDown } from './routing/status-error.js';
 import { getStatus } from './routing/survey.js';
 
 /** Time for two announcements of a waiting node, which are 2 s apart. */

@@ -1,16 +1,15 @@
 /** How reads and writes reach a state machine, whichever service they belong to. */
+
 import { RaftctlError } from '../base/errors.js';
 import { Consistency, type Session } from '../gen/raftctl/v1/proposal.js';
 import { Ticket } from '../proposals/sessions.js';
+import type { Method } from '../rpc/channels.js';
+import type { ReadConsistency } from '../rpc/keys/types.js';
+import { timeoutError } from '../rpc/status-error.js';
 import { type Attempt, callLeader, callNearest, sessionWrite, unary } from './routing/calls.js';
-import type { Connection, Method } from './routing/connection.js';
+import type { Connection } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
 import { limitAttempt } from './routing/limit-attempt.js';
-import { timeoutError } from './routing/status-error.js';
-import type { KvTxn } from './store/types.js';
-
-/** `quorum` is linearizable, `leader` relies on the leader's lease, and `local` asks the nearest node and may be stale. */
-export type ReadConsistency = 'quorum' | 'leader' | 'local';
 
 /** Makes an attempt together with other calls, and reports it to the ticket. Undefined if it must go alone. */
 type SharedAttempt<Response> = (
@@ -78,9 +77,4 @@ export function read<Fields, Response>(
 /** Sends a `local` read to the nearest node, and other reads to the leader. */
 export function readWith<T>(context: ClientContext, consistency: ReadConsistency, attempt: Attempt<T>): Promise<T> {
   return consistency === 'local' ? callNearest(context, attempt) : callLeader(context, attempt);
-}
-
-/** Whether a transaction has a write in either branch. It does not throw for an invalid one. */
-export function hasWrites(txn: KvTxn | undefined): boolean {
-  return [txn?.success ?? [], txn?.failure ?? []].flat().some((operation) => operation?.op !== 'get');
 }

@@ -12,13 +12,13 @@ import {
   ChangeResult,
   MemberServiceService as Members,
 } from '../gen/raftctl/v1/member.js';
+import { isTokenWithheld, isTransient, timeoutError } from '../rpc/status-error.js';
 import { statusIfUp } from './joiners.js';
-import { callAny, callLeader, checkBeforeRead, isTransient, unary, type Write } from './routing/calls.js';
+import { callAny, callLeader, checkBeforeRead, unary, type Write } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
 import type { KnownLeader } from './routing/directory.js';
 import { streamOfLeader } from './routing/lookout.js';
-import { isTokenWithheld, timeoutError } from './routing/status-error.js';
 import { answersOf, survey } from './routing/survey.js';
 
 /** A joining node announces itself every 2 s, and a new leader has heard of none. */

@@ -4,11 +4,11 @@ import { counted } from '../base/words.js';
 import { Command, type CommandKind, type ProposeResponse, type Session } from '../gen/raftctl/v1/proposal.js';
 import { type Sessions, Ticket } from '../proposals/sessions.js';
 import { type Outcome, Window, type Write } from '../proposals/window.js';
-import { callLeader, isTransient, sessionWrite } from './routing/calls.js';
+import { isTransient, timeoutError } from '../rpc/status-error.js';
+import { callLeader, sessionWrite } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
 import { NodeStream } from './routing/node-stream.js';
-import { timeoutError } from './routing/status-error.js';
 
 /** One proposal of a batch. */
 export interface BatchItem {

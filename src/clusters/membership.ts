@@ -1,9 +1,9 @@
 /** The ability to change the members. A kind chooses one of two engines, and declares what it supports. */
 
 import { RaftctlError } from '../base/errors.js';
+import type { Member, Observation } from '../model/observation.js';
 import type { MemberRequest } from '../planning/members/request.js';
 import type { Role, Roster, RosterMember, StepRules } from '../planning/members/single-steps/roster.js';
-import type { Member, Observation } from './observation.js';
 import type { RaftctlAdapter } from './raftctl/adapter.js';
 
 export type Membership = JointMembership | StepMembership;

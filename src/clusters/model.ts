@@ -2,10 +2,10 @@
 
 import type { RaftctlError } from '../base/errors.js';
 import type { TlsOptions } from '../client/index.js';
+import type { Advice, Member, MemberId, Observation } from '../model/observation.js';
 import type { Claims } from './claim.js';
-import type { Keys } from './keys.js';
+import type { Keys } from './keys/keys.js';
 import type { Membership } from './membership.js';
-import type { Advice, Member, MemberId, Observation } from './observation.js';
 import type { RaftctlAdapter } from './raftctl/adapter.js';
 import type { Records } from './records.js';
 import type { Recovery } from './recovery.js';

@@ -3,7 +3,7 @@ import type { WatchOptions } from '../client/events.js';
 import type { GetChangeResponse, HistoryEvent, LeaderSight, ListMembersResponse } from '../client/index.js';
 import type { ListEventsRequest, ListEventsResponse } from '../gen/raftctl/v1/history.js';
 import type { GetDiagnosticsResponse } from '../gen/raftctl/v1/node.js';
-import type { MemberId, Observation } from './observation.js';
+import type { MemberId, Observation } from '../model/observation.js';
 
 export interface Records {
   /** Finds the leader with fewer calls than an observation takes. Waits if an election is in progress. */

@@ -1,7 +1,7 @@
 /** Restores and recoveries that the operator runs with the product's own tools. Nothing here runs them. */
 
 import type { OnProgress } from '../input/snapshot-input.js';
-import type { SnapshotMember } from './key-file.js';
+import type { SnapshotMember } from '../snapshots/key-file.js';
 
 /** Both methods change nothing. @throws RaftctlError E_REFUSED if a check fails; E_USAGE; E_CORRUPT */
 export interface Recovery {

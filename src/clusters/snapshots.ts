@@ -1,12 +1,7 @@
-/** Backups in terms that fit every kind: the ability to download one, and the formats of the files. */
+/** The ability to download a backup, in terms that fit every kind. */
 
-import type { Format } from '../input/formats.js';
-import type { SnapshotInput } from '../input/snapshot-input.js';
-import type { KeySource, SnapshotMember } from './key-file.js';
-import type { FullLineage } from './lineage.js';
-import type { Details, MemberId, NotChecked } from './observation.js';
-
-export type { SnapshotMember };
+import type { MemberId } from '../model/observation.js';
+import type { VerifiedSnapshot } from '../snapshots/format.js';
 
 /** The ability of a cluster to send a backup. */
 export interface Snapshots {
@@ -62,54 +57,4 @@ export interface Mismatch {
   readonly hint: string;
   /** No majority agrees with the source. */
   readonly isSuspect: boolean;
-}
-
-/** One kind's file. The methods read all of it, load their reader on demand, and throw E_CORRUPT at damage. */
-export interface SnapshotFormat {
-  /** `format` in JSON output. */
-  readonly name: string;
-  /** How its first bytes are recognised. */
-  readonly signature: Format;
-  /** @param revisions for `lineage.writes` */
-  verify(input: SnapshotInput, revisions?: readonly number[]): Promise<VerifiedSnapshot>;
-  /** @param depth how many slash-separated parts of a key form its group */
-  describe(input: SnapshotInput, depth: number): Promise<SnapshotDescription>;
-  /** Absent if the content of the file is not keys and values. */
-  openKeys?(input: SnapshotInput): Promise<KeySource>;
-}
-
-export interface VerifiedSnapshot {
-  /** The last entry of the log that it contains. Null if the format does not tell that reliably. */
-  readonly index: number | null;
-  readonly term: number | null;
-  /** Size and hash are those of the file that the cluster sent, without any compression added later. */
-  readonly bytes: number;
-  readonly sha256: string;
-  /** The main facts for people, such as `revision 12`. */
-  readonly summary: readonly string[];
-  readonly members?: readonly SnapshotMember[] | undefined;
-  readonly lineage: FullLineage;
-  /** The checks that "verified" rests on. */
-  readonly checked: readonly string[];
-  readonly notChecked: readonly NotChecked[];
-  /** Further fields of JSON output. */
-  readonly details: Details;
-}
-
-/** The result of `snapshot inspect`. */
-export interface SnapshotDescription extends VerifiedSnapshot {
-  /** Tells it from the other snapshots of its cluster. */
-  readonly id: string;
-  /** Names and values for people. */
-  readonly facts: readonly (readonly [name: string, value: string])[];
-  readonly groups?: readonly RecordGroup[] | undefined;
-}
-
-export interface RecordGroup {
-  readonly type: string;
-  /** For example `app/`. Null for the keys whose prefixes are too many to list. */
-  readonly prefix: string | null;
-  readonly keys: number;
-  /** Size of keys and values. */
-  readonly bytes: number;
 }

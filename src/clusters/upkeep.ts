@@ -1,5 +1,5 @@
 /** The abilities of `cluster verify` and `cluster maintain`, and the rule for a defragmentation. */
-import type { Member, MemberId } from './observation.js';
+import type { Member, MemberId } from '../model/observation.js';
 
 /** Compares the data of the members. */
 export interface StateHashes {

@@ -8,7 +8,7 @@
 import { RaftctlError } from '../base/errors.js';
 import { MAX_LAG_DEFAULT } from '../base/limits.js';
 import { memberName } from '../base/member-id.js';
-import type { Advice, Finding, Observation } from '../clusters/observation.js';
+import type { Advice, Finding, Observation } from '../model/observation.js';
 import { certificateRules } from './certificate-rules.js';
 import { clusterRules } from './cluster-rules.js';
 import { type Facts, type Rules, runRules } from './facts.js';

@@ -2,7 +2,7 @@ import { RaftctlError } from '../base/errors.js';
 import { mayBeOutdated } from '../base/lost-quorum.js';
 import { compareIds, type MemberId, memberName, memberWord } from '../base/member-id.js';
 import { counted } from '../base/words.js';
-import type { Member, Observation } from '../clusters/observation.js';
+import type { Member, Observation } from '../model/observation.js';
 import type { VoterSets } from '../planning/members/tolerance.js';
 import { type Situation, without } from '../planning/members/what-if.js';
 import { answers, leaderOf, namesOf, votersOf } from './members.js';

@@ -1,5 +1,5 @@
 import { formatDuration } from '../base/words.js';
-import type { Certificate, Finding, Member } from '../clusters/observation.js';
+import type { Certificate, Finding, Member } from '../model/observation.js';
 import type { Facts, Rules } from './facts.js';
 import { namesOf } from './members.js';
 

@@ -1,7 +1,7 @@
 import { cutHint, mayBeCutOff, startAdvice } from '../base/lost-quorum.js';
 import { memberName, memberWord } from '../base/member-id.js';
 import { counted, quorumShortage } from '../base/words.js';
-import type { Member, Observation, Outage } from '../clusters/observation.js';
+import type { Member, Observation, Outage } from '../model/observation.js';
 import { evenVotersWarning, quorumSets, STOPPED, tolerance } from '../planning/members/tolerance.js';
 import type { Facts, Rules } from './facts.js';
 import { answers, membersOf, namesOf, votersOf } from './members.js';

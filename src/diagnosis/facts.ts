@@ -1,4 +1,4 @@
-import type { Advice, Finding, Member, Observation } from '../clusters/observation.js';
+import type { Advice, Finding, Member, Observation } from '../model/observation.js';
 import type { StatusData } from './status-data.js';
 
 /** The input of the general rules. */

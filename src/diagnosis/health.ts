@@ -1,11 +1,11 @@
 import { RaftctlError } from '../base/errors.js';
 import { isoTime } from '../base/units.js';
-import type { Measurement } from '../clusters/observation.js';
+import { phaseText } from '../model/configuration.js';
+import type { Measurement } from '../model/observation.js';
 import type { Assessment } from './assess.js';
 import { toleranceText } from './cluster-rules.js';
 import type { Facts } from './facts.js';
 import { answers, leaderOf, namesOf, termText } from './members.js';
-import { phaseText } from './status-data.js';
 
 export type HealthData = ReturnType<typeof toHealthData>;
 

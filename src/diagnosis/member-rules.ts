@@ -1,6 +1,6 @@
 import { memberName } from '../base/member-id.js';
 import { formatDuration } from '../base/words.js';
-import type { Finding, Member, Observation } from '../clusters/observation.js';
+import type { Finding, Member, Observation } from '../model/observation.js';
 import type { Rules } from './facts.js';
 import { answers, cannotBeAsked, leaderOf, namesOf } from './members.js';
 

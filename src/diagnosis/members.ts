@@ -1,7 +1,7 @@
 /** Questions about the members of an observation. */
 import { RaftctlError } from '../base/errors.js';
 import { type MemberId, memberName } from '../base/member-id.js';
-import type { Member, Observation } from '../clusters/observation.js';
+import type { Member, Observation } from '../model/observation.js';
 
 /** The answer to a question about members, if their list could not be read. */
 export const unknownMembersText = 'cannot tell: the members are not known';

@@ -1,6 +1,6 @@
 import { type MemberId, memberWord } from '../base/member-id.js';
 import { counted } from '../base/words.js';
-import type { Advice, Member, Observation } from '../clusters/observation.js';
+import type { Advice, Member, Observation } from '../model/observation.js';
 import { STOPPED, tolerance } from '../planning/members/tolerance.js';
 import { isUnsteady, judgeSituation, without } from '../planning/members/what-if.js';
 import { requireNodes, uncheckedVoters } from './assumption.js';

@@ -1,4 +1,4 @@
-import type { Member, MemberId, Observation } from '../clusters/observation.js';
+import type { Member, MemberId, Observation } from '../model/observation.js';
 import { quorumSets, STOPPED, tolerance, type VoterSets } from '../planning/members/tolerance.js';
 import { marginOf, type Situation, withLowDisks, without } from '../planning/members/what-if.js';
 

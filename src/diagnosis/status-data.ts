@@ -1,7 +1,7 @@
 import { compareIds, type MemberId } from '../base/member-id.js';
 import { isoTime } from '../base/units.js';
-import type { ConfigData, LogData } from '../clusters/figures.js';
-import type { Member, Observation } from '../clusters/observation.js';
+import type { ConfigData, LogData } from '../model/figures.js';
+import type { Member, Observation } from '../model/observation.js';
 import { answers } from './members.js';
 import { toQuorumData, unknownVoters } from './quorum.js';
 
@@ -116,23 +116,6 @@ export function setOf(id: MemberId, config: ConfigData<MemberId>): SetName {
   if (config.learnersNext.includes(id)) return 'learner(next)';
   if (isOutgoing) return 'voter(out)';
   return config.learners.includes(id) ? 'learner' : '-';
-}
-
-/** `stable @118`. The index is 0 if the cluster does not tell it. */
-export function phaseText({ phase, index }: ConfigData<MemberId>): string {
-  return index === 0 ? phase : `${phase} @${index}`;
-}
-
-/** `stable @118   voters 1,2,3   learners 4`. */
-export function configText(config: ConfigData<MemberId>, wordOf: (id: MemberId) => string = String): string {
-  const { joint, voters, votersOutgoing, learners, learnersNext, autoLeave } = config;
-  const list = (ids: readonly MemberId[]) => ids.map(wordOf).join(',');
-  const parts = [phaseText(config), `voters ${list(voters)}`];
-  if (joint) parts.push(`old voters ${list(votersOutgoing)}`);
-  if (learners.length > 0) parts.push(`learners ${list(learners)}`);
-  if (learnersNext.length > 0) parts.push(`learners next ${list(learnersNext)}`);
-  if (joint) parts.push(autoLeave ? 'left automatically' : 'to be left by hand');
-  return parts.join('   ');
 }
 
 /** A member as a line of evidence: `n2  10.0.0.2:7400  refused the connection`. */

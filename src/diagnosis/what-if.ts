@@ -1,6 +1,6 @@
 import { RaftctlError } from '../base/errors.js';
 import { counted } from '../base/words.js';
-import type { MemberId, Observation } from '../clusters/observation.js';
+import type { MemberId, Observation } from '../model/observation.js';
 import { STOPPED } from '../planning/members/tolerance.js';
 import { isUnsteady, judgeSituation, type Situation, smallLosses, without } from '../planning/members/what-if.js';
 import { type Assumption, applyAssumption, describeAssumption } from './assumption.js';

@@ -4,18 +4,18 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { KV_KEY_BYTES_MAX, KV_REQUEST_BYTES_DEFAULT } from '../base/kv-limits.js';
-import { openEtcdKeys } from '../clusters/etcd/snapshot/describe.js';
-import { etcdFormat } from '../clusters/etcd/snapshot/format.js';
-import { type KeyFile, type KeyPair, keyFileOf } from '../clusters/key-file.js';
 import { ConfState } from '../gen/raft/v1/raft.js';
 import { KvChange, KvLease, KvRevisions, KvVersion } from '../gen/raftctl/v1/store.js';
 import type { SnapshotInput } from '../input/snapshot-input.js';
-import { type ItemCodec, lastOfEachKey } from '../input/sort.js';
 import { changeKey, grantKey, leaseKey, NO_BYTES, NO_LEASE, recordKey, Table } from '../kv/machine/records.js';
 import { LEASE_TTL_SECONDS_MAX } from '../kv/machine/writer.js';
 import type { StateRecord } from '../node/ports.js';
 import { KeyspacePrefix, prefixed } from '../node/state/keyspace.js';
 import type { KeySample, SnapshotFacts } from '../planning/recovery/index.js';
+import { openEtcdKeys } from '../snapshots/etcd/describe.js';
+import { etcdFormat } from '../snapshots/etcd/format.js';
+import { type KeyFile, type KeyPair, keyFileOf } from '../snapshots/key-file.js';
+import { type ItemCodec, lastOfEachKey } from '../snapshots/sort.js';
 import { encode } from '../wire/index.js';
 
 const NAMED_KEYS_MAX = 20;

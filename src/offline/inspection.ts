@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { RaftctlError } from '../base/errors.js';
-import { loadStateMachine } from '../daemon/load-state-machine.js';
 import { Entry } from '../gen/raft/v1/raft.js';
+import { loadStateMachine } from '../machine-loader/index.js';
 import type { DescribedEntry } from '../node/api.js';
 import { summarize } from '../node/report.js';
 import { readMembers } from '../node/state/member-records.js';

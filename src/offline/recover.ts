@@ -3,7 +3,7 @@ import { assert } from '../base/assert.js';
 import { RaftctlError, rethrowAfterChanges } from '../base/errors.js';
 import { silentLogger } from '../base/logger.js';
 import { nodeList } from '../base/words.js';
-import { builtInName, loadStateMachine } from '../daemon/load-state-machine.js';
+import { builtInName, loadStateMachine } from '../machine-loader/index.js';
 import { applyWholeLog } from '../node/loop/applier.js';
 import { recoverRecords } from '../node/state/offline-records.js';
 import {
@@ -30,10 +30,10 @@ import {
   writeRecoveryNote,
   writeSettings,
 } from '../storage/offline/index.js';
+import { upgradeDirectory as upgrade } from '../upgrade/index.js';
 import { collectFrom } from './collect.js';
 import { backupPath } from './reset.js';
 import { continueKvRevisions, endKvLeases, firstHeader, originOf } from './restored-snapshot.js';
-import { upgradeDirectory as upgrade } from './upgrade/index.js';
 
 /** The steps of a recovery, in order. Each is reported before it starts. */
 export type RecoveryStep = 'check' | 'copy' | 'begin' | 'apply' | 'snapshot' | 'install' | 'identity' | 'end';

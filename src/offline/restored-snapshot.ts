@@ -1,14 +1,13 @@
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { RaftctlError } from '../base/errors.js';
-import { DATA_FORMAT } from '../base/peer-facts.js';
 import { ConfState } from '../gen/raft/v1/raft.js';
 import { BootstrapSpec } from '../gen/raftctl/v1/cluster.js';
 import { etcdSnapshot } from '../input/formats.js';
 import { type OnProgress, openStoredSnapshot, reporting, withSha256 } from '../input/snapshot-input.js';
 import { skipKvRevisions } from '../kv/machine/index.js';
 import { markRestoredLeases, readRevisions, Table } from '../kv/machine/records.js';
-import type { PlanOrigin, StateRecord, StateTxn } from '../node/ports.js';
+import type { PlanOrigin, StateTxn } from '../node/ports.js';
 import { KeyspacePrefix, scopedTxn } from '../node/state/keyspace.js';
 import { decodeStoredRecord, restoreRecords } from '../node/state/offline-records.js';
 import {
@@ -19,14 +18,9 @@ import {
   replacesCluster,
   type SnapshotFacts,
 } from '../planning/recovery/index.js';
-import {
-  readSnapshotFile,
-  readSnapshotHeader,
-  rewrittenChunks,
-  type SnapshotOrPath,
-  verifySnapshotFile,
-} from '../storage/offline/snapshot-file.js';
-import { SnapshotDecoder, writeSnapshot } from '../storage/snapshots/snapshot-file.js';
+import { readUpgraded } from '../snapshots/raftctl/upgraded.js';
+import { readSnapshotHeader, rewrittenChunks, verifySnapshotFile } from '../storage/offline/snapshot-file.js';
+import { writeSnapshot } from '../storage/snapshots/snapshot-file.js';
 import { namedNode } from './collect.js';
 import { importedChunks, importFacts, openImport } from './imported-keys.js';
 
@@ -40,22 +34,6 @@ const KV_RESTORED = {
   end: Uint8Array.of(KeyspacePrefix.machine, Table.restored + 1),
 };
 const CLUSTER_RECORDS = { start: Uint8Array.of(KeyspacePrefix.members) };
-
-/** Like `readSnapshotFile`, but the records of an old file come in the current format. Only that loads LMDB. */
-export async function* readUpgraded(
-  source: SnapshotOrPath,
-  decoder = new SnapshotDecoder(),
-): AsyncGenerator<StateRecord[]> {
-  await using chunks = readSnapshotFile(source, decoder);
-  const first = await chunks.next();
-  const all = async function* () {
-    if (!first.done) yield first.value;
-    yield* chunks;
-  };
-  if (decoder.header.formatVersion === DATA_FORMAT) return yield* all();
-  const { upgradeSnapshot } = await import('./upgrade/convert.js');
-  yield* upgradeSnapshot(all(), decoder.header);
-}
 
 async function openRestorable(path: string, onProgress: OnProgress | undefined) {
   return reporting(await openStoredSnapshot(path, etcdSnapshot), onProgress);

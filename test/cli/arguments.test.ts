@@ -3,8 +3,8 @@ import KvPut from '../../commands/kv/put.js';
 import MemberChange from '../../commands/member/change.js';
 import Propose from '../../commands/propose.js';
 import Status from '../../commands/status.js';
-import { parseRequestId } from '../../src/cli/command/flag-values.js';
 import { snapshotListText } from '../../src/cli/snapshot/snapshots.js';
+import { parseRequestId } from '../../src/input/values.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { runCommand } from './run-command.js';
 

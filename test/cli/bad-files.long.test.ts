@@ -12,9 +12,9 @@ import RestoreApply from '../../commands/snapshot/restore/apply.js';
 import SnapshotVerify from '../../commands/snapshot/verify.js';
 import Status from '../../commands/status.js';
 import { RaftctlError } from '../../src/base/errors.js';
-import { refuseOthersFile } from '../../src/cli/files/contexts.js';
-import { saveSnapshotFile } from '../../src/cli/snapshot/save.js';
+import { refuseOthersFile } from '../../src/clusters/choosing/contexts.js';
 import { CertificateAuthority } from '../../src/credentials/index.js';
+import { saveSnapshotFile } from '../../src/operations/backup/save.js';
 import { snapshotFile } from '../storage/store-fixture.js';
 import { type CommandRun, runCommand } from './run-command.js';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { chartRows, shareBar, stackedBar } from '../../src/cli/terminal/bars.js';
+import { chartRows, shareBar, stackedBar } from '../../src/output/bars.js';
 
 test('a bar is full only when the work is done', () => {
   expect([0, 0.5, 0.99, 1].map((share) => shareBar(share, 4, true))).toEqual(['░░░░', '██░░', '███░', '████']);

@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import CertsCreate from '../../commands/certs/create.js';
 import { identityIn } from '../../src/base/certificate-identity.js';
-import { type CertsData, createCerts } from '../../src/cli/access/certificates.js';
+import { type CertsData, createCerts } from '../../src/operations/certificates/create.js';
 import { documentOf, runCommand } from './run-command.js';
 
 let dir: string;

@@ -17,9 +17,9 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import CertsRenew from '../../commands/certs/renew.js';
-import type { RenewalData } from '../../src/cli/access/certificate-renewal.js';
-import { createCerts, parseClientCertificate } from '../../src/cli/access/certificates.js';
 import { isCertifiedBy } from '../../src/credentials/index.js';
+import { createCerts, parseClientCertificate } from '../../src/operations/certificates/create.js';
+import type { RenewalData } from '../../src/operations/certificates/renew.js';
 import { documentOf, runCommand } from './run-command.js';
 
 const dayMs = 86_400_000;

@@ -1,8 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { ChangeProgress, changeBlock, heartbeatLine, phaseLine } from '../../src/cli/member/joint/change-progress.js';
-import { reportFor } from '../../src/cli/member/joint/follow.js';
 import type { ChangeMembersResponse } from '../../src/client/index.js';
 import { ChangePhase } from '../../src/gen/raftctl/v1/member.js';
+import {
+  ChangeProgress,
+  changeBlock,
+  heartbeatLine,
+  phaseLine,
+} from '../../src/operations/members/joint/change-progress.js';
+import { reportFor } from '../../src/operations/members/joint/follow.js';
 import { catchingUp, changeId, event, storyOf } from './change-fixture.js';
 
 /** The progress after these events, one per second. */

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { chooseCluster, isClusterNamed } from '../../src/cli/command/connection.js';
-import type { ConnectionFlags } from '../../src/clusters/choice.js';
-import { toClientOptions } from '../../src/clusters/client-options.js';
+import type { ConnectionFlags } from '../../src/clusters/access/choice.js';
+import { toClientOptions } from '../../src/clusters/access/client-options.js';
+import { chooseCluster, isClusterNamed } from '../../src/clusters/choosing/resolve.js';
 
 /** Three clusters, each with its own address, token and context. `bare` is `test` without a token. */
 type Name = 'lab' | 'test' | 'prod';

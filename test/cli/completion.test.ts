@@ -5,8 +5,8 @@ import { shellWord } from '../../src/base/shell-word.js';
 import { complete, type Sources } from '../../src/cli/completion/complete.js';
 import { tableOf } from '../../src/cli/completion/table.js';
 import { escapeForBash, splitLine } from '../../src/cli/completion/words.js';
-import { parseCondition } from '../../src/cli/health/wait.js';
 import type { NamedMember } from '../../src/clusters/model.js';
+import { parseCondition } from '../../src/operations/waiting/conditions.js';
 import { allCommands } from './all-commands.js';
 
 const commands = await allCommands();

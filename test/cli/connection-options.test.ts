@@ -2,10 +2,10 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { chooseCluster } from '../../src/cli/command/connection.js';
-import { configFiles, findContext } from '../../src/cli/files/contexts.js';
 import { createClient } from '../../src/client/index.js';
-import { toClientOptions } from '../../src/clusters/client-options.js';
+import { toClientOptions } from '../../src/clusters/access/client-options.js';
+import { configFiles, findContext } from '../../src/clusters/choosing/contexts.js';
+import { chooseCluster } from '../../src/clusters/choosing/resolve.js';
 
 let folder: string;
 let token: string;

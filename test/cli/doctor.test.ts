@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { doctorText } from '../../src/cli/health/doctor.js';
-import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import { type DoctorData, diagnose, doctorError } from '../../src/diagnosis/assess.js';
@@ -9,6 +8,7 @@ import { withDetails } from '../../src/diagnosis/status-data.js';
 import { type NodeStatus, ProgressState, SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { ChangePhase, ChangeRecord, GetChangeResponse, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
+import { plainStyle } from '../../src/output/style.js';
 import { joint, leaderless, link, oneDown, saying, steady } from './views.js';
 
 const now = new Date('2026-09-15T10:22:31Z');

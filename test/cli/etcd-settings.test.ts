@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import MemberShow from '../../commands/member/show.js';
-import { chooseCluster } from '../../src/cli/command/connection.js';
+import { chooseCluster } from '../../src/clusters/choosing/resolve.js';
 import { MemberListResponse, StatusResponse } from '../../src/gen/etcdserverpb/etcd.js';
 import { afterThisTest } from '../clean-up.js';
 import { temporaryFolder } from '../harness/binary.js';

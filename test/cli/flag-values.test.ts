@@ -1,14 +1,14 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseDuration, parseSize } from '../../src/base/amounts.js';
+import { eachOnce, resolveNode, resolvePlaces } from '../../src/input/member-names.js';
 import {
   parseAddressList,
   parseId,
   parseMemberSet,
   parsePromotion,
   parseZonedAddress,
-} from '../../src/cli/command/flag-values.js';
-import { eachOnce, resolveNode, resolvePlaces } from '../../src/cli/command/node-names.js';
+} from '../../src/input/values.js';
 
 const ids = fc.uniqueArray(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), { minLength: 1, maxLength: 9 });
 const usage = expect.objectContaining({ code: 'E_USAGE', exitCode: 2 });

@@ -7,10 +7,10 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import Help from '../../commands/help.js';
 import { ExitCode } from '../../src/base/error-codes.js';
 import { verbMethods } from '../../src/cli/command/verb-methods.js';
-import { findContext } from '../../src/cli/files/contexts.js';
 import RaftctlHelp from '../../src/cli/help/help.js';
 import { exitMeanings, helpTopics } from '../../src/cli/help/topics.js';
 import { endOnFailure } from '../../src/cli/program.js';
+import { findContext } from '../../src/clusters/choosing/contexts.js';
 import { bareConfig, documentOf, runCommand } from './run-command.js';
 
 afterEach(() => {

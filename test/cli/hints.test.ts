@@ -6,8 +6,8 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { messageOf } from '../../src/base/errors.js';
 import { shellWord } from '../../src/base/shell-word.js';
 import { withConnection } from '../../src/cli/command/hints.js';
-import { commandPattern, fitSentence } from '../../src/cli/terminal/table.js';
-import type { Context } from '../../src/clusters/choice.js';
+import type { Context } from '../../src/clusters/access/choice.js';
+import { commandPattern, fitSentence } from '../../src/output/table.js';
 import { allCommands } from './all-commands.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { storedOutput } from '../../src/cli/kv/usage-report.js';
+import { measureCluster } from '../../src/clusters/keys/usage/measure.js';
+import { Tally } from '../../src/clusters/keys/usage/tally.js';
 import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
-import { measureCluster } from '../../src/clusters/usage/measure.js';
-import { Tally } from '../../src/clusters/usage/tally.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';

@@ -1,11 +1,11 @@
 import { expect, test, vi } from 'vitest';
 import ClusterMaintain from '../../commands/cluster/maintain.js';
 import { orError, RaftctlError } from '../../src/base/errors.js';
-import { runMaintenance } from '../../src/cli/health/maintain.js';
-import { planCompaction, planMaintenance } from '../../src/cli/health/maintain-plan.js';
-import type { Observation } from '../../src/clusters/observation.js';
 import { toObservation } from '../../src/clusters/raftctl/diagnosis/observation.js';
 import { defragmentationPays } from '../../src/clusters/upkeep.js';
+import type { Observation } from '../../src/model/observation.js';
+import { planCompaction, planMaintenance } from '../../src/operations/maintenance/plan.js';
+import { runMaintenance } from '../../src/operations/maintenance/run.js';
 import { afterThisTest } from '../clean-up.js';
 import { startTrio } from '../client/fake-node.js';
 import { runCommand } from './run-command.js';

@@ -8,11 +8,7 @@ import MemberRemove from '../../commands/member/remove.js';
 import MemberReplace from '../../commands/member/replace.js';
 import MemberShow from '../../commands/member/show.js';
 import MemberUpdate from '../../commands/member/update.js';
-import { toChangeData } from '../../src/cli/member/joint/change-data.js';
-import { toPlan } from '../../src/cli/member/joint/plan.js';
 import { planText } from '../../src/cli/member/plan-text.js';
-import { plainStyle } from '../../src/cli/terminal/style.js';
-import { toConfigData } from '../../src/clusters/raftctl/diagnosis/configuration.js';
 import type { ConfState } from '../../src/gen/raft/v1/raft.js';
 import {
   ChangeMembersRequest,
@@ -24,6 +20,10 @@ import {
   PromoteWhen,
   type UpdateMemberRequest,
 } from '../../src/gen/raftctl/v1/member.js';
+import { toConfigData } from '../../src/model/configuration.js';
+import { toChangeData } from '../../src/operations/members/joint/change-data.js';
+import { toPlan } from '../../src/operations/members/joint/plan.js';
+import { plainStyle } from '../../src/output/style.js';
 import { FakeNode, startTrio } from '../client/fake-node.js';
 import { event, plan, record, telling } from './change-fixture.js';
 import { documentOf, runCommand } from './run-command.js';

@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import KvPut from '../../commands/kv/put.js';
 import { colorChoiceOf, guessOutputFlags, outputFormatOf } from '../../src/cli/command/documents.js';
-import { wantsColor } from '../../src/cli/terminal/style.js';
+import { wantsColor } from '../../src/output/style.js';
 import { runCommand } from './run-command.js';
 
 afterEach(() => vi.unstubAllEnvs());

@@ -9,7 +9,7 @@ import KvGet from '../../commands/kv/get.js';
 import LeaderTransfer from '../../commands/leader/transfer.js';
 import Status from '../../commands/status.js';
 import Wait from '../../commands/wait.js';
-import { chooseCluster } from '../../src/cli/command/connection.js';
+import { chooseCluster } from '../../src/clusters/choosing/resolve.js';
 import { afterThisTest } from '../clean-up.js';
 import { TestAuthority, testClusterId } from '../daemon/test-certificates.js';
 import { temporaryFolder } from '../harness/binary.js';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { progressBar } from '../../src/cli/terminal/progress-bar.js';
+import { progressBar } from '../../src/output/progress-bar.js';
 
 const ERASE = '\r\u001b[K';
 const MIB = 2 ** 20;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkRecovery, recoveryPlanText } from '../../src/cli/recovery/recover.js';
-import { loadStyle } from '../../src/cli/terminal/style.js';
-import { visibleLength } from '../../src/cli/terminal/table.js';
+import { loadStyle } from '../../src/output/style.js';
+import { visibleLength } from '../../src/output/table.js';
 import { planRecovery } from '../../src/planning/recovery/index.js';
 import { collected, request } from '../planning/recovery/collected.js';
 import { saying, steady } from './views.js';

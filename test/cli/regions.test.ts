@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { startAdvice } from '../../src/base/lost-quorum.js';
-import { parseZonedAddress } from '../../src/cli/command/flag-values.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
 import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import { outageOf } from '../../src/diagnosis/assess.js';
 import { ChangePhase, ChangeRecord, Member } from '../../src/gen/raftctl/v1/member.js';
+import { parseZonedAddress } from '../../src/input/values.js';
 import { leaderless, link, oneDown, steady } from './views.js';
 
 const found = (view: ClusterView) => assessNodes(view).findings.map(({ what }) => what);

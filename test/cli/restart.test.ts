@@ -2,12 +2,12 @@ import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { orError, RaftctlError } from '../../src/base/errors.js';
-import { hasRestarted } from '../../src/cli/restart/evidence.js';
-import { parseExec, stepsOf } from '../../src/cli/restart/exec.js';
-import { planRestart, type Rules } from '../../src/cli/restart/plan.js';
-import { RestartRun } from '../../src/cli/restart/run.js';
 import type { Cluster } from '../../src/clusters/model.js';
-import type { Member, MemberId, Observation } from '../../src/clusters/observation.js';
+import type { Member, MemberId, Observation } from '../../src/model/observation.js';
+import { hasRestarted } from '../../src/operations/restart/evidence.js';
+import { parseExec, stepsOf } from '../../src/operations/restart/exec.js';
+import { planRestart, type Rules } from '../../src/operations/restart/plan.js';
+import { RestartRun } from '../../src/operations/restart/run.js';
 
 const memberOf = (name: string, changes: Partial<Member> = {}): Member => ({
   id: name,

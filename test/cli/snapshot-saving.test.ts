@@ -5,15 +5,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
+import type { Download } from '../../src/clusters/snapshots.js';
+import { saveSnapshotFile } from '../../src/operations/backup/save.js';
 import {
   cannotWrite,
   refuseToOverwrite,
   writeDocumentFile,
   writeNewFile,
   writeWholeFile,
-} from '../../src/cli/files/write-file.js';
-import { saveSnapshotFile } from '../../src/cli/snapshot/save.js';
-import type { Download } from '../../src/clusters/snapshots.js';
+} from '../../src/output/write-file.js';
 import { snapshotFile } from '../storage/snapshot-bytes.js';
 import { documentOf, runCommand } from './run-command.js';
 

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { statusScreen } from '../../src/cli/status/screen.js';
-import { plainStyle } from '../../src/cli/terminal/style.js';
 import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import { toStatusData } from '../../src/clusters/raftctl/diagnosis/cluster-data.js';
 import { type NodeStatus, SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { ChangePhase, ChangeRecord, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
+import { plainStyle } from '../../src/output/style.js';
 import { joint, leaderless, link, oneDown, saying, steady } from './views.js';
 
 const now = new Date('2026-09-15T10:22:31Z');

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { plainStyle } from '../../src/cli/terminal/style.js';
 import { incidentsMax } from '../../src/cli/top/incidents.js';
 import { topScreen } from '../../src/cli/top/screen.js';
 import { emptyState, seeCluster, type TopState } from '../../src/cli/top/state.js';
 import { samplesMax, toWatchedData } from '../../src/cli/top/timeline.js';
-import type { Advice, Member, Observation } from '../../src/clusters/observation.js';
 import { assess } from '../../src/diagnosis/assess.js';
+import type { Advice, Member, Observation } from '../../src/model/observation.js';
+import { plainStyle } from '../../src/output/style.js';
 
 const startMs = new Date(2026, 8, 15, 10, 0, 0).getTime();
 const at = (second: number) => new Date(startMs + second * 1000);

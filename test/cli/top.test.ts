@@ -2,13 +2,13 @@ import { EventEmitter } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { toEventData } from '../../src/cli/status/events.js';
-import { plainStyle } from '../../src/cli/terminal/style.js';
 import { FullScreen } from '../../src/cli/top/full-screen.js';
 import { topScreen } from '../../src/cli/top/screen.js';
 import { emptyState, press, seeCluster, seeEvent, type TopState } from '../../src/cli/top/state.js';
 import { toEvent } from '../../src/client/library/records.js';
 import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import { EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
+import { plainStyle } from '../../src/output/style.js';
 import { oneDown, steady } from './views.js';
 
 const now = new Date(2026, 8, 15, 10, 22, 31);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { parseCondition } from '../../src/cli/health/wait.js';
 import type { Cluster } from '../../src/clusters/model.js';
 import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
+import { parseCondition } from '../../src/operations/waiting/conditions.js';
 import { steady } from './views.js';
 
 /** A cluster whose leader has committed up to 2000, and whose node 2 has applied up to `applied`. */

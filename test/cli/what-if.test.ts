@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { toSavedPlan } from '../../src/cli/health/saved-plan.js';
 import { whatIfText } from '../../src/cli/health/what-if.js';
-import { plainStyle } from '../../src/cli/terminal/style.js';
 import { toObservation } from '../../src/clusters/raftctl/diagnosis/observation.js';
 import type { Assumption } from '../../src/diagnosis/assumption.js';
 import { whatIfError } from '../../src/diagnosis/what-if.js';
+import { plainStyle } from '../../src/output/style.js';
 import { joint, leaderless, okToStop, oneDown, steady, whatIf } from './views.js';
 
 const suppose = (assumption: Assumption, view = steady(), options = {}) => whatIf(view, assumption, options);

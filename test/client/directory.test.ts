@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { createClient } from '../../src/client/index.js';
 import { Directory } from '../../src/client/routing/directory.js';
 import type { Settings } from '../../src/client/routing/options.js';
-import { timeoutError } from '../../src/client/routing/status-error.js';
 import { locatesLeader } from '../../src/client/routing/survey.js';
 import { NodeStatus, PeerLink } from '../../src/gen/raftctl/v1/cluster.js';
 import { TransferLeaderResponse } from '../../src/gen/raftctl/v1/leader.js';
+import { timeoutError } from '../../src/rpc/status-error.js';
 import { afterThisTest } from '../clean-up.js';
 import { errorOf, startTrio } from './fake-node.js';
 

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { type ClientUnaryCall, status } from '@grpc/grpc-js';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { whileServerAnswers } from '../../src/client/routing/download.js';
+import { whileServerAnswers } from '../../src/rpc/download.js';
 
 /** A download that has waited long enough for its first health check. The test answers the checks. */
 async function silentDownload() {

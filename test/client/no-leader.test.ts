@@ -2,10 +2,10 @@ import { Metadata, status } from '@grpc/grpc-js';
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
-import { disconnectError, fromStatus, timeoutError } from '../../src/client/routing/status-error.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { NodeStatus, PeerLink, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
+import { disconnectError, fromStatus, timeoutError } from '../../src/rpc/status-error.js';
 
 const members = [1, 2, 3].map((id) => Member.create({ id, name: `n${id}`, address: `10.0.0.${id}:7400` }));
 const confState = ConfState.create({ voters: [1, 2, 3] });

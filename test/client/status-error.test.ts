@@ -1,7 +1,7 @@
 import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { expect, onTestFinished, test } from 'vitest';
-import { fromStatus } from '../../src/client/routing/status-error.js';
 import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import { fromStatus } from '../../src/rpc/status-error.js';
 import { freePorts } from '../harness/ports.js';
 
 const call = { address: '127.0.0.1:7401', path: '/raftctl.v1.KvService/Put', secured: true };

@@ -5,17 +5,17 @@ import { createBrotliDecompress, gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { unpackTar } from 'modern-tar/fs';
 import { describe, expect, test } from 'vitest';
-import type { KeyPair } from '../../src/clusters/key-file.js';
-import { openKeyFile, verifySnapshot } from '../../src/clusters/snapshot-formats.js';
 import { KvRevisions } from '../../src/gen/raftctl/v1/store.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 import { compact, sweep } from '../../src/kv/machine/compaction.js';
 import { Table } from '../../src/kv/machine/records.js';
 import { KeyspacePrefix, prefixed } from '../../src/node/state/keyspace.js';
+import type { KeyPair } from '../../src/snapshots/key-file.js';
+import { openKeyFile, verifySnapshot } from '../../src/snapshots/readers.js';
 import { Kv, kvRecords } from '../kv/machine/kv-client.js';
+import { etcdDatabase, etcdSnapshot, layoutOf, memberDatabase, withHash } from '../snapshots/etcd/database.js';
 import { canListOpenFiles, openFiles } from '../storage/open-files.js';
 import { snapshotFile, temporaryFolder } from '../storage/store-fixture.js';
-import { etcdDatabase, etcdSnapshot, layoutOf, memberDatabase, withHash } from './etcd/snapshot/database.js';
 
 function fileWith(bytes: Uint8Array): string {
   const path = join(temporaryFolder(), 'made.snap');

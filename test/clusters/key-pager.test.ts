@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { KeyPager } from '../../src/clusters/key-pager.js';
-import type { ReadRange } from '../../src/clusters/keys.js';
+import { KeyPager } from '../../src/clusters/keys/key-pager.js';
+import type { ReadRange } from '../../src/clusters/keys/keys.js';
 
 const all = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 

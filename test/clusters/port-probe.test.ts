@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { describe, expect, it } from 'vitest';
-import { certificatesIn, probePort } from '../../src/clusters/port-probe.js';
+import { certificatesIn, probePort } from '../../src/clusters/probing/port-probe.js';
 import { CertificateAuthority } from '../../src/credentials/index.js';
 import { afterThisTest } from '../clean-up.js';
 

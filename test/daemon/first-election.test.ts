@@ -5,7 +5,7 @@ import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { applyRecovery, applyRestore, collectNode } from '../../src/offline/index.js';
-import { readRestorable, restoredSha256 } from '../../src/offline/snapshot-files.js';
+import { readRestorable, restoredSha256 } from '../../src/offline/restored-snapshot.js';
 import { planRecovery, planRestore } from '../../src/planning/recovery/index.js';
 import { afterThisTest } from '../clean-up.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { resolveJoiner } from '../../src/cli/member/joint/joiner.js';
 import * as library from '../../src/client/library/index.js';
 import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
 import { ChangeMembersRequest, MemberServiceClient } from '../../src/gen/raftctl/v1/member.js';
+import { resolveJoiner } from '../../src/operations/members/joint/joiner.js';
 import { afterThisTest } from '../clean-up.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { everything } from '../kv/machine/kv-requests.js';

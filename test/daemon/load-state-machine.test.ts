@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { builtInName, loadStateMachine } from '../../src/daemon/load-state-machine.js';
+import { builtInName, loadStateMachine } from '../../src/machine-loader/index.js';
 
 let folder: string;
 beforeAll(async () => {

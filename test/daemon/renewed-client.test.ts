@@ -8,8 +8,8 @@ import { waitUntil } from '../wait-until.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
 // Commands read their TLS files every millisecond here, instead of every ten seconds.
-vi.mock('../../src/clusters/credential-files.js', async (original) => {
-  const real = await original<typeof import('../../src/clusters/credential-files.js')>();
+vi.mock('../../src/clusters/access/credential-files.js', async (original) => {
+  const real = await original<typeof import('../../src/clusters/access/credential-files.js')>();
   const watchTlsFiles: typeof real.watchTlsFiles = (files, tls, onChange) =>
     real.watchTlsFiles(files, tls, onChange, 1);
   return { ...real, watchTlsFiles };

@@ -2,17 +2,17 @@ import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { memberName, memberWord } from '../../src/base/member-id.js';
 import { doctorText } from '../../src/cli/health/doctor.js';
-import { parseCondition } from '../../src/cli/health/wait.js';
 import { statusScreen } from '../../src/cli/status/screen.js';
-import { plainStyle } from '../../src/cli/terminal/style.js';
 import { topScreen } from '../../src/cli/top/screen.js';
 import { emptyState, seeCluster } from '../../src/cli/top/state.js';
 import type { Cluster } from '../../src/clusters/model.js';
-import type { Advice, Certificate, Finding, Member, Observation } from '../../src/clusters/observation.js';
 import { type AssessOptions, assess, diagnose, doctorError, outageOf } from '../../src/diagnosis/assess.js';
 import { toHealthData } from '../../src/diagnosis/health.js';
 import { toOkToStopData } from '../../src/diagnosis/ok-to-stop.js';
 import { toWhatIfData, verdictText } from '../../src/diagnosis/what-if.js';
+import type { Advice, Certificate, Finding, Member, Observation } from '../../src/model/observation.js';
+import { parseCondition } from '../../src/operations/waiting/conditions.js';
+import { plainStyle } from '../../src/output/style.js';
 
 // The cluster is of no product: a leads the voters a, b and c, whose ids are UUIDs.
 

@@ -1,21 +1,19 @@
 /** The table of docs/limits.md. Every number in it comes from the constant that enforces it. */
 
+import { serversMax } from '../../src/base/json-fields.js';
 import * as kv from '../../src/base/kv-limits.js';
 import { SESSION_RESULTS_MAX, TIMEOUT_MS_MAX } from '../../src/base/limits.js';
 import { MEMBERS_WAIT_MS } from '../../src/cli/completion/answer.js';
-import { documentBytesMax } from '../../src/cli/files/read-file.js';
-import * as yaml from '../../src/cli/files/yaml-file.js';
 import { payloadBytesMax } from '../../src/cli/kv/payload.js';
 import { bytesMax as txnBytesMax } from '../../src/cli/kv/txn-input.js';
 import { bytesMax as recoveryBytesMax } from '../../src/cli/recovery/plan-command.js';
-import { RECORD_BYTES_MAX } from '../../src/clusters/etcd/snapshot/bolt.js';
-import { COUNTED_KEYS_MAX } from '../../src/clusters/etcd/snapshot/key-set.js';
 import { DOWNLOAD_PAUSE_MS } from '../../src/clusters/hashicorp/api.js';
-import { serversMax } from '../../src/clusters/hashicorp/fields.js';
 import { answerBytesMax } from '../../src/clusters/hashicorp/http.js';
-import { USAGE_DEPTH_MAX } from '../../src/clusters/usage/prefix-tree.js';
-import { USAGE_NAME_BYTES_MAX, USAGE_NAMES_MAX } from '../../src/clusters/usage/tally.js';
+import { USAGE_DEPTH_MAX } from '../../src/clusters/keys/usage/prefix-tree.js';
+import { USAGE_NAME_BYTES_MAX, USAGE_NAMES_MAX } from '../../src/clusters/keys/usage/tally.js';
+import { documentBytesMax } from '../../src/input/read-file.js';
 import { CREDENTIAL_BYTES_MAX } from '../../src/input/read-input.js';
+import * as yaml from '../../src/input/yaml-file.js';
 import { TOTAL_OPS_MAX } from '../../src/kv/machine/requests.js';
 import { COPIED_BYTES_MAX, RANGE_CHUNK_BYTES } from '../../src/kv/store.js';
 import { defaultWatchLimits as watch } from '../../src/kv/watches/watch-hub.js';
@@ -37,6 +35,8 @@ import { bodyBytesMax } from '../../src/server/etcd/gateway/http-call.js';
 import * as json from '../../src/server/etcd/gateway/json.js';
 import { ETCD_SNAPSHOTS_MAX } from '../../src/server/etcd/snapshot-stream.js';
 import { healthWatchersMax } from '../../src/server/raftctl/health.js';
+import { RECORD_BYTES_MAX } from '../../src/snapshots/etcd/bolt-reader.js';
+import { COUNTED_KEYS_MAX } from '../../src/snapshots/etcd/key-set.js';
 import { FRAME_BYTES_MAX } from '../../src/transport/transport-config.js';
 
 const count = (amount: number) => amount.toLocaleString('en-US');

@@ -1,9 +1,9 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { MemberListData } from '../../src/cli/status/member-list.js';
 import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
+import type { MemberListData } from '../../src/operations/members/member-list.js';
 import { afterThisTest } from '../clean-up.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';
 

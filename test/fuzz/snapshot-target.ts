@@ -1,12 +1,12 @@
 import { deepStrictEqual } from 'node:assert/strict';
 import { gzipSync } from 'node:zlib';
 import { RaftctlError } from '../../src/base/errors.js';
-import { unequalLeases, unequalPairs } from '../../src/clusters/key-differences.js';
-import { describeSnapshot, openKeyFile, verifySnapshot } from '../../src/clusters/snapshot-formats.js';
 import { recogniseSnapshot } from '../../src/input/snapshot-input.js';
-import { etcdDatabase, layoutOf, PAGE, sealMeta, withHash } from '../clusters/etcd/snapshot/database.js';
+import { unequalLeases, unequalPairs } from '../../src/snapshots/key-differences.js';
+import { describeSnapshot, openKeyFile, verifySnapshot } from '../../src/snapshots/readers.js';
 import { entriesOf, tarOf } from '../clusters/hashicorp/archive-bytes.js';
 import { kvRecords } from '../kv/machine/kv-client.js';
+import { etcdDatabase, layoutOf, PAGE, sealMeta, withHash } from '../snapshots/etcd/database.js';
 import { snapshotFile } from '../storage/snapshot-bytes.js';
 import { Chance } from './chance.js';
 import { FuzzFailure, Outcomes, type Target } from './fuzzing.js';

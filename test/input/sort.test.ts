@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
-import { type ItemCodec, lastOfEachKey, type RunLimits } from '../../src/input/sort.js';
+import { type ItemCodec, lastOfEachKey, type RunLimits } from '../../src/snapshots/sort.js';
 import { canListOpenFiles, openFiles } from '../storage/open-files.js';
 import { temporaryFolder } from '../storage/store-fixture.js';
 

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { reversal } from '../../src/cli/member/joint/reversal.js';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { ChangePhase, PromoteWhen } from '../../src/gen/raftctl/v1/member.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
+import { reversal } from '../../src/operations/members/joint/reversal.js';
 import { get, put } from './calls.js';
 import { begin, change, ended, lead, peers, sets, shape } from './changes/changes.js';
 import { tickMs } from './cluster-clock.js';

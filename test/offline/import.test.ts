@@ -10,11 +10,11 @@ import { KV_KEY_BYTES_MAX, KV_REQUEST_BYTES_DEFAULT } from '../../src/base/kv-li
 import { offlineHash } from '../../src/offline/index.js';
 import { withStore } from '../../src/storage/offline/index.js';
 import { runCommand } from '../cli/run-command.js';
-import { etcdSnapshot, memberDatabase } from '../clusters/etcd/snapshot/database.js';
-import { comparable, type ListedStore, readStore, writeEtcdFile, written } from '../etcd-file/stores.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { freePorts } from '../harness/ports.js';
 import { base64, JsonClient } from '../server/etcd/json-client.js';
+import { etcdSnapshot, memberDatabase } from '../snapshots/etcd/database.js';
+import { comparable, type ListedStore, readStore, writeEtcdFile, written } from '../snapshots/etcd-writer/stores.js';
 
 let running: InProcessCluster;
 let addresses: string[];

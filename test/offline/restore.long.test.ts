@@ -11,7 +11,7 @@ import { KeyspacePrefix, scopedView } from '../../src/node/state/keyspace.js';
 import { readMembers, readTombstones } from '../../src/node/state/member-records.js';
 import { readRevision } from '../../src/node/state/revision.js';
 import { applyRestore, offlineHash, type RestoreStep } from '../../src/offline/index.js';
-import { readRestorable, restoredSha256 } from '../../src/offline/snapshot-files.js';
+import { readRestorable, restoredSha256 } from '../../src/offline/restored-snapshot.js';
 import { planRestore, type RestorePlan, type RestoreResult } from '../../src/planning/recovery/index.js';
 import { Environment } from '../../src/storage/database/environment.js';
 import { openStore } from '../../src/storage/index.js';

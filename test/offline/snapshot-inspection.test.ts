@@ -6,7 +6,7 @@ import { silentLogger } from '../../src/base/logger.js';
 import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { KvMachine } from '../../src/kv/machine/index.js';
 import { applyWholeLog } from '../../src/node/loop/applier.js';
-import { decodeSnapshot, diffSnapshots, inspectSnapshot } from '../../src/offline/snapshot-files.js';
+import { decodeSnapshot, diffSnapshots, inspectSnapshot } from '../../src/snapshots/raftctl/contents.js';
 import { openStore } from '../../src/storage/index.js';
 import { kvRecords } from '../kv/machine/kv-client.js';
 import { canListOpenFiles, openFiles } from '../storage/open-files.js';

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { watchProcessors } from '../../bench/figures/process-usage.js';
 import { keyOf, valueText } from '../../bench/generator/calls.js';
-import { closedLoop } from '../../src/cli/load/index.js';
+import { closedLoop } from '../../src/operations/load/index.js';
 import { network, type RegionCluster, type Scenario } from './cluster.js';
 
 const writers = 64;

@@ -2,10 +2,10 @@
 
 import { expect, test } from 'vitest';
 import { type Random, randomInt, seededRandom } from '../../src/base/random.js';
-import { backupName, clusterLabel, parseBackupName } from '../../src/cli/snapshot/backup-name.js';
-import { expiredBackups } from '../../src/cli/snapshot/retention.js';
-import { earlierInSeries, type PlacedBackup, placeBackup } from '../../src/cli/snapshot/series.js';
-import { type FullLineage, markOf, memberMarks } from '../../src/clusters/lineage.js';
+import { backupName, clusterLabel, parseBackupName } from '../../src/operations/backup/backup-name.js';
+import { expiredBackups } from '../../src/operations/backup/retention.js';
+import { earlierInSeries, type PlacedBackup, placeBackup } from '../../src/operations/backup/series.js';
+import { type FullLineage, markOf, memberMarks } from '../../src/snapshots/lineage.js';
 import { oneOf } from '../base/choice.js';
 import { seed } from '../harness/environment.js';
 

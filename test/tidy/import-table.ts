@@ -25,7 +25,7 @@ const protobuf = '@bufbuild/protobuf';
 const grpc = `@grpc/grpc-js ${protobuf} node:*`;
 const ofMachines = { types: 'node', packages: `${protobuf} node:buffer node:zlib`, forbids: pure };
 const ofCommands =
-  'base cli client clusters clusters/claim.ts clusters/raftctl/diagnosis clusters/snapshot-formats.ts diagnosis input planning/recovery';
+  'base cli client clusters clusters/choosing clusters/raftctl/diagnosis diagnosis input model operations output planning/recovery snapshots';
 
 /** From the bottom up: no area imports one that stands after it, except for types. */
 export const areas: readonly Area[] = [
@@ -34,9 +34,11 @@ export const areas: readonly Area[] = [
   { path: 'src/base/poll.ts', imports: '', packages: 'node:timers/promises' },
   { path: 'src/gen', imports: '', packages: grpc },
   { path: 'src/wire', imports: 'base gen', packages: `${protobuf} node:buffer node:zlib`, forbids: pure },
-  { path: 'src/etcd-file', imports: 'base gen wire', packages: `${protobuf} node:crypto` },
   { path: 'src/proposals', imports: 'base gen wire', packages: 'node:crypto' },
-  { path: 'src/input', imports: 'base', packages: 'node:*' },
+  { path: 'src/model', imports: 'base', types: 'gen', packages: 'node:crypto' },
+  { path: 'src/input', imports: 'base', packages: 'yaml node:*' },
+  { path: 'src/output', imports: 'base', types: 'model', packages: 'chalk cli-table3 node:*' },
+  { path: 'src/rpc', imports: 'base gen wire', packages: grpc },
   {
     path: 'src/credentials',
     imports: 'base',
@@ -59,21 +61,39 @@ export const areas: readonly Area[] = [
   { path: 'src/kv/machine', imports: 'base gen state-machine wire', ...ofMachines },
   { path: 'src/kv', imports: 'base gen kv/machine node wire', packages: `${protobuf} node:*` },
   {
-    path: 'src/server',
-    imports:
-      'base base/poll.ts credentials etcd-file gen kv kv/machine node planning/members state-machine transport wire',
-    packages: grpc,
-  },
-  {
-    path: 'src/offline/upgrade',
+    path: 'src/upgrade',
     imports: 'base gen kv/machine node state-machine storage wire',
     packages: 'node:*',
     forbids: deterministic,
   },
   {
+    path: 'src/machine-loader',
+    imports: 'base state-machine upgrade',
+    types: 'node',
+    onDemand: 'kv/machine',
+    packages: 'node:*',
+  },
+  {
+    path: 'src/snapshots',
+    imports: 'base gen input kv/machine model node storage wire',
+    onDemand: 'upgrade',
+    packages: `${protobuf} modern-tar node:*`,
+  },
+  {
+    path: 'src/offline',
+    imports: 'base gen input kv/machine machine-loader node planning/recovery raft snapshots storage upgrade wire',
+    packages: 'node:*',
+  },
+  {
+    path: 'src/server',
+    imports:
+      'base base/poll.ts credentials gen kv kv/machine node planning/members snapshots state-machine transport wire',
+    packages: grpc,
+  },
+  {
     path: 'src/daemon',
     imports:
-      'base credentials gen input kv kv/machine node offline/upgrade proposals raft server state-machine storage transport',
+      'base credentials gen input kv kv/machine machine-loader node proposals raft server state-machine storage transport upgrade',
     packages: `${grpc} pino @prometheus-io/client yaml`,
   },
   { path: 'src/library/file-storage', imports: 'base raft storage', packages: `${protobuf} node:*` },
@@ -85,64 +105,48 @@ export const areas: readonly Area[] = [
     packages: 'node:events node:timers/promises',
     forbids: outside,
   },
-  { path: 'src/client', imports: 'base credentials gen proposals wire', packages: grpc },
+  { path: 'src/client', imports: 'base credentials gen proposals rpc wire', packages: grpc },
+  // `assess` reads the clock only if it is given no time.
+  { path: 'src/diagnosis', imports: 'base model planning/members', forbids: pure.replace('Date', '') },
+  {
+    path: 'src/clusters',
+    imports: 'base base/poll.ts credentials gen input planning/members planning/recovery rpc snapshots',
+    types: 'client clusters/raftctl model',
+    packages: grpc,
+  },
+  // The rules of raftctl's own nodes need no connection, so commands may load them at their start.
+  {
+    path: 'src/clusters/raftctl/diagnosis',
+    imports: 'base client diagnosis model planning/members planning/recovery rpc',
+    forbids: pure.replace(/Date|Promise/g, ''),
+  },
   {
     path: 'src/clusters/raftctl',
-    imports: 'base client clusters/claim.ts clusters/port-probe.ts clusters/raftctl/diagnosis gen',
-    types: 'clusters',
+    imports: 'base client clusters clusters/raftctl/diagnosis gen rpc',
+    types: 'model',
     packages: 'node:timers/promises',
   },
   {
-    path: 'src/clusters',
-    imports:
-      'base base/poll.ts client clusters/claim.ts clusters/port-probe.ts credentials etcd-file gen input planning/members planning/recovery',
-    types: 'clusters/raftctl',
-    packages: `${grpc} modern-tar`,
-  },
-  {
-    path: 'src/offline',
-    imports:
-      'base clusters daemon gen input kv/machine node offline/upgrade planning/members planning/recovery raft state-machine storage wire',
+    path: 'src/clusters/choosing',
+    imports: 'base clusters clusters/raftctl input',
+    types: 'client',
+    onDemand: 'output',
     packages: 'node:*',
   },
-  { path: 'src/clusters/port-probe.ts', imports: 'base', types: 'clusters', packages: 'node:*' },
-  { path: 'src/clusters/claim.ts', imports: 'base', packages: 'node:crypto' },
-  { path: 'src/clusters/kinds.ts', imports: 'clusters clusters/raftctl' },
   {
-    path: 'src/clusters/snapshot-formats.ts',
-    imports: 'base clusters clusters/raftctl/snapshot-format.ts input',
-  },
-  {
-    path: 'src/clusters/raftctl/snapshot-format.ts',
-    imports: 'base clusters input',
-    types: 'offline',
-    onDemand: 'clusters/raftctl/diagnosis diagnosis offline',
-  },
-  // The rules of raftctl's own nodes need no gRPC, so commands may load them at their start.
-  {
-    path: 'src/clusters/raftctl/diagnosis',
-    imports: 'base client diagnosis planning/members planning/recovery',
-    types: 'clusters',
-    forbids: pure.replace(/Date|Promise/g, ''),
-  },
-  // `assess` reads the clock only if it is given no time.
-  {
-    path: 'src/diagnosis',
-    imports: 'base planning/members',
-    types: 'clusters',
-    forbids: pure.replace('Date', ''),
+    path: 'src/operations',
+    imports: 'base client clusters credentials diagnosis input model output planning/members snapshots',
+    types: 'clusters/raftctl',
+    packages: 'yaml node:*',
   },
   {
     path: 'src/cli',
-    imports:
-      'base base/poll.ts client clusters clusters/claim.ts clusters/kinds.ts clusters/raftctl/diagnosis clusters/snapshot-formats.ts credentials diagnosis input planning/members planning/recovery',
+    imports: `${ofCommands} base/poll.ts credentials planning/members rpc`,
     types: 'clusters/raftctl daemon offline',
-    onDemand: 'clusters/raftctl',
-    packages: '@oclif/core chalk cli-table3 modern-tar yaml node:*',
+    packages: '@oclif/core modern-tar yaml node:*',
   },
   { path: 'commands', imports: ofCommands, onDemand: 'offline', packages: '@oclif/core' },
   { path: 'commands/node/start.ts', imports: ofCommands, onDemand: 'daemon', packages: '@oclif/core' },
-  { path: 'commands/snapshot/export.ts', imports: ofCommands, onDemand: 'etcd-file', packages: '@oclif/core' },
   { path: 'bin', imports: 'cli', packages: 'node:*' },
   { path: 'bench', imports: '*', packages: '*' },
   { path: 'test', imports: '*', packages: '*' },

@@ -89,7 +89,7 @@ function whyForbidden(tree: SourceTree, file: string, found: FoundImport): strin
   const target = resolveImport(tree, file, found.specifier);
   if (target.kind === 'nowhere') {
     // The path of a user's state machine is known only at run time.
-    const isOpen = ['src/daemon', 'bin'].includes(area.path) || area.packages === '*';
+    const isOpen = ['src/machine-loader', 'bin'].includes(area.path) || area.packages === '*';
     if (found.specifier === '' && isOpen) return undefined;
     return `import of '${found.specifier}' leads nowhere`;
   }

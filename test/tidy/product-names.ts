@@ -17,7 +17,7 @@ const exceptions: Readonly<Record<string, string>> = {
 
 /** Code for every kind of cluster that names a product, and exceptions that no file needs. */
 export function productNames(tree: SourceTree, allowed = exceptions): string[] {
-  const files = [...tree.keys()].filter((file) => /^(src\/(cli|diagnosis|planning)|commands)\//.test(file));
+  const files = [...tree.keys()].filter((file) => /^(src\/(cli|diagnosis|operations|planning)|commands)\//.test(file));
   return [...new Set([...files, ...Object.keys(allowed)])].flatMap((file) => {
     const names = tree.has(file) ? [...new Set(namesIn(parse(tree, file)))] : [];
     if (file in allowed) return names.length > 0 ? [] : [`${file} needs no exception`];

@@ -2,7 +2,7 @@ import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { reasonFlag } from '../../../src/cli/command/flags.js';
 import { needlessYesFlag, waitFlags } from '../../../src/cli/member/change-flags.js';
-import { abortChange, changeStatusOutput } from '../../../src/cli/member/joint/change-status.js';
+import { abortChange, changeStatusOutput } from '../../../src/operations/members/joint/change-status.js';
 
 export default class MemberChangeAbort extends ClusterCommand<typeof MemberChangeAbort> {
   static override summary = 'abort a running membership change';

@@ -1,9 +1,8 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { needlessYesFlag } from '../../../src/cli/member/change-flags.js';
-import { silentVoterWarnings } from '../../../src/cli/member/joint/change-status.js';
-import { toConfigData } from '../../../src/clusters/raftctl/diagnosis/configuration.js';
-import { configText } from '../../../src/diagnosis/status-data.js';
+import { configText, toConfigData } from '../../../src/model/configuration.js';
+import { silentVoterWarnings } from '../../../src/operations/members/joint/change-status.js';
 
 export default class MemberChangeLeave extends ClusterCommand<typeof MemberChangeLeave> {
   static override summary = 'leave the joint configuration after --explicit-leave';

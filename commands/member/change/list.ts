@@ -1,7 +1,7 @@
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../../src/cli/command/flags.js';
-import { toRecordData } from '../../../src/cli/member/joint/change-data.js';
-import { changeListText } from '../../../src/cli/member/joint/change-status.js';
+import { toRecordData } from '../../../src/operations/members/joint/change-data.js';
+import { changeListText } from '../../../src/operations/members/joint/change-status.js';
 
 export default class MemberChangeList extends ClusterCommand<typeof MemberChangeList> {
   static override summary = 'list recent membership changes';

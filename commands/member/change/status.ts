@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
-import { changeStatusOutput, fetchChange, pollChange } from '../../../src/cli/member/joint/change-status.js';
+import { changeStatusOutput, fetchChange, pollChange } from '../../../src/operations/members/joint/change-status.js';
 
 export default class MemberChangeStatus extends ClusterCommand<typeof MemberChangeStatus> {
   static override summary = 'show a membership change, and what it is waiting for';

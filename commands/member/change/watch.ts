@@ -2,10 +2,10 @@ import { Args } from '@oclif/core';
 import { RaftctlError } from '../../../src/base/errors.js';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { waitFlags } from '../../../src/cli/member/change-flags.js';
-import { stillRunning } from '../../../src/cli/member/joint/change-data.js';
-import { changeStatusOutput, fetchChange } from '../../../src/cli/member/joint/change-status.js';
-import { followChange, reportFor } from '../../../src/cli/member/joint/follow.js';
 import { phaseNames } from '../../../src/client/wire-names.js';
+import { stillRunning } from '../../../src/operations/members/joint/change-data.js';
+import { changeStatusOutput, fetchChange } from '../../../src/operations/members/joint/change-status.js';
+import { followChange, reportFor } from '../../../src/operations/members/joint/follow.js';
 
 export default class MemberChangeWatch extends ClusterCommand<typeof MemberChangeWatch> {
   static override summary = 'follow a membership change until it ends';

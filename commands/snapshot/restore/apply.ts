@@ -8,11 +8,11 @@ import {
   fileFlag,
   memberFlag,
 } from '../../../src/cli/command/flags.js';
-import { resolveNode } from '../../../src/cli/command/node-names.js';
 import { readSealed } from '../../../src/cli/recovery/plan-command.js';
 import { restoreConfirmedBy, restoredText, restoreStepText } from '../../../src/cli/recovery/restore.js';
-import { confirmName } from '../../../src/cli/terminal/confirm.js';
-import { progressBar } from '../../../src/cli/terminal/progress-bar.js';
+import { resolveNode } from '../../../src/input/member-names.js';
+import { confirmName } from '../../../src/output/confirm.js';
+import { progressBar } from '../../../src/output/progress-bar.js';
 
 export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRestoreApply> {
   static override summary = 'step 2: apply a restore plan on one stopped node';

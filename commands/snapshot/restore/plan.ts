@@ -1,8 +1,6 @@
 import { Flags } from '@oclif/core';
-import { localUser } from '../../../src/cli/command/connection.js';
 import { ofFlag } from '../../../src/cli/command/errors.js';
 import { fileArg, nameFlag, numberFlag, riskFlag, zonedAddressFlag } from '../../../src/cli/command/flags.js';
-import { resolvePlaces } from '../../../src/cli/command/node-names.js';
 import {
   checkOldMembers,
   newCluster,
@@ -23,8 +21,10 @@ import {
   restoreConfirmedBy,
   restorePlanText,
 } from '../../../src/cli/recovery/restore.js';
-import { withProgressBar } from '../../../src/cli/terminal/progress-bar.js';
 import { Risk } from '../../../src/clusters/recovery.js';
+import { resolvePlaces } from '../../../src/input/member-names.js';
+import { localUser } from '../../../src/operations/members/local-user.js';
+import { withProgressBar } from '../../../src/output/progress-bar.js';
 import { OVERSIZED_KEYS, planRestore, sealDocument, WRONG_CLOCK } from '../../../src/planning/recovery/index.js';
 
 export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRestorePlan> {
@@ -67,7 +67,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
       recovery.planRestore(this.args.snapshot, this.flags.peer && peers, options),
     );
     if (other !== undefined) return other;
-    const { readRestorable, restoredSha256 } = await import('../../../src/offline/snapshot-files.js');
+    const { readRestorable, restoredSha256 } = await import('../../../src/offline/restored-snapshot.js');
     const { peer, learner, name, reason, 'same-cluster': isSame } = this.flags;
     const { snapshot } = this.args;
     const out = this.outFile(this.flags);

@@ -2,8 +2,8 @@ import { Flags, type Interfaces } from '@oclif/core';
 import { unverifiedName } from '../../base/permissions.js';
 import { formatTime } from '../../base/units.js';
 import type { ClusterEvent } from '../../client/index.js';
+import { renderTable, type TableOptions } from '../../output/table.js';
 import { nameFlag } from '../command/flags.js';
-import { renderTable, type TableOptions } from '../terminal/table.js';
 
 type AuditData = NonNullable<ReturnType<typeof toAuditData>>;
 

@@ -3,11 +3,11 @@ import { RaftctlError } from '../../base/errors.js';
 import { memberName } from '../../base/member-id.js';
 import { formatTime, isoTime } from '../../base/units.js';
 import { counted, formatDuration } from '../../base/words.js';
-import type { HeldCertificate, Inventory } from '../../clusters/certificates.js';
-import type { Advice, Member } from '../../clusters/observation.js';
+import type { HeldCertificate, Inventory } from '../../clusters/probing/certificates.js';
+import type { Advice, Member } from '../../model/observation.js';
+import { authorityName } from '../../operations/certificates/authority-folder.js';
+import { fitSentence, renderTable, type TableOptions, usualWidth } from '../../output/table.js';
 import { notCheckedText } from '../health/not-checked.js';
-import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
-import { authorityName } from './authority-folder.js';
 
 const dayMs = 86_400_000;
 const subjectCharsMin = 12;

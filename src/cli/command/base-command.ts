@@ -1,10 +1,12 @@
 import type { Interfaces } from '@oclif/core';
 import { Command } from '@oclif/core/command';
 import { type RaftctlError, usageError } from '../../base/errors.js';
-import type { Context } from '../../clusters/choice.js';
-import { writtenFiles } from '../files/write-file.js';
-import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../terminal/style.js';
-import { fitMessage, type TableOptions } from '../terminal/table.js';
+import type { Context } from '../../clusters/access/choice.js';
+import { clusterVariables } from '../../clusters/access/variables.js';
+import type { Output, Warning } from '../../output/result.js';
+import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../../output/style.js';
+import { fitMessage, type TableOptions } from '../../output/table.js';
+import { writtenFiles } from '../../output/write-file.js';
 import {
   type ClusterIdentity,
   colorChoiceOf,
@@ -16,27 +18,10 @@ import {
   refuseUnknownFormat,
   type Source,
   toEnvelope,
-  type Warning,
 } from './documents.js';
 import { errorText, toRaftctlError } from './errors.js';
-import { clusterVariables, type OutputFormat, outputFlags, outputVariable } from './flags.js';
+import { type OutputFormat, outputFlags, outputVariable } from './flags.js';
 import { lacksConnection, withConnection } from './hints.js';
-
-/** The result of a command, in every output format. */
-export interface Output {
-  /** `data` of the JSON or YAML document. */
-  readonly data: unknown;
-  /** Text for people, without the final newline. A function is called only if the text is printed. */
-  readonly text: string | (() => string | Promise<string>);
-  /** Lines of `-o name`, such as `member/3`. `-q` prints the part after the slash. */
-  readonly names?: readonly string[];
-  /** Instead of `names`: files, which `-o name` and `-q` both print in full. */
-  readonly paths?: readonly string[];
-  /** Instead of `names` for `-q`: the one result of the command, such as a hash. */
-  readonly value?: string | undefined;
-  /** Instead of `text`, also for `-q`: stored data, which is written unchanged. */
-  readonly content?: string | Uint8Array;
-}
 
 /**
  * Base class of all commands. It parses the arguments, calls `execute()` and prints the output or the error.

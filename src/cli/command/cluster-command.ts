@@ -3,24 +3,25 @@ import { orError, RaftctlError, usageError } from '../../base/errors.js';
 import { isNodeName } from '../../base/node-names.js';
 import { shellWord } from '../../base/shell-word.js';
 import type { Client, ClientOptions, ClusterView, NodeStatus } from '../../client/index.js';
-import type { ChosenCluster, ConnectionFlags, Context, Kind } from '../../clusters/choice.js';
-import type { Keys } from '../../clusters/keys.js';
-import { ownKind } from '../../clusters/kinds.js';
+import type { ChosenCluster, ConnectionFlags, Context, Kind } from '../../clusters/access/choice.js';
+import { Connector } from '../../clusters/choosing/connector.js';
+import { ownKind } from '../../clusters/choosing/kinds.js';
+import { chooseCluster, contextLoginHint, defaultContext } from '../../clusters/choosing/resolve.js';
+import type { Keys } from '../../clusters/keys/keys.js';
 import type { Ability, Cluster, LookOptions, Target } from '../../clusters/model.js';
-import type { Observation } from '../../clusters/observation.js';
 import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
-import { type Follow, following, followingOnceUp } from '../status/observations.js';
-import { beforeFatalSignal } from '../terminal/interrupted.js';
-import { escapeControl } from '../terminal/style.js';
-import { fitMessage } from '../terminal/table.js';
+import { type KnownNodes, resolveNode } from '../../input/member-names.js';
+import type { Observation } from '../../model/observation.js';
+import { localUser } from '../../operations/members/local-user.js';
+import { type Follow, following, followingOnceUp } from '../../operations/waiting/follow.js';
+import { beforeFatalSignal } from '../../output/interrupted.js';
+import { escapeControl } from '../../output/style.js';
+import { fitMessage } from '../../output/table.js';
 import { BaseCommand } from './base-command.js';
-import { chooseCluster, contextLoginHint, defaultContext, localUser } from './connection.js';
-import { Connector } from './connector.js';
 import { identityOf, originOf, sourceOf } from './documents.js';
 import { ofFlag } from './errors.js';
 import { connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
 import { typedConnection } from './hints.js';
-import { type KnownNodes, resolveNode } from './node-names.js';
 
 /**
  * Base class of commands that talk to a cluster. A command says what it needs: `open` for any kind, `ability` for what

@@ -1,8 +1,10 @@
 import { type RaftctlError, usageError } from '../../base/errors.js';
 import type { ClusterView } from '../../client/index.js';
-import type { MemberId, Observation } from '../../clusters/observation.js';
 import { answers } from '../../diagnosis/members.js';
-import { type ColorChoice, colorChoices } from '../terminal/style.js';
+import type { MemberId, Observation } from '../../model/observation.js';
+import { safeJson, unsafePattern } from '../../output/json.js';
+import type { Warning } from '../../output/result.js';
+import { type ColorChoice, colorChoices } from '../../output/style.js';
 import { type OutputFormat, outputFormats, outputVariable } from './flags.js';
 
 /** Which node answered, and how fresh the answer is. */
@@ -17,13 +19,6 @@ export interface ClusterIdentity {
   readonly id: string;
   readonly name: string;
   readonly incarnation: number;
-}
-
-/** A problem that does not fail the command. */
-export interface Warning {
-  readonly code: string;
-  readonly message: string;
-  readonly nodes?: readonly MemberId[];
 }
 
 /** The JSON or YAML document of every command. Within `raftctl/v1`, fields are only ever added. */
@@ -145,14 +140,6 @@ export async function documentText(document: unknown, format: 'json' | 'yaml' | 
   const { stringify } = await import('yaml');
   // JSON is YAML too, so raw values stay as they are.
   return stringifyWithRaw(document, (whole, replacer) => stringify(whole, replacer, { aliasDuplicateObjects: false }));
-}
-
-// Control and text-direction characters that JSON.stringify does not escape, and that a terminal obeys.
-const unsafePattern = /[\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
-
-/** Escapes JSON so that it is safe to show on a terminal. */
-export function safeJson(text: string): string {
-  return text.replace(unsafePattern, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
 /** JSON text that is copied into documents unparsed. Parsing would round numbers with more than 16 digits. */

@@ -2,8 +2,8 @@ import { stripVTControlCharacters } from 'node:util';
 import type { Command } from '@oclif/core';
 import { codeOf, isDiskFault, messageOf, RaftctlError, reasonOf } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
-import { escapeControl, loadStyle, type Style, wantsColor } from '../terminal/style.js';
-import { fitMessage } from '../terminal/table.js';
+import { escapeControl, loadStyle, type Style, wantsColor } from '../../output/style.js';
+import { fitMessage } from '../../output/table.js';
 import { colorChoiceOf, documentText, guessOutputFlags, isDocument, outputFormatOf, toEnvelope } from './documents.js';
 
 /** oclif wraps the error of a flag's parser in this text. */

@@ -11,8 +11,9 @@ import {
   sizeUnits,
 } from '../../base/amounts.js';
 import { usageError } from '../../base/errors.js';
-import { kinds } from '../../clusters/kinds.js';
-import { colorChoices } from '../terminal/style.js';
+import { clusterVariables } from '../../clusters/access/variables.js';
+import { kinds } from '../../clusters/choosing/kinds.js';
+import { resolveNode } from '../../input/member-names.js';
 import {
   type AmountRange,
   parseAddressList,
@@ -26,8 +27,8 @@ import {
   parseZone,
   parseZonedAddress,
   type ZonedAddress,
-} from './flag-values.js';
-import { resolveNode } from './node-names.js';
+} from '../../input/values.js';
+import { colorChoices } from '../../output/style.js';
 
 /** The options by which a flag or an argument declares its values. One that has oclif's `options` needs neither. */
 export type Completable = {
@@ -155,17 +156,6 @@ export const outputFlags = inGroup('OUTPUT', {
   }),
   'no-color': Flags.boolean({ description: 'the same as --color never' }),
 });
-
-/** Variables by flag. `connection.ts` reads them together, because they must all belong to one cluster. */
-export const clusterVariables = {
-  endpoints: 'RAFTCTL_ENDPOINTS',
-  context: 'RAFTCTL_CONTEXT',
-  cacert: 'RAFTCTL_CACERT',
-  cert: 'RAFTCTL_CERT',
-  key: 'RAFTCTL_KEY',
-  'tls-server-name': 'RAFTCTL_TLS_SERVER_NAME',
-  'token-file': 'RAFTCTL_TOKEN_FILE',
-} as const;
 
 /** Flags of every command that talks to a cluster. */
 export const connectionFlags = inGroup('CONNECTION', {

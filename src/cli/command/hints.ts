@@ -1,10 +1,10 @@
 import type { Interfaces } from '@oclif/core';
 import { normalizeAddress } from '../../base/address.js';
 import { shellWord } from '../../base/shell-word.js';
-import { type Context, credentialFlags } from '../../clusters/choice.js';
-import { escapeControl } from '../terminal/style.js';
-import { commandPattern, quotedPattern } from '../terminal/table.js';
-import { clusterVariables } from './flags.js';
+import { type Context, credentialFlags } from '../../clusters/access/choice.js';
+import { clusterVariables } from '../../clusters/access/variables.js';
+import { escapeControl } from '../../output/style.js';
+import { commandPattern, quotedPattern } from '../../output/table.js';
 import { verbMethods } from './verb-methods.js';
 
 type Tokens = Interfaces.ParserOutput['raw'];

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { configFiles, listContexts } from '../files/contexts.js';
+import { configFiles, listContexts } from '../../clusters/choosing/contexts.js';
 import { complete, type Sources } from './complete.js';
 import { answerText, shellNames } from './shells.js';
 import { splitLine } from './words.js';

@@ -1,7 +1,8 @@
 /** Finds the candidates for the word under the cursor. It knows no shell. */
+
+import { escapeControl } from '../../output/style.js';
 import { connectionFlags, type Paths } from '../command/flags.js';
 import { commandFirst } from '../command/leading-flags.js';
-import { escapeControl } from '../terminal/style.js';
 import type { Entry, Input, Table } from './table.js';
 import { type Candidate, commandsAfter, type Question, valuesOf } from './values.js';
 

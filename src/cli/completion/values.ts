@@ -1,6 +1,6 @@
 /** The values of each source that a flag or an argument can declare. */
 import { findMember, memberWord } from '../../base/member-id.js';
-import type { Context } from '../../clusters/choice.js';
+import type { Context } from '../../clusters/access/choice.js';
 import type { NamedMember } from '../../clusters/model.js';
 import type { Completable, Paths } from '../command/flags.js';
 import type { Table } from './table.js';

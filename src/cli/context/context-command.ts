@@ -1,9 +1,9 @@
 import type { Command } from '@oclif/core';
-import type { Context } from '../../clusters/choice.js';
+import type { Context } from '../../clusters/access/choice.js';
+import { clusterVariables } from '../../clusters/access/variables.js';
+import { configFiles, type KnownContexts, listContexts } from '../../clusters/choosing/contexts.js';
+import { currentFolder, exportedNames, overridingVariable } from '../../clusters/choosing/resolve.js';
 import { BaseCommand } from '../command/base-command.js';
-import { currentFolder, exportedNames, overridingVariable } from '../command/connection.js';
-import { clusterVariables } from '../command/flags.js';
-import { configFiles, type KnownContexts, listContexts } from '../files/contexts.js';
 
 /** Base class of the commands that show and change the configuration file. They ask no cluster. */
 export abstract class ContextCommand<C extends typeof Command> extends BaseCommand<C> {

@@ -7,9 +7,9 @@ import { codeOf, RaftctlError, usageError } from '../../base/errors.js';
 import { retry } from '../../base/poll.js';
 import { shellWord } from '../../base/shell-word.js';
 import { readInputFile } from '../../input/read-input.js';
-import { cannotWrite, writeWholeFile } from '../files/write-file.js';
-import { isMapping, needsQuotes, yamlBytesMax } from '../files/yaml-file.js';
-import { endings, onFatalSignal } from '../terminal/interrupted.js';
+import { isMapping, needsQuotes, yamlBytesMax } from '../../input/yaml-file.js';
+import { endings, onFatalSignal } from '../../output/interrupted.js';
+import { cannotWrite, writeWholeFile } from '../../output/write-file.js';
 
 /** Every scalar stays as it was written. */
 const parseOptions = { schema: 'failsafe', customTags: ['null' as const], uniqueKeys: false };

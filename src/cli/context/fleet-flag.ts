@@ -1,5 +1,5 @@
 import * as Flags from '@oclif/core/flags';
-import { clusterVariables } from '../command/flags.js';
+import { clusterVariables } from '../../clusters/access/variables.js';
 
 /**
  * `--all-contexts`. It excludes the flags that name one cluster, or whose credentials would go to all.

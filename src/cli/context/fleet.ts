@@ -4,20 +4,20 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import { memberName } from '../../base/member-id.js';
 import { shellWord } from '../../base/shell-word.js';
 import { counted } from '../../base/words.js';
-import type { ConnectionFlags, Context } from '../../clusters/choice.js';
+import type { ConnectionFlags, Context } from '../../clusters/access/choice.js';
+import { Connector } from '../../clusters/choosing/connector.js';
+import { configFiles, listContexts } from '../../clusters/choosing/contexts.js';
 import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { type Assessment, assess, diagnose, doctorError, outageOf } from '../../diagnosis/assess.js';
 import { isUncertain } from '../../diagnosis/cluster-rules.js';
 import { answers } from '../../diagnosis/members.js';
-import type { Output } from '../command/base-command.js';
-import { Connector } from '../command/connector.js';
-import { originOf, toEnvelope, type Warning } from '../command/documents.js';
+import type { Output, Warning } from '../../output/result.js';
+import { escapeControl } from '../../output/style.js';
+import { renderTable, type TableOptions, usualWidth } from '../../output/table.js';
+import { originOf, toEnvelope } from '../command/documents.js';
 import { toRaftctlError } from '../command/errors.js';
 import { withConnection } from '../command/hints.js';
-import { configFiles, listContexts } from '../files/contexts.js';
 import { statusData } from '../status/screen.js';
-import { escapeControl } from '../terminal/style.js';
-import { renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
 
 /** The part of a command that runs for each cluster. */
 interface Question {

@@ -12,12 +12,12 @@ import {
   type ExportedSettings,
   hasTlsSettings,
   tlsFlags,
-} from '../../clusters/choice.js';
-import { readOpenSecret, readSecret, readTls } from '../../clusters/credential-files.js';
-import { otherKinds } from '../../clusters/kinds.js';
-import { chooseCluster } from '../command/connection.js';
-import { clusterVariables } from '../command/flags.js';
-import { kindsWith } from '../files/contexts.js';
+} from '../../clusters/access/choice.js';
+import { readOpenSecret, readSecret, readTls } from '../../clusters/access/credential-files.js';
+import { clusterVariables } from '../../clusters/access/variables.js';
+import { kindsWith } from '../../clusters/choosing/contexts.js';
+import { otherKinds } from '../../clusters/choosing/kinds.js';
+import { chooseCluster } from '../../clusters/choosing/resolve.js';
 
 /** The flags of `context add`. */
 export interface Typed extends Omit<ClusterName, 'context'>, ContextSettings {

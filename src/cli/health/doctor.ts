@@ -1,8 +1,8 @@
 import { formatLatency, formatOffset, orUnknown } from '../../base/units.js';
 import { counted } from '../../base/words.js';
 import type { DoctorData } from '../../diagnosis/assess.js';
-import { escapeControl, type Style } from '../terminal/style.js';
-import { fitParts, fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
+import { escapeControl, type Style } from '../../output/style.js';
+import { fitParts, fitSentence, renderTable, type TableOptions } from '../../output/table.js';
 import { notCheckedRemark, notCheckedText } from './not-checked.js';
 
 /** Each finding with its evidence and next steps. */

@@ -2,8 +2,8 @@ import { formatTime } from '../../base/units.js';
 import { formatBytes } from '../../base/words.js';
 import { cannotTellText } from '../../diagnosis/cluster-rules.js';
 import type { HealthData } from '../../diagnosis/health.js';
-import { escapeControl, type Style } from '../terminal/style.js';
-import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
+import { escapeControl, type Style } from '../../output/style.js';
+import { fitSentence, renderTable, type TableOptions, usualWidth } from '../../output/table.js';
 import { notCheckedRemark, notCheckedText } from './not-checked.js';
 
 /** The checks as a table, followed by the verdict. */

@@ -1,6 +1,6 @@
-import type { NotChecked } from '../../clusters/observation.js';
-import { escapeControl } from '../terminal/style.js';
-import { fitSentence } from '../terminal/table.js';
+import type { NotChecked } from '../../model/observation.js';
+import { escapeControl } from '../../output/style.js';
+import { fitSentence } from '../../output/table.js';
 
 /** The checks that could not run, one line for each reason. Empty if all of them ran. */
 export function notCheckedText(notChecked: readonly NotChecked[], width: number | undefined): string {

@@ -1,14 +1,14 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { compareIds, type MemberId } from '../../base/member-id.js';
 import { clusterIdOf } from '../../clusters/membership.js';
-import type { Observation } from '../../clusters/observation.js';
 import type { Phase, SavedPlan } from '../../diagnosis/assumption.js';
 import { documents } from '../../input/formats.js';
+import { parseJson, readDocument } from '../../input/read-file.js';
 import { inputName } from '../../input/read-input.js';
+import { isMapping } from '../../input/yaml-file.js';
+import type { Observation } from '../../model/observation.js';
+import { escapeControl } from '../../output/style.js';
 import type { VoterSets } from '../../planning/members/tolerance.js';
-import { parseJson, readDocument } from '../files/read-file.js';
-import { isMapping } from '../files/yaml-file.js';
-import { escapeControl } from '../terminal/style.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 

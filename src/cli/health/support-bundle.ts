@@ -5,17 +5,17 @@ import { counted, formatBytes } from '../../base/words.js';
 import type { EventType } from '../../client/index.js';
 import { toEvent } from '../../client/library/records.js';
 import type { Cluster } from '../../clusters/model.js';
-import type { Member, Observation } from '../../clusters/observation.js';
 import type { Assessment } from '../../diagnosis/assess.js';
 import { diagnose } from '../../diagnosis/assess.js';
 import { type MemberRow, withDetails } from '../../diagnosis/status-data.js';
+import type { Member, Observation } from '../../model/observation.js';
+import { escapeControl, plainStyle } from '../../output/style.js';
+import { fitSentence, usualWidth } from '../../output/table.js';
+import { writeWholeFile } from '../../output/write-file.js';
 import { toAuditData } from '../access/audit.js';
 import { documentText } from '../command/documents.js';
-import { writeWholeFile } from '../files/write-file.js';
 import { toHistory } from '../status/events.js';
 import { statusScreen } from '../status/screen.js';
-import { escapeControl, plainStyle } from '../terminal/style.js';
-import { fitSentence, usualWidth } from '../terminal/table.js';
 import { doctorText } from './doctor.js';
 
 /** Contents by file name. An object is written as JSON. */

@@ -1,10 +1,10 @@
 import { RaftctlError } from '../../base/errors.js';
 import { orUnknown } from '../../base/units.js';
 import { formatBytes } from '../../base/words.js';
-import type { Member, MemberId, Observation } from '../../clusters/observation.js';
 import { exactNumber, type Hashing } from '../../clusters/upkeep.js';
 import { membersOf } from '../../diagnosis/members.js';
-import { renderTable, type TableOptions } from '../terminal/table.js';
+import type { Member, MemberId, Observation } from '../../model/observation.js';
+import { renderTable, type TableOptions } from '../../output/table.js';
 
 /** `data` of `cluster verify`. `ok` and `hash` are null for a node that was not compared. */
 export type VerifyData = ReturnType<typeof toVerifyData>;

@@ -1,13 +1,13 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { compareIds, type MemberId, memberWord } from '../../base/member-id.js';
-import type { Member, Observation } from '../../clusters/observation.js';
 import type { SavedPlan } from '../../diagnosis/assumption.js';
 import { uncertainElectionText, verdictText, type WhatIfData } from '../../diagnosis/what-if.js';
+import { resolveMembers } from '../../input/member-names.js';
+import { findDuplicate } from '../../input/values.js';
+import type { Member, Observation } from '../../model/observation.js';
+import { escapeControl, type Style } from '../../output/style.js';
+import { fitSentence, renderTable, type TableOptions, usualWidth } from '../../output/table.js';
 import { describeCuts } from '../../planning/members/words.js';
-import { findDuplicate } from '../command/flag-values.js';
-import { resolveMembers } from '../command/node-names.js';
-import { escapeControl, type Style } from '../terminal/style.js';
-import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
 
 /**
  * The ids for the words of `--down` and `--partition`. A member that a plan adds can be named too.

@@ -1,5 +1,5 @@
 import type { Command } from '@oclif/core';
-import { fitParts, fitSentence } from '../terminal/table.js';
+import { fitParts, fitSentence } from '../../output/table.js';
 import { aligned, columns, flagName, flagRow, type Row, shellLines } from './layout.js';
 
 /** A screen of 24 lines, less one for the prompt. */

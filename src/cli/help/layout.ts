@@ -1,5 +1,5 @@
 import type { Command } from '@oclif/core';
-import { fitParts, fitSentence } from '../terminal/table.js';
+import { fitParts, fitSentence } from '../../output/table.js';
 
 /** Help has the same width on every terminal and in a pipe. */
 export const columns = 80;

@@ -9,8 +9,8 @@ import type {
   RegisterCondition,
   WriteResult,
 } from '../../client/index.js';
-import type { Keys } from '../../clusters/keys.js';
-import type { Output } from '../command/base-command.js';
+import type { Keys } from '../../clusters/keys/keys.js';
+import type { Output } from '../../output/result.js';
 import { stringifyWithRaw } from '../command/documents.js';
 import type { OutputFormat } from '../command/flags.js';
 import { readPayload } from './payload.js';

@@ -4,8 +4,8 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import { strayFacts } from '../../base/pasted-text.js';
 import { formatBytes } from '../../base/words.js';
 import { binaryFormatOf, wrongFormat } from '../../input/formats.js';
+import { isJson } from '../../input/read-file.js';
 import { decodeText, inputChunks, inputName, readInputFile, STANDARD_INPUT } from '../../input/read-input.js';
-import { isJson } from '../files/read-file.js';
 
 /** No node accepts a larger message. */
 export const payloadBytesMax = 16 * 1024 * 1024;

@@ -3,8 +3,8 @@ import { shellWord } from '../../base/shell-word.js';
 import { counted } from '../../base/words.js';
 import type { ProposeOptions, ProposeOutcome, ProposeResult } from '../../client/index.js';
 import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
-import type { Output } from '../command/base-command.js';
-import { isJson } from '../files/read-file.js';
+import { isJson } from '../../input/read-file.js';
+import type { Output } from '../../output/result.js';
 import { APPLIED_BEFORE } from './kv.js';
 import { encodeBytes, type Proposals } from './payload.js';
 

@@ -3,13 +3,13 @@ import type { RaftctlError } from '../../base/errors.js';
 import { checkKey } from '../../base/kv-limits.js';
 import { shellWord } from '../../base/shell-word.js';
 import type { KvPair } from '../../client/index.js';
-import { lastDeletion, readerOf } from '../../clusters/file-reader.js';
-import type { KeyFile } from '../../clusters/key-file.js';
-import type { KeyReader } from '../../clusters/keys.js';
-import { openKeyFile } from '../../clusters/snapshot-formats.js';
+import { lastDeletion, readerOf } from '../../clusters/keys/file-reader.js';
+import type { KeyReader } from '../../clusters/keys/keys.js';
 import { inputName } from '../../input/read-input.js';
 import { openSnapshot } from '../../input/snapshot-input.js';
-import { progressBar } from '../terminal/progress-bar.js';
+import { progressBar } from '../../output/progress-bar.js';
+import type { KeyFile } from '../../snapshots/key-file.js';
+import { openKeyFile } from '../../snapshots/readers.js';
 import { noSuchKey } from './kv.js';
 
 /** Verifies a file, and runs work on it with a progress bar. @throws RaftctlError E_USAGE, E_CORRUPT */

@@ -5,7 +5,7 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import { KV_TXN_OPS_MAX } from '../../base/kv-limits.js';
 import { strayFacts } from '../../base/pasted-text.js';
 import type { KvComparison, KvKeys, KvOperation, KvTxn } from '../../client/index.js';
-import { readInputText } from '../files/read-file.js';
+import { readInputText } from '../../input/read-file.js';
 
 const helpHint = 'raftctl kv txn --help';
 /** A message has at most 4 MiB, and a byte takes up to four characters. */

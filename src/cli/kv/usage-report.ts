@@ -1,14 +1,14 @@
 /** The output of `kv usage`. */
 import { formatShare } from '../../base/units.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
-import { type Figures, figuresOf, totalBytes } from '../../clusters/usage/figures.js';
-import type { StoredUsage } from '../../clusters/usage/measure.js';
-import type { PrefixRow } from '../../clusters/usage/prefix-tree.js';
-import type { Usage } from '../../clusters/usage/tally.js';
-import type { Output } from '../command/base-command.js';
-import { barMarks, stackedBar } from '../terminal/bars.js';
-import { factsText } from '../terminal/style.js';
-import { fitSentence, type TableOptions, usualWidth } from '../terminal/table.js';
+import { type Figures, figuresOf, totalBytes } from '../../clusters/keys/usage/figures.js';
+import type { StoredUsage } from '../../clusters/keys/usage/measure.js';
+import type { PrefixRow } from '../../clusters/keys/usage/prefix-tree.js';
+import type { Usage } from '../../clusters/keys/usage/tally.js';
+import { barMarks, stackedBar } from '../../output/bars.js';
+import type { Output } from '../../output/result.js';
+import { factsText } from '../../output/style.js';
+import { fitSentence, type TableOptions, usualWidth } from '../../output/table.js';
 import { encodeBytes } from './payload.js';
 import { storedText } from './values.js';
 

@@ -4,12 +4,12 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import { formatLatency, formatShare } from '../../base/units.js';
 import { counted, formatBytes } from '../../base/words.js';
 import { documents } from '../../input/formats.js';
-import { parseJson, readDocument } from '../files/read-file.js';
-import { cannotWrite, refuseToOverwrite } from '../files/write-file.js';
-import { isMapping } from '../files/yaml-file.js';
-import type { LoadReport } from '../load/index.js';
-import { factsText } from '../terminal/style.js';
-import { renderTable, type TableOptions } from '../terminal/table.js';
+import { parseJson, readDocument } from '../../input/read-file.js';
+import { isMapping } from '../../input/yaml-file.js';
+import type { LoadReport } from '../../operations/load/index.js';
+import { factsText } from '../../output/style.js';
+import { renderTable, type TableOptions } from '../../output/table.js';
+import { cannotWrite, refuseToOverwrite } from '../../output/write-file.js';
 import { toThousandths } from './checks.js';
 import type { LoadSettings } from './load.js';
 

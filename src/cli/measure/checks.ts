@@ -1,8 +1,8 @@
 import { RaftctlError } from '../../base/errors.js';
 import { formatLatency, orUnknown } from '../../base/units.js';
 import { formatBytes } from '../../base/words.js';
-import { escapeControl, type Style } from '../terminal/style.js';
-import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
+import { escapeControl, type Style } from '../../output/style.js';
+import { fitSentence, renderTable, type TableOptions, usualWidth } from '../../output/table.js';
 
 const formats = {
   ms: formatLatency,

@@ -1,6 +1,6 @@
 import type { RaftctlError } from '../../base/errors.js';
 import { diskFreeBytesMin } from '../../clusters/raftctl/diagnosis/disk-rules.js';
-import type { LatencySummary } from '../load/index.js';
+import type { LatencySummary } from '../../operations/load/index.js';
 import { type CheckResult, checkError, judge, judgeWord } from './checks.js';
 
 /** The settings and measurements of `check disk`. */

@@ -3,9 +3,9 @@ import type { Command } from '@oclif/core';
 import { assert } from '../../base/assert.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { Client } from '../../client/index.js';
+import { type Call, closedLoop, type LoadReport, openLoop, pause } from '../../operations/load/index.js';
+import { tidyWhenInterrupted } from '../../output/interrupted.js';
 import { ClusterCommand } from '../command/cluster-command.js';
-import { type Call, closedLoop, type LoadReport, openLoop, pause } from '../load/index.js';
-import { tidyWhenInterrupted } from '../terminal/interrupted.js';
 
 /** A node takes 128 concurrent requests on one connection. */
 const callersPerConnection = 100;

@@ -3,12 +3,12 @@ import type { RaftctlError } from '../../base/errors.js';
 import { formatLatency, orUnknown } from '../../base/units.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
-import type { Finding } from '../../clusters/observation.js';
 import { membersIn } from '../../clusters/raftctl/diagnosis/configuration.js';
 import { flappingLinks, flapsText, linkProblem } from '../../clusters/raftctl/diagnosis/network-rules.js';
 import { compareTimeouts, judgeTimeout } from '../../clusters/raftctl/diagnosis/region-rules.js';
-import { escapeControl } from '../terminal/style.js';
-import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
+import type { Finding } from '../../model/observation.js';
+import { escapeControl } from '../../output/style.js';
+import { fitSentence, renderTable, type TableOptions, usualWidth } from '../../output/table.js';
 import { type CheckResult, checkError, judge, judgeWord, toThousandths } from './checks.js';
 
 /** `data` of `check net`. */

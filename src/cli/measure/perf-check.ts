@@ -4,7 +4,7 @@ import type { ClusterView } from '../../client/index.js';
 import { assessNodes } from '../../clusters/raftctl/diagnosis/advice.js';
 import { usableBytesOf } from '../../clusters/raftctl/diagnosis/disk-rules.js';
 import { degrades } from '../../diagnosis/assess.js';
-import { type LoadReport, pause } from '../load/index.js';
+import { type LoadReport, pause } from '../../operations/load/index.js';
 import { type CheckResult, judge, judgeWord } from './checks.js';
 
 /** The loads of `check perf`, in writes per second. The first two are those of `etcdctl check perf`. */

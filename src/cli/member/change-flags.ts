@@ -1,8 +1,8 @@
-import { Flags, type Interfaces } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { usageError } from '../../base/errors.js';
+import { parsePromotion } from '../../input/values.js';
 import { acceptableChecks } from '../../planning/members/checks.js';
 import { stepRisks } from '../../planning/members/single-steps/checks.js';
-import { parsePromotion } from '../command/flag-values.js';
 import {
   connectionFlags,
   durationFlag,
@@ -73,15 +73,6 @@ export const promotionFlags = inGroup('CHANGE', {
 export const spareFlag = inGroup('CHANGE', {
   'keep-spare': Flags.boolean({ description: 'let it catch up, but keep it a learner', exclusive: ['promote-when'] }),
 });
-
-/** How a change is made. A command has only some of these flags. */
-export type ChangeOptions = Partial<
-  Interfaces.InferredFlags<typeof changeFlags & typeof promotionFlags & typeof spareFlag> & {
-    readonly 'explicit-leave': boolean;
-    readonly 'keep-old-as-learner': boolean;
-    readonly timeout: number;
-  }
->;
 
 /** @throws RaftctlError E_USAGE for a flag whose value is already part of a saved plan */
 export function refusePlanFlags(flags: Readonly<Record<string, unknown>>): void {

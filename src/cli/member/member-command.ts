@@ -1,15 +1,22 @@
 import type { Command } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
 import type { Verb } from '../../clusters/membership.js';
+import {
+  type Change,
+  type Consent,
+  checkWarnings,
+  type Dialogue,
+  type Engine,
+  type Plan,
+} from '../../operations/members/engine.js';
+import { JointEngine } from '../../operations/members/joint/engine.js';
+import type { ChangeOptions } from '../../operations/members/options.js';
+import { StepEngine } from '../../operations/members/single-steps/engine.js';
+import { canAsk, confirm } from '../../output/confirm.js';
+import type { Output } from '../../output/result.js';
 import type { MemberRequest } from '../../planning/members/request.js';
-import type { Output } from '../command/base-command.js';
 import { ClusterCommand } from '../command/cluster-command.js';
-import { canAsk, confirm } from '../terminal/confirm.js';
-import type { ChangeOptions } from './change-flags.js';
-import { type Change, type Consent, checkWarnings, type Dialogue, type Engine, type Plan } from './engine.js';
-import { JointEngine } from './joint/engine.js';
 import { planText } from './plan-text.js';
-import { StepEngine } from './single-steps/engine.js';
 
 /** Base class of the commands that plan or change the members. It chooses the engine, and talks to the operator. */
 export abstract class MemberCommand<C extends typeof Command> extends ClusterCommand<C> {

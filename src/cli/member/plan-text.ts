@@ -1,7 +1,7 @@
 import { counted } from '../../base/words.js';
-import { escapeControl, type Style } from '../terminal/style.js';
-import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
-import type { Check, Plan } from './engine.js';
+import type { Check, Plan } from '../../operations/members/engine.js';
+import { escapeControl, type Style } from '../../output/style.js';
+import { fitSentence, renderTable, type TableOptions, usualWidth } from '../../output/table.js';
 
 type Shown = Omit<Plan, 'file'>;
 

@@ -2,8 +2,8 @@
 import { Args, Flags, type Interfaces } from '@oclif/core';
 import { normalizeEndpoint } from '../../base/address.js';
 import { usageError } from '../../base/errors.js';
+import { parseMember, splitZone } from '../../input/values.js';
 import type { Joiner, MemberRequest, SetsRequest } from '../../planning/members/request.js';
-import { parseMember, splitZone } from '../command/flag-values.js';
 import { flagType, memberFlag, memberSetFlag, nameFlag, zoneFlag } from '../command/flags.js';
 
 /** Parses `ADDRESS` or `WORD=ADDRESS`. */

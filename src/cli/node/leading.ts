@@ -2,11 +2,11 @@ import { type Command, Flags } from '@oclif/core';
 import { memberWord } from '../../base/member-id.js';
 import type { Client, ClientOptions } from '../../client/index.js';
 import type { Transfer } from '../../clusters/model.js';
-import type { Member } from '../../clusters/observation.js';
-import type { Output } from '../command/base-command.js';
+import type { Member } from '../../model/observation.js';
+import { confirm } from '../../output/confirm.js';
+import type { Output } from '../../output/result.js';
+import { escapeControl } from '../../output/style.js';
 import { ClusterCommand } from '../command/cluster-command.js';
-import { confirm } from '../terminal/confirm.js';
-import { escapeControl } from '../terminal/style.js';
 
 export const yesFlag = Flags.boolean({ char: 'y', description: 'do not ask; only other products need this' });
 

@@ -17,9 +17,10 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { Config } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
-import { openNodes } from '../command/connector.js';
-import { clusterVariables, outputVariable } from '../command/flags.js';
-import { canAsk } from '../terminal/confirm.js';
+import { clusterVariables } from '../../clusters/access/variables.js';
+import { openNodes } from '../../clusters/choosing/connector.js';
+import { canAsk } from '../../output/confirm.js';
+import { outputVariable } from '../command/flags.js';
 import { withoutNodeVariables } from './start-flags.js';
 
 /** The folder of the playground. The default is in the user's state directory. */

@@ -2,6 +2,7 @@ import { Flags, type Interfaces } from '@oclif/core';
 import { type RaftctlError, usageError } from '../../base/errors.js';
 import { etcdRoles } from '../../base/permissions.js';
 import { inputName } from '../../input/read-input.js';
+import { booleanOf, isMapping, readYaml } from '../../input/yaml-file.js';
 import { closest } from '../command/errors.js';
 import {
   addressFlag,
@@ -16,7 +17,6 @@ import {
   numberFlag,
   sizeFlag,
 } from '../command/flags.js';
-import { booleanOf, isMapping, readYaml } from '../files/yaml-file.js';
 
 const identity = {
   id: idFlag({ description: 'permanent id of the node', required: true }),

@@ -2,13 +2,13 @@
 import { stat } from 'node:fs/promises';
 import { optional, usageError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
-import { ownKind } from '../../clusters/kinds.js';
+import type { Connector } from '../../clusters/choosing/connector.js';
+import { ownKind } from '../../clusters/choosing/kinds.js';
 import type { ManualPlan, ManualStep, Recovery } from '../../clusters/recovery.js';
 import { ownSnapshot } from '../../input/formats.js';
 import { discard, openSnapshot } from '../../input/snapshot-input.js';
-import type { Connector } from '../command/connector.js';
-import { escapeControl, type Style } from '../terminal/style.js';
-import { fitSentence, renderColumns, type TableOptions, usualWidth } from '../terminal/table.js';
+import { escapeControl, type Style } from '../../output/style.js';
+import { fitSentence, renderColumns, type TableOptions, usualWidth } from '../../output/table.js';
 
 /**
  * The ability of the chosen cluster, or undefined if the plan is for raftctl's own nodes. Variables and contexts count

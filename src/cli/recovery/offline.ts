@@ -1,12 +1,11 @@
 import { RaftctlError } from '../../base/errors.js';
 import { counted, formatBytes, nameOrDefault } from '../../base/words.js';
 import { serviceText } from '../../clusters/raftctl/diagnosis/cluster-data.js';
-import { toConfigData } from '../../clusters/raftctl/diagnosis/configuration.js';
-import { configText } from '../../diagnosis/status-data.js';
+import { configText, toConfigData } from '../../model/configuration.js';
 import type { LookedAt, OfflineInfo, offlineCheck } from '../../offline/inspection.js';
-import type { Output } from '../command/base-command.js';
-import { factsText } from '../terminal/style.js';
-import { renderTable, type TableOptions } from '../terminal/table.js';
+import type { Output } from '../../output/result.js';
+import { factsText } from '../../output/style.js';
+import { renderTable, type TableOptions } from '../../output/table.js';
 
 /** The two header lines of every `offline` command. */
 export function offlineHeader({ dataDir, nodeId, database }: LookedAt): string {

@@ -1,18 +1,18 @@
 import type { Interfaces } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
-import type { ChosenCluster } from '../../clusters/choice.js';
-import { toClientOptions } from '../../clusters/client-options.js';
+import type { ChosenCluster } from '../../clusters/access/choice.js';
+import { toClientOptions } from '../../clusters/access/client-options.js';
+import { openNodes } from '../../clusters/choosing/connector.js';
+import { chooseCluster, isClusterNamed, isOtherKind, mayBeOwnNodes } from '../../clusters/choosing/resolve.js';
 import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { newClusterId } from '../../credentials/index.js';
+import type { Warning } from '../../output/result.js';
 import {
   type NewCluster,
   type RecoveryPlan,
   type RestorePlan,
   replacesCluster,
 } from '../../planning/recovery/index.js';
-import { chooseCluster, isClusterNamed, isOtherKind, mayBeOwnNodes } from '../command/connection.js';
-import { openNodes } from '../command/connector.js';
-import type { Warning } from '../command/documents.js';
 import { wholeClusterFlags } from '../command/flags.js';
 
 /** A program that answers at an address. If it does not identify itself, only `address` and `reason` are set. */

@@ -1,18 +1,19 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Command, Flags, type Interfaces } from '@oclif/core';
 import { usageError } from '../../base/errors.js';
-import type { ConnectionFlags } from '../../clusters/choice.js';
-import { ownKind } from '../../clusters/kinds.js';
+import type { ConnectionFlags } from '../../clusters/access/choice.js';
+import { Connector } from '../../clusters/choosing/connector.js';
+import { ownKind } from '../../clusters/choosing/kinds.js';
 import type { ManualPlan, PlanOptions, Recovery } from '../../clusters/recovery.js';
 import { documents } from '../../input/formats.js';
+import { readDocument } from '../../input/read-file.js';
+import { canAsk, confirmName } from '../../output/confirm.js';
+import { withProgressBar } from '../../output/progress-bar.js';
+import type { Output } from '../../output/result.js';
+import { refuseExisting, writeDocumentFile } from '../../output/write-file.js';
 import { type Documents, openDocument } from '../../planning/recovery/index.js';
-import { BaseCommand, type Output } from '../command/base-command.js';
-import { Connector } from '../command/connector.js';
+import { BaseCommand } from '../command/base-command.js';
 import { confirmFlag, dirFlag, fileFlag, reasonFlag, wholeClusterFlags } from '../command/flags.js';
-import { readDocument } from '../files/read-file.js';
-import { refuseExisting, writeDocumentFile } from '../files/write-file.js';
-import { canAsk, confirmName } from '../terminal/confirm.js';
-import { withProgressBar } from '../terminal/progress-bar.js';
 import { manualPlanText, recoveryOf } from './manual-plan.js';
 import { probeFlags } from './old-members.js';
 

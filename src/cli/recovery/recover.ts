@@ -6,9 +6,9 @@ import type { ClusterView } from '../../client/index.js';
 import { isMember } from '../../clusters/raftctl/diagnosis/configuration.js';
 import { unseenOldNodes } from '../../clusters/raftctl/diagnosis/identity-rules.js';
 import type { RecoveredNode } from '../../offline/recover.js';
+import { escapeControl, factsText, type Style } from '../../output/style.js';
+import { fitParts, fitSentence, type TableOptions, usualWidth } from '../../output/table.js';
 import type { CollectedNode, EntryRange, PlannedSurvivor, RecoveryPlan } from '../../planning/recovery/index.js';
-import { escapeControl, factsText, type Style } from '../terminal/style.js';
-import { fitParts, fitSentence, type TableOptions, usualWidth } from '../terminal/table.js';
 import { type Probed, unknownAddresses } from './old-members.js';
 import { incarnationText, preferenceText, resumesText } from './restore.js';
 

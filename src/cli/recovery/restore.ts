@@ -2,6 +2,8 @@ import { hostOf } from '../../base/address.js';
 import { shellWord } from '../../base/shell-word.js';
 import { formatIds } from '../../base/units.js';
 import { counted, nameOrDefault } from '../../base/words.js';
+import { escapeControl, factsText, type Style } from '../../output/style.js';
+import { fitSentence, renderTable, type TableOptions } from '../../output/table.js';
 import { fatalZone } from '../../planning/members/placement/distances.js';
 import {
   type ImportedKeys,
@@ -15,8 +17,6 @@ import {
   type SnapshotFacts,
   sampleLines,
 } from '../../planning/recovery/index.js';
-import { escapeControl, factsText, type Style } from '../terminal/style.js';
-import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
 
 /** `data` of `snapshot restore apply`. */
 export interface RestoredData extends RestoredNode {

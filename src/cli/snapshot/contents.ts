@@ -1,11 +1,11 @@
 import { isoTime } from '../../base/units.js';
 import type { Member } from '../../client/index.js';
 import { toEvent } from '../../client/library/records.js';
-import type { KeyFile, KeyPair } from '../../clusters/key-file.js';
-import { recordName } from '../../input/key-groups.js';
-import type { ReadableRecord } from '../../offline/snapshot-files.js';
+import { toRecordData } from '../../operations/members/joint/change-data.js';
+import type { KeyFile, KeyPair } from '../../snapshots/key-file.js';
+import { recordName } from '../../snapshots/key-groups.js';
+import type { ReadableRecord } from '../../snapshots/raftctl/contents.js';
 import { encodeBytes } from '../kv/payload.js';
-import { toRecordData } from '../member/joint/change-data.js';
 import { toEventData } from '../status/events.js';
 
 /** One line of `snapshot decode`. */

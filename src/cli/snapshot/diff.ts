@@ -1,9 +1,9 @@
 import { isUtf8 } from 'node:buffer';
 import { counted } from '../../base/words.js';
-import { unequalLeases, unequalPairs } from '../../clusters/key-differences.js';
-import type { KeyFile, KeyPair, OnProgress } from '../../clusters/key-file.js';
-import { recordName } from '../../input/key-groups.js';
-import type { diffSnapshots, KeyDifference } from '../../offline/snapshot-files.js';
+import { unequalLeases, unequalPairs } from '../../snapshots/key-differences.js';
+import type { KeyFile, KeyPair, OnProgress } from '../../snapshots/key-file.js';
+import { recordName } from '../../snapshots/key-groups.js';
+import type { diffSnapshots, KeyDifference } from '../../snapshots/raftctl/contents.js';
 import { storedText } from '../kv/values.js';
 
 /** A document lists this many differences, and only counts the rest. */

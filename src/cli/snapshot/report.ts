@@ -1,11 +1,12 @@
 /** The output of `snapshot save`, `verify` and `inspect`, for every format. */
 import { formatBytes } from '../../base/words.js';
-import type { InFormat } from '../../clusters/snapshot-formats.js';
-import type { RecordGroup, SnapshotDescription, SnapshotMember, VerifiedSnapshot } from '../../clusters/snapshots.js';
-import type { Output } from '../command/base-command.js';
+import type { Output } from '../../output/result.js';
+import { escapeControl, factsText } from '../../output/style.js';
+import { fitSentence, renderTable, type TableOptions } from '../../output/table.js';
+import type { RecordGroup, SnapshotDescription, VerifiedSnapshot } from '../../snapshots/format.js';
+import type { SnapshotMember } from '../../snapshots/key-file.js';
+import type { InFormat } from '../../snapshots/readers.js';
 import { storedText } from '../kv/values.js';
-import { escapeControl, factsText } from '../terminal/style.js';
-import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
 
 /** A file that was saved or verified. */
 interface SnapshotFile {

@@ -2,11 +2,11 @@ import type { Command } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 import type { SnapshotInfo } from '../../client/index.js';
-import type { Output } from '../command/base-command.js';
+import type { Output } from '../../output/result.js';
+import { renderTable, type TableOptions } from '../../output/table.js';
 import { ClusterCommand } from '../command/cluster-command.js';
 import { wholeClusterFlags } from '../command/flags.js';
 import { type SnapshotData, toSnapshotData } from '../status/nodes.js';
-import { renderTable, type TableOptions } from '../terminal/table.js';
 
 type NodeSnapshot = SnapshotData & { readonly node: number };
 

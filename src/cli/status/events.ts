@@ -4,10 +4,10 @@ import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import { formatTime, orUnknown } from '../../base/units.js';
 import type { ClusterEvent } from '../../client/index.js';
 import { eventTypeNames } from '../../client/wire-names.js';
-import { toConfigData } from '../../clusters/raftctl/diagnosis/configuration.js';
+import { toConfigData } from '../../model/configuration.js';
+import { escapeControl } from '../../output/style.js';
 import { closest } from '../command/errors.js';
 import { flagType } from '../command/flags.js';
-import { escapeControl } from '../terminal/style.js';
 
 /** An event in `history` and `watch`. Fields that are unknown or do not apply are null. */
 export type EventData = ReturnType<typeof toEventData>;

@@ -2,11 +2,11 @@ import type { Command, Interfaces } from '@oclif/core';
 import { formatIds, formatTime, orUnknown } from '../../base/units.js';
 import { counted, formatDuration } from '../../base/words.js';
 import type { EventOptions } from '../../client/index.js';
+import { escapeControl } from '../../output/style.js';
+import { fitParts, renderTable, type TableOptions } from '../../output/table.js';
 import { auditFilterFlags, matchesFilter } from '../access/audit.js';
 import { ClusterCommand } from '../command/cluster-command.js';
 import { numberFlag } from '../command/flags.js';
-import { escapeControl } from '../terminal/style.js';
-import { fitParts, renderTable, type TableOptions } from '../terminal/table.js';
 import { detailOf, type EventData, type toHistory } from './events.js';
 import { sinceFlag, untilFlag, withinPeriod } from './period.js';
 

@@ -1,7 +1,7 @@
 import { formatBytes } from '../../base/words.js';
 import type { LogEntry, LogPage } from '../../client/index.js';
+import { renderTable, type TableOptions } from '../../output/table.js';
 import { encodeBytes } from '../kv/payload.js';
-import { renderTable, type TableOptions } from '../terminal/table.js';
 
 const summaryCharsMax = 100;
 

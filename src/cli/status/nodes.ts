@@ -7,15 +7,14 @@ import type { GetLogInfoResponse, NodeStatus, SnapshotInfo } from '../../client/
 import { roleName } from '../../client/wire-names.js';
 import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { type NodeData, serviceText, toLoadData, toLogData } from '../../clusters/raftctl/diagnosis/cluster-data.js';
-import { toConfigData } from '../../clusters/raftctl/diagnosis/configuration.js';
 import { flapsText } from '../../clusters/raftctl/diagnosis/network-rules.js';
 import type { MemberRow } from '../../diagnosis/status-data.js';
-import { configText } from '../../diagnosis/status-data.js';
-import type { Output } from '../command/base-command.js';
+import { configText, toConfigData } from '../../model/configuration.js';
+import { filledColumns, identityColumns } from '../../operations/members/member-columns.js';
+import type { Output } from '../../output/result.js';
+import { factsText } from '../../output/style.js';
+import { type Columns, renderColumns, renderTable, type TableOptions } from '../../output/table.js';
 import { closest } from '../command/errors.js';
-import { factsText } from '../terminal/style.js';
-import { type Columns, renderColumns, renderTable, type TableOptions } from '../terminal/table.js';
-import { filledColumns, identityColumns } from './member-columns.js';
 
 /** The output of `node show`: one node's own view. */
 export async function nodeOutput(status: NodeStatus, client: RaftctlAdapter, options: TableOptions): Promise<Output> {

@@ -7,9 +7,9 @@ import {
   toProgressData,
   toStatusData,
 } from '../../clusters/raftctl/diagnosis/cluster-data.js';
-import { toConfigData } from '../../clusters/raftctl/diagnosis/configuration.js';
 import { setOf } from '../../diagnosis/status-data.js';
-import { type Columns, renderColumns, type TableOptions } from '../terminal/table.js';
+import { toConfigData } from '../../model/configuration.js';
+import { type Columns, renderColumns, type TableOptions } from '../../output/table.js';
 import { nodeListText } from './nodes.js';
 
 /** `data` of `progress`: the leader's trackers in `peers` or, without a leader, the nodes' own views in `nodes`. */

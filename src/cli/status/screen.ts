@@ -1,16 +1,17 @@
 import { memberName, memberWord } from '../../base/member-id.js';
 import { orUnknown } from '../../base/units.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
-import type { Finding } from '../../clusters/observation.js';
 import type { Assessment } from '../../diagnosis/assess.js';
 import { cannotTellText, isUncertain, toleranceText } from '../../diagnosis/cluster-rules.js';
 import { answers, cannotBeAsked, leaderOf, termText } from '../../diagnosis/members.js';
-import { configText, type MemberRow, withDetails } from '../../diagnosis/status-data.js';
+import { type MemberRow, withDetails } from '../../diagnosis/status-data.js';
+import { configText } from '../../model/configuration.js';
+import type { Finding } from '../../model/observation.js';
+import { filledColumns, identityColumns, livenessText } from '../../operations/members/member-columns.js';
+import { escapeControl, type Style } from '../../output/style.js';
+import { type Columns, fitParts, fitSentence, renderColumns, type TableOptions } from '../../output/table.js';
 import { describeCuts } from '../../planning/members/words.js';
 import { notCheckedLine } from '../health/not-checked.js';
-import { escapeControl, type Style } from '../terminal/style.js';
-import { type Columns, fitParts, fitSentence, renderColumns, type TableOptions } from '../terminal/table.js';
-import { filledColumns, identityColumns, livenessText } from './member-columns.js';
 import { logText } from './nodes.js';
 
 interface ScreenOptions extends TableOptions {

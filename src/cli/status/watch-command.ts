@@ -1,14 +1,15 @@
 import { type Command, Flags } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
-import type { Advice, Observation } from '../../clusters/observation.js';
 import { assess, outageOf } from '../../diagnosis/assess.js';
+import type { Advice, Observation } from '../../model/observation.js';
+import { pause } from '../../operations/load/index.js';
+import { LineWriter } from '../../output/interrupted.js';
+import type { Warning } from '../../output/result.js';
+import { escapeControl } from '../../output/style.js';
+import { usualWidth } from '../../output/table.js';
 import { ClusterCommand } from '../command/cluster-command.js';
-import { documentText, originOf, toEnvelope, type Warning } from '../command/documents.js';
+import { documentText, originOf, toEnvelope } from '../command/documents.js';
 import { durationFlag } from '../command/flags.js';
-import { pause } from '../load/index.js';
-import { LineWriter } from '../terminal/interrupted.js';
-import { escapeControl } from '../terminal/style.js';
-import { usualWidth } from '../terminal/table.js';
 import { requireLines } from './events.js';
 import { statusScreen } from './screen.js';
 

@@ -1,9 +1,9 @@
 /** The charts of `top`. They share one time axis, on which each column is a whole number of seconds. */
 import { memberName } from '../../base/member-id.js';
 import { formatLatency, orUnknown } from '../../base/units.js';
-import type { Latency } from '../../clusters/figures.js';
-import type { MemberId } from '../../clusters/observation.js';
-import { chartRows } from '../terminal/bars.js';
+import type { Latency } from '../../model/figures.js';
+import type { MemberId } from '../../model/observation.js';
+import { chartRows } from '../../output/bars.js';
 import { type Incident, isOutage } from './incidents.js';
 import { clockText, type Line, line, type Span, type Terminal } from './line.js';
 import type { TopState } from './state.js';

@@ -1,8 +1,8 @@
 /** The lists at the bottom of `top`: what it has seen itself, and the history that the cluster keeps. */
 import { formatDuration } from '../../base/words.js';
+import { escapeControl } from '../../output/style.js';
+import { fitSentence } from '../../output/table.js';
 import { eventLine } from '../status/events.js';
-import { escapeControl } from '../terminal/style.js';
-import { fitSentence } from '../terminal/table.js';
 import type { Incident } from './incidents.js';
 import { beside, clockText, type Line, line } from './line.js';
 import type { TopState } from './state.js';

@@ -1,12 +1,12 @@
 /** The elections and outages that `top` sees itself. Most products keep no history of them. */
 import { RaftctlError } from '../../base/errors.js';
 import { memberName } from '../../base/member-id.js';
-import { seemsDown } from '../../client/routing/status-error.js';
-import type { Leader, MemberId, Observation } from '../../clusters/observation.js';
 import type { Assessment } from '../../diagnosis/assess.js';
 import { isUncertain } from '../../diagnosis/cluster-rules.js';
 import { answers, membersOf, termText } from '../../diagnosis/members.js';
+import type { Leader, MemberId, Observation } from '../../model/observation.js';
 import { STOPPED, tolerance } from '../../planning/members/tolerance.js';
+import { seemsDown } from '../../rpc/status-error.js';
 
 /** The number of incidents that are kept. */
 export const incidentsMax = 200;

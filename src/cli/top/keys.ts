@@ -1,5 +1,5 @@
 /** The footer of `top`, and the page that `?` shows. */
-import { fitParts } from '../terminal/table.js';
+import { fitParts } from '../../output/table.js';
 import { chartsOf, incidentMarks, quorumMark } from './charts.js';
 import { type Line, line } from './line.js';
 import type { TopState } from './state.js';

@@ -1,4 +1,4 @@
-import { escapeControl, type Style } from '../terminal/style.js';
+import { escapeControl, type Style } from '../../output/style.js';
 
 /** Text in one colour. */
 export type Span = readonly [text: string, color?: keyof Style | undefined];

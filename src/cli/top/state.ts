@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
-import type { MemberId } from '../../clusters/observation.js';
 import type { Assessment } from '../../diagnosis/assess.js';
 import type { MemberRow } from '../../diagnosis/status-data.js';
+import type { MemberId } from '../../model/observation.js';
 import type { EventData } from '../status/events.js';
 import { emptyTimeline, record, type Timeline } from './timeline.js';
 

@@ -1,10 +1,10 @@
 /** The samples and incidents of `top`. Times are Unix milliseconds, so a suspended machine leaves a gap. */
 import { RaftctlError } from '../../base/errors.js';
 import { isoTime } from '../../base/units.js';
-import type { Latency } from '../../clusters/figures.js';
-import type { MemberId, Observation } from '../../clusters/observation.js';
 import type { Assessment } from '../../diagnosis/assess.js';
 import { membersOf } from '../../diagnosis/members.js';
+import type { Latency } from '../../model/figures.js';
+import type { MemberId, Observation } from '../../model/observation.js';
 import { type Incidents, noteIncidents } from './incidents.js';
 
 /** Looks that follow each other faster are merged into one sample. */

@@ -1,6 +1,5 @@
 import type { RaftctlError } from '../../base/errors.js';
-import type { ReadConsistency } from '../machine-calls.js';
-import type { KvPair } from '../store/types.js';
+import type { KvPair, ReadConsistency } from '../../rpc/keys/types.js';
 
 /** The last argument of every call. */
 export interface CallOptions {

@@ -12,11 +12,12 @@
  */
 export type { ErrorCode } from '../../base/error-codes.js';
 export { type Changed, type ErrorDetails, type LeaderHint, RaftctlError } from '../../base/errors.js';
+export type * from '../../rpc/keys/types.js';
+export type { ReadConsistency } from '../../rpc/keys/types.js';
+export type { TlsOptions } from '../../rpc/tls.js';
 export type { BootstrapNode, BootstrapPlan, BootstrapResult } from '../bootstrap.js';
-export type { ReadConsistency } from '../machine-calls.js';
 export type { KnownLeader } from '../routing/directory.js';
-export type { ClientOptions, TlsOptions } from '../routing/options.js';
-export type * from '../store/types.js';
+export type { ClientOptions } from '../routing/options.js';
 export type { Changes } from './changes.js';
 export { type Client, createClient } from './client.js';
 export type * from './cluster-types.js';

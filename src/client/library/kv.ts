@@ -2,12 +2,13 @@ import { optional, usageError } from '../../base/errors.js';
 import type * as kv from '../../gen/raftctl/v1/kv.js';
 import { KvServiceService as KvService } from '../../gen/raftctl/v1/kv.js';
 import { type RegisterExpectation, RegisterServiceService as RegisterService } from '../../gen/raftctl/v1/register.js';
+import { hasWrites } from '../../rpc/keys/messages.js';
+import type { KvComparison, KvEvent, KvKeys, KvOperation, KvPair, KvTxn, KvTxnResult } from '../../rpc/keys/types.js';
 import { compareAndSetKey, deleteKey, putKey } from '../../wire/key-writes.js';
-import { hasWrites, proposeOnce, read } from '../machine-calls.js';
+import { proposeOnce, read } from '../machine-calls.js';
 import type { ClientContext } from '../routing/context.js';
 import { getKey, writeKey } from '../sharing/key-calls.js';
 import { countKeys, deletePrefix, getAt, transact } from '../store/store-calls.js';
-import type { KvComparison, KvEvent, KvKeys, KvOperation, KvPair, KvTxn, KvTxnResult } from '../store/types.js';
 import { watchKeys } from '../store/watch.js';
 import * as check from './arguments.js';
 import type {

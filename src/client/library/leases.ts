@@ -1,6 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
+import type { Lease } from '../../rpc/keys/types.js';
 import { grantLease, keepAlive, renewLease, revokeLease } from '../store/lease-calls.js';
-import type { Lease } from '../store/types.js';
 import * as check from './arguments.js';
 import type { CallOptions } from './data-types.js';
 import type { Runner } from './runner.js';

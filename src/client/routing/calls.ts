@@ -2,13 +2,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { mayBeOutdated } from '../../base/lost-quorum.js';
 import type { Sessions } from '../../proposals/sessions.js';
-import { type Connection, type Method, pingTimeoutMs } from './connection.js';
+import { type Method, pingTimeoutMs } from '../../rpc/channels.js';
+import { isDisconnect, seemsDown } from '../../rpc/status-error.js';
+import type { Connection } from './connection.js';
 import type { ClientContext, UnansweredChange } from './context.js';
 import type { KnownLeader } from './directory.js';
 import { awaitLeader } from './lookout.js';
 import { readNearest } from './nearest.js';
 import { explainAbsence, isUnavailable, isUnconnected, unreachableLeader } from './no-leader.js';
-import { isDisconnect, seemsDown } from './status-error.js';
 import {
   errorAt,
   hasCluster,
@@ -96,11 +97,6 @@ export function callNearest<T>(context: ClientContext, attempt: Attempt<T>): Pro
   const { node } = context.settings;
   const call = new Call(context, attempt, undefined);
   return call.retry(() => (node === undefined ? call.tryNearest() : call.tryNode(node)));
-}
-
-/** Whether an idempotent request may succeed if it is sent again, possibly to another node. */
-export function isTransient({ retryable, code }: RaftctlError): boolean {
-  return retryable || code === 'E_NOT_LEADER' || code === 'E_OUTCOME_UNKNOWN';
 }
 
 /** Describes a write with a session, which the cluster applies at most once. */

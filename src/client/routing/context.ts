@@ -1,9 +1,10 @@
 import { RaftctlError } from '../../base/errors.js';
 import { Sessions } from '../../proposals/sessions.js';
-import { TokenGuard, type Witness } from '../security/token-guard.js';
+import type { TlsOptions } from '../../rpc/tls.js';
 import { Connection } from './connection.js';
 import { Directory } from './directory.js';
-import type { Settings, TlsOptions } from './options.js';
+import type { Settings } from './options.js';
+import { TokenGuard, type Witness } from './token-guard.js';
 
 /** A write that was sent and has no response yet. */
 export interface UnansweredChange {

@@ -1,7 +1,7 @@
 import { TIMEOUT_MS_MAX } from '../../base/limits.js';
 import { onAbort } from '../../base/until-aborted.js';
+import { timeoutError } from '../../rpc/status-error.js';
 import type { Connection } from './connection.js';
-import { timeoutError } from './status-error.js';
 
 /**
  * Calls `giveUp` at the deadline or the abort of an attempt that has no gRPC call of its own. Returns a function that

@@ -16,8 +16,8 @@ import { describeLoss, foundClusterHint, foundClusterText, repeatBootstrapHint }
 import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
+import { hasHungUp, mayDistrust, startHint } from '../../rpc/status-error.js';
 import { joinHint, movedNodes, movedText } from './moved-nodes.js';
-import { hasHungUp, mayDistrust, startHint } from './status-error.js';
 import {
   answersAt,
   answersOf,

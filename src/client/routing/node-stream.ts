@@ -2,8 +2,8 @@ import type { ServiceError } from '@grpc/grpc-js';
 import type { RaftctlError } from '../../base/errors.js';
 import { ProposalServiceService as Proposals } from '../../gen/raftctl/v1/proposal.js';
 import { ProposalStream } from '../../proposals/stream.js';
+import { disconnectError } from '../../rpc/status-error.js';
 import type { Connection } from './connection.js';
-import { disconnectError } from './status-error.js';
 
 /** One `ProposeStream` call. If it breaks, each unanswered proposal gets an error that says if it may be applied. */
 export class NodeStream extends ProposalStream {

@@ -1,5 +1,6 @@
 import { isSecureUrl } from '../../base/address.js';
 import { type RaftctlError, usageError } from '../../base/errors.js';
+import type { TlsOptions } from '../../rpc/tls.js';
 
 /** The options of a client. Only `endpoints` is required. */
 export interface ClientOptions {
@@ -36,18 +37,6 @@ export interface ClientOptions {
   readonly clientId?: string;
   /** Called before each retry, with the error of the last attempt. */
   readonly onRetry?: (error: RaftctlError) => void;
-}
-
-/** TLS credentials, as the contents of PEM files. */
-export interface TlsOptions {
-  /** The authorities that sign the nodes' certificates. Default: only those of `NODE_EXTRA_CA_CERTS`. */
-  readonly ca?: string | Uint8Array;
-  /** The client certificate. Requires `key`. */
-  readonly cert?: string | Uint8Array;
-  /** The private key of `cert`. */
-  readonly key?: string | Uint8Array;
-  /** The name to expect in the nodes' certificates. Default: the dialled host. */
-  readonly serverName?: string;
 }
 
 /** The default of `ClientOptions.timeoutMs`. */

@@ -5,10 +5,10 @@ import { hears, isLinkAlive, TIMEOUT_MS_MAX } from '../../base/limits.js';
 import { BOOTSTRAP_INDEX, isNamesake } from '../../base/peer-facts.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
+import { isDisconnect } from '../../rpc/status-error.js';
 import type { Connection } from './connection.js';
 import type { ClientContext } from './context.js';
 import type { Directory, KnownLeader } from './directory.js';
-import { isDisconnect } from './status-error.js';
 
 /** The result of asking one address for its status. */
 export type Probe = Answer | { readonly address: string; readonly error: RaftctlError };

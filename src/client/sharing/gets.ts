@@ -1,9 +1,9 @@
 import { KV_GET_KEYS_MAX } from '../../base/kv-limits.js';
 import { type GetResponse, KvServiceService as KvService } from '../../gen/raftctl/v1/kv.js';
 import type { Consistency } from '../../gen/raftctl/v1/proposal.js';
+import { timeoutError } from '../../rpc/status-error.js';
 import type { Connection } from '../routing/connection.js';
 import { limitAttempt } from '../routing/limit-attempt.js';
-import { timeoutError } from '../routing/status-error.js';
 
 /** One attempt of a get. */
 interface Get {

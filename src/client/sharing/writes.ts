@@ -2,10 +2,10 @@ import type { RaftctlError } from '../../base/errors.js';
 import { CommandKind, type ProposeResponse } from '../../gen/raftctl/v1/proposal.js';
 import type { Ticket } from '../../proposals/sessions.js';
 import { type Outcome, Window, type Write } from '../../proposals/window.js';
+import { timeoutError } from '../../rpc/status-error.js';
 import type { Connection } from '../routing/connection.js';
 import { limitAttempt } from '../routing/limit-attempt.js';
 import { NodeStream } from '../routing/node-stream.js';
-import { timeoutError } from '../routing/status-error.js';
 
 interface Attempt extends Write {
   readonly settle: (outcome: Outcome) => void;

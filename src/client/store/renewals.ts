@@ -2,13 +2,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { TIMEOUT_MS_MAX } from '../../base/limits.js';
 import { LeaseService } from '../../gen/etcdserverpb/etcd.js';
+import type { Lease } from '../../rpc/keys/types.js';
+import { mayPass } from '../../rpc/keys/watch.js';
+import { disconnectError } from '../../rpc/status-error.js';
 import { type Attempt, backOff, callLeader } from '../routing/calls.js';
 import type { ClientContext } from '../routing/context.js';
 import { silenceMs } from '../routing/lookout.js';
-import { disconnectError } from '../routing/status-error.js';
 import { hasCluster, isAnswer, sharedProbe } from '../routing/survey.js';
-import type { Lease } from './types.js';
-import { mayPass } from './watch.js';
 
 /** The lease lasts at least `ttlSeconds` from `sentMs`, on the clock of `performance.now()`. */
 export type Confirmed = Lease & { readonly sentMs: number };

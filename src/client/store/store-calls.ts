@@ -1,14 +1,21 @@
 /** The calls to the key-value store that use etcd's messages: past revisions, counts and transactions. */
-import { Subcode } from '../../base/error-codes.js';
-import { RaftctlError } from '../../base/errors.js';
-import { KV_TXN_OPS_MAX } from '../../base/kv-limits.js';
+
 import { KVService, RangeRequest, type RangeResponse, TxnRequest, TxnResponse } from '../../gen/etcdserverpb/etcd.js';
 import { KvServiceService } from '../../gen/raftctl/v1/kv.js';
-import { hasWrites, proposeOnce, type ReadConsistency, readWith } from '../machine-calls.js';
+import {
+  hasWrites,
+  type RangeFields,
+  rethrowInOwnWords,
+  toPair,
+  toRange,
+  toRangeRequest,
+  toTxnRequest,
+  toTxnResult,
+} from '../../rpc/keys/messages.js';
+import type { KvKeys, KvPair, KvTxn, KvTxnResult, ReadConsistency } from '../../rpc/keys/types.js';
+import { proposeOnce, readWith } from '../machine-calls.js';
 import { callLeader, unary } from '../routing/calls.js';
 import type { ClientContext } from '../routing/context.js';
-import { type RangeFields, toPair, toRange, toRangeRequest, toTxnRequest, toTxnResult } from './messages.js';
-import type { KvKeys, KvPair, KvTxn, KvTxnResult } from './types.js';
 
 /** Reads a key as it was. @throws RaftctlError E_NO_REVISION for a compacted or future revision */
 export async function getAt(
@@ -50,23 +57,4 @@ async function send(context: ClientContext, txn: KvTxn): Promise<KvTxnResult> {
 export async function deletePrefix(context: ClientContext, prefix: string) {
   const { results, revision, duplicate } = await transact(context, { success: [{ op: 'delete', prefix }] });
   return { deleted: results[0]?.op === 'delete' ? results[0].deleted : 0, revision, duplicate };
-}
-
-/** The store refuses in etcd's words, which do not say what to do. */
-export function rethrowInOwnWords(thrown: unknown, revision: string): never {
-  if (!(thrown instanceof RaftctlError)) throw thrown;
-  const words: Record<string, readonly [message: string, hint: string]> = {
-    [Subcode.futureRevision]: [`${revision} does not exist yet`, 'for the current revision: raftctl kv list --json'],
-    [Subcode.compacted]: [
-      `${revision} has been compacted`,
-      'read a later revision; old ones end with a compaction, a restore, or the --history of the nodes',
-    ],
-    [Subcode.duplicateKey]: ['the transaction puts a key twice, or puts and deletes it', 'change each key once'],
-    [Subcode.tooManyOperations]: [
-      `a part of the transaction has more than ${KV_TXN_OPS_MAX} items`,
-      'split it into several transactions',
-    ],
-  };
-  const [message, hint] = words[thrown.subcode ?? ''] ?? [];
-  throw message === undefined ? thrown : new RaftctlError(thrown.code, message, { ...thrown, hint });
 }

@@ -6,11 +6,11 @@ import {
   type WatchResponse,
   WatchService,
 } from '../../gen/etcdserverpb/etcd.js';
+import { disconnectError } from '../../rpc/status-error.js';
 import { callAny } from '../routing/calls.js';
 import type { Connection } from '../routing/connection.js';
 import type { ClientContext } from '../routing/context.js';
 import { followRecovery } from '../routing/lookout.js';
-import { disconnectError } from '../routing/status-error.js';
 import { getStatus } from '../routing/survey.js';
 
 /** A watch with more unread bytes is cancelled, so that it neither delays the others nor fills the memory. */

@@ -1,7 +1,7 @@
 import { orError, RaftctlError } from '../../base/errors.js';
+import { textAt } from '../../base/json-fields.js';
 import { CLAIM_SECONDS_MAX, type Claims } from '../claim.js';
 import type { Api } from '../hashicorp/api.js';
-import { textAt } from '../hashicorp/fields.js';
 
 const key = 'raftctl/claim';
 const needs = `session_prefix "" { policy = "write" } key "${key}" { policy = "write" }`;

@@ -1,15 +1,15 @@
 import { orError, RaftctlError } from '../../base/errors.js';
+import { fieldAt, textAt } from '../../base/json-fields.js';
+import type { Member } from '../../model/observation.js';
 import { agentAdvice } from '../hashicorp/advice.js';
 import { listPeers, surveyAgents } from '../hashicorp/agents.js';
 import { Api } from '../hashicorp/api.js';
-import { fieldAt, textAt } from '../hashicorp/fields.js';
 import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
 import { isBefore } from '../hashicorp/membership.js';
 import { observationOf } from '../hashicorp/observe.js';
 import { agentSnapshots } from '../hashicorp/snapshots.js';
 import type { Dialect } from '../hashicorp/witnesses.js';
 import type { Cluster, LookOptions, Target } from '../model.js';
-import type { Member } from '../observation.js';
 import { consulClaims } from './claims.js';
 import { consulMembership } from './membership.js';
 import { consul } from './product.js';

@@ -2,9 +2,9 @@
 import { isSecureUrl, socketPathOf, toSecureUrl } from '../../base/address.js';
 import { usageError } from '../../base/errors.js';
 import { decodeText } from '../../input/read-input.js';
-import { type Access, type ChosenCluster, type Context, firstOf, hasTlsSettings } from '../choice.js';
-import { commonOptions, refusePlainText } from '../client-options.js';
-import { readOpenSecret, readPassword, readSecret, tokenPattern } from '../credential-files.js';
+import { type Access, type ChosenCluster, type Context, firstOf, hasTlsSettings } from '../access/choice.js';
+import { commonOptions, refusePlainText } from '../access/client-options.js';
+import { readOpenSecret, readPassword, readSecret, tokenPattern } from '../access/credential-files.js';
 import { type EtcdOptions, isEtcd, isRaftctl } from './channel.js';
 import { etcdctlFiles, etcdOnlyLimits, readEtcdctlLimits, refuseSkippedCheck } from './variables.js';
 

@@ -2,7 +2,7 @@
 import { cutHint, mayBeCutOff, startOrReconnect } from '../../base/lost-quorum.js';
 import { memberWord } from '../../base/member-id.js';
 import { shellWord } from '../../base/shell-word.js';
-import type { Advice, Member } from '../observation.js';
+import type { Advice, Member } from '../../model/observation.js';
 
 export const advice: Advice = {
   start: ({ name, address = '', error }) => [startOrReconnect({ name, address, error })],

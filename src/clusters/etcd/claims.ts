@@ -1,6 +1,6 @@
 import { orError, RaftctlError } from '../../base/errors.js';
-import { disconnectError } from '../../client/routing/status-error.js';
 import { LeaseService } from '../../gen/etcdserverpb/etcd.js';
+import { disconnectError } from '../../rpc/status-error.js';
 import { type Claims, leaseClaims } from '../claim.js';
 import type { EtcdConnection } from './connection.js';
 

@@ -16,7 +16,7 @@ import { look } from './look.js';
 import { etcdMembership } from './membership.js';
 import { toObservation } from './observe.js';
 import { PeerPorts } from './peer-ports.js';
-import { etcdSnapshots } from './snapshot/download.js';
+import { etcdSnapshots } from './snapshots.js';
 import { EtcdSpace } from './space.js';
 import { stateHashesOf } from './state-hashes.js';
 import { transferLeader } from './transfer.js';

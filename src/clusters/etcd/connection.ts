@@ -1,7 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { orError, RaftctlError } from '../../base/errors.js';
-import type { Method } from '../../client/routing/connection.js';
-import { seemsDown } from '../../client/routing/status-error.js';
 import {
   AuthService,
   KVService,
@@ -9,8 +7,10 @@ import {
   RangeRequest,
   type ResponseHeader,
 } from '../../gen/wide/etcdserverpb/etcd.js';
-import { FailedCalls } from '../failed-calls.js';
-import type { Certificate } from '../observation.js';
+import type { Certificate } from '../../model/observation.js';
+import type { Method } from '../../rpc/channels.js';
+import { seemsDown } from '../../rpc/status-error.js';
+import { FailedCalls } from '../probing/failed-calls.js';
 import { Channel, type EtcdOptions } from './channel.js';
 import { explainSilence, isEndedByElection, isFromEtcd, otherMemberError } from './errors.js';
 import { hexId, type Status, toStatus } from './status.js';

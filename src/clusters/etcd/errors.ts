@@ -2,8 +2,8 @@ import { type ServiceError, status } from '@grpc/grpc-js';
 import { isSecureUrl, parseAddress, withoutScheme } from '../../base/address.js';
 import { type ErrorCode, Subcode } from '../../base/error-codes.js';
 import { type ErrorDetails, RaftctlError } from '../../base/errors.js';
-import { fromStatus, startHint, timeoutError } from '../../client/routing/status-error.js';
-import { probePort } from '../port-probe.js';
+import { fromStatus, startHint, timeoutError } from '../../rpc/status-error.js';
+import { probePort } from '../probing/port-probe.js';
 
 /** Why etcd may accept connections and answer nothing. */
 export const silenceCause =

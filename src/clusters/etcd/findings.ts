@@ -6,7 +6,7 @@ import { memberName, memberWord } from '../../base/member-id.js';
 import { shellWord } from '../../base/shell-word.js';
 import { formatShare, orUnknown } from '../../base/units.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
-import type { Finding, Member, Observation } from '../observation.js';
+import type { Finding, Member, Observation } from '../../model/observation.js';
 import { isMostlyFree, quotaShareMax } from '../upkeep.js';
 import { startAdvice } from './advice.js';
 import { silenceCause, silenceHint } from './errors.js';

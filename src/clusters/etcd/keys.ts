@@ -2,11 +2,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { optional, orError, RaftctlError } from '../../base/errors.js';
 import { retry } from '../../base/poll.js';
 import type * as client from '../../client/index.js';
-import { hasWrites } from '../../client/machine-calls.js';
-import type { Method } from '../../client/routing/connection.js';
-import { toPair, toRange, toRangeRequest, toTxnRequest, toTxnResult } from '../../client/store/messages.js';
-import { rethrowInOwnWords } from '../../client/store/store-calls.js';
-import { resumeWatch, type WatchSource } from '../../client/store/watch.js';
 import {
   KVService,
   LeaseService,
@@ -14,8 +9,19 @@ import {
   type WatchCreateRequest,
   WatchService,
 } from '../../gen/etcdserverpb/etcd.js';
-import { KeyPager, keyAfter, ListPage, listedRange } from '../key-pager.js';
-import type { Keys, RangePage, RangeQuery } from '../keys.js';
+import type { Method } from '../../rpc/channels.js';
+import {
+  hasWrites,
+  rethrowInOwnWords,
+  toPair,
+  toRange,
+  toRangeRequest,
+  toTxnRequest,
+  toTxnResult,
+} from '../../rpc/keys/messages.js';
+import { resumeWatch, type WatchSource } from '../../rpc/keys/watch.js';
+import { KeyPager, keyAfter, ListPage, listedRange } from '../keys/key-pager.js';
+import type { Keys, RangePage, RangeQuery } from '../keys/keys.js';
 import type { EtcdConnection, Receiver } from './connection.js';
 import { alarmsOf } from './survey.js';
 

@@ -1,4 +1,4 @@
-import { hintFor, type OtherKind } from '../choice.js';
+import { hintFor, type OtherKind } from '../access/choice.js';
 import { etcdctlSettings, etcdctlVariables } from './variables.js';
 
 export const etcd: OtherKind = {

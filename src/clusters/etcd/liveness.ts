@@ -1,7 +1,7 @@
 /** Judges which members run, and whether there is a leader and a quorum. A member that does not answer may still run. */
 import { majority } from '../../base/majority.js';
-import { seemsDown } from '../../client/routing/status-error.js';
-import type { Member, Observation } from '../observation.js';
+import type { Member, Observation } from '../../model/observation.js';
+import { seemsDown } from '../../rpc/status-error.js';
 import type { Look, SeenMember } from './look.js';
 import { isLocal } from './peer-ports.js';
 

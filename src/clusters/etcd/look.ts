@@ -1,8 +1,8 @@
 /** Collects what a status alone does not show: metrics, reads, revisions and peer ports. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Certificate } from '../observation.js';
-import { reachesIndex } from '../progress.js';
-import { timed } from '../timed.js';
+import type { Certificate } from '../../model/observation.js';
+import { reachesIndex } from '../probing/progress.js';
+import { timed } from '../probing/timed.js';
 import type { EtcdConnection } from './connection.js';
 import { type Divergence, findDivergence } from './divergence.js';
 import { fetchMetrics, type Metrics } from './metrics.js';

@@ -4,8 +4,8 @@ import { get as getSecure } from 'node:https';
 import { checkServerIdentity, type PeerCertificate, TLSSocket } from 'node:tls';
 import { isSecureUrl, normalizeAddress, parseAddress, serverNameFor, socketPathOf } from '../../base/address.js';
 import { codeOf, messageOf } from '../../base/errors.js';
-import type { Certificate } from '../observation.js';
-import { chainOf } from '../port-probe.js';
+import type { Certificate } from '../../model/observation.js';
+import { chainOf } from '../probing/port-probe.js';
 import { contextOf, type EtcdOptions, serverNameOf } from './channel.js';
 
 /** Figures from the page `/metrics`. A value is undefined if the page lacks it. */

@@ -2,9 +2,9 @@
 
 import { isSecureUrl } from '../../base/address.js';
 import { memberName } from '../../base/member-id.js';
-import { skippedLoopback } from '../advertised.js';
-import type { Certificate, Member, NotChecked, Observation } from '../observation.js';
-import { certificatesIn } from '../port-probe.js';
+import type { Certificate, Member, NotChecked, Observation } from '../../model/observation.js';
+import { skippedLoopback } from '../probing/advertised.js';
+import { certificatesIn } from '../probing/port-probe.js';
 import type { EtcdOptions } from './channel.js';
 import { dataProblemsIn } from './divergence.js';
 import { findingsOf, listensElsewhere } from './findings.js';

@@ -1,8 +1,8 @@
 /** Probes the peer URLs. Open connections hide a wrong URL or an expired certificate until a member restarts. */
 
 import { isLocalAddress, isSecureUrl, parseAddress, withoutScheme } from '../../base/address.js';
-import { skippedLoopback } from '../advertised.js';
-import { type PortProbe, probePort } from '../port-probe.js';
+import { skippedLoopback } from '../probing/advertised.js';
+import { type PortProbe, probePort } from '../probing/port-probe.js';
 import { contextOf, type EtcdOptions } from './channel.js';
 import type { Survey, SurveyedMember } from './survey.js';
 

@@ -1,8 +1,8 @@
 import { isSecureUrl } from '../../base/address.js';
 import { orError, RaftctlError, twoClusters } from '../../base/errors.js';
-import type { Method } from '../../client/routing/connection.js';
 import { ClusterService, MaintenanceService, type Member, StatusResponse } from '../../gen/wide/etcdserverpb/etcd.js';
-import { isLoopbackUrl, isOnThisMachine } from '../advertised.js';
+import type { Method } from '../../rpc/channels.js';
+import { isLoopbackUrl, isOnThisMachine } from '../probing/advertised.js';
 import type { EtcdOptions } from './channel.js';
 import { hexId, type Status, toStatus } from './status.js';
 

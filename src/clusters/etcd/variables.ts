@@ -12,8 +12,8 @@ import {
   hasTlsSettings,
   type SharedVariables,
   type Variables,
-} from '../choice.js';
-import { parseBoolean, parseLogin, parseTimeout, parseToken, readVariable } from '../variables.js';
+} from '../access/choice.js';
+import { parseBoolean, parseLogin, parseTimeout, parseToken, readVariable } from '../access/variables.js';
 
 type Env = NodeJS.ProcessEnv;
 

@@ -1,9 +1,10 @@
 /** The remedies for servers of Vault, Nomad and Consul. */
+
+import { textAt } from '../../base/json-fields.js';
 import { startOrReconnect } from '../../base/lost-quorum.js';
 import { memberWord } from '../../base/member-id.js';
 import { quotedWord, shellWord } from '../../base/shell-word.js';
-import type { Advice, Member, Observation } from '../observation.js';
-import { textAt } from './fields.js';
+import type { Advice, Member, Observation } from '../../model/observation.js';
 import { survives } from './observe.js';
 
 /** The advice of Nomad and Consul. Vault changes parts of it. */

@@ -1,11 +1,11 @@
 /** Surveys the servers of Nomad or Consul, whose agents have nearly the same API. */
 
 import { optional, orError, RaftctlError } from '../../base/errors.js';
+import { countAt, durationMsAt, flagAt, listAt, textAt } from '../../base/json-fields.js';
+import type { Automation, Finding, NotChecked } from '../../model/observation.js';
 import type { LookOptions } from '../model.js';
-import type { Automation, Finding, NotChecked } from '../observation.js';
-import { timed } from '../timed.js';
+import { timed } from '../probing/timed.js';
 import type { Api } from './api.js';
-import { countAt, durationMsAt, flagAt, listAt, textAt } from './fields.js';
 import { entriesOf, gossipOf, outsiders, raftAddressOf } from './gossip.js';
 import { testProgress } from './progress.js';
 import { withStartTimes } from './start-times.js';

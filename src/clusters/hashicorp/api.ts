@@ -3,13 +3,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isSecureUrl, normalizeAddress, socketPathOf } from '../../base/address.js';
 import { optional, orError, RaftctlError, twoClusters, usageError } from '../../base/errors.js';
+import { flagAt, listAt, serversMax, textAt } from '../../base/json-fields.js';
 import { majority } from '../../base/majority.js';
 import { retry } from '../../base/poll.js';
-import { isLoopbackUrl, isOnThisMachine, skippedLoopback } from '../advertised.js';
-import { FailedCalls } from '../failed-calls.js';
+import type { Certificate } from '../../model/observation.js';
 import type { Target } from '../model.js';
-import type { Certificate } from '../observation.js';
-import { flagAt, listAt, serversMax, textAt } from './fields.js';
+import { isLoopbackUrl, isOnThisMachine, skippedLoopback } from '../probing/advertised.js';
+import { FailedCalls } from '../probing/failed-calls.js';
 import { type Answer, type Download, open, portHint, type Request, readAnswer, send } from './http.js';
 
 /** The differences between the APIs of the products. */

@@ -1,7 +1,7 @@
 /** The variables of Vault, Nomad or Consul as the settings of a context. */
 import { existsSync } from 'node:fs';
-import type { ExportedSettings } from '../choice.js';
-import { parseLogin, readVariable } from '../variables.js';
+import type { ExportedSettings } from '../access/choice.js';
+import { parseLogin, readVariable } from '../access/variables.js';
 import { savedTokenOf, skipsVerify } from './access.js';
 import { type VariableNames, variablesOf } from './variables.js';
 

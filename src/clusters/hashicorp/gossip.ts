@@ -1,7 +1,7 @@
 /** The servers that Nomad and Consul know through gossip, which outlasts their place in Raft. */
 import { formatAddress } from '../../base/address.js';
-import type { Finding } from '../observation.js';
-import { countAt, listAt, serversMax, textAt } from './fields.js';
+import { countAt, listAt, serversMax, textAt } from '../../base/json-fields.js';
+import type { Finding } from '../../model/observation.js';
 import type { Peer } from './survey.js';
 
 /** How a product marks its servers in gossip. A scope is a region or a datacenter. */

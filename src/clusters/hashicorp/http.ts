@@ -6,11 +6,11 @@ import { isSecureUrl, normalizeAddress, parseAddress, serverNameFor, socketPathO
 import { claimsIdentity } from '../../base/certificate-identity.js';
 import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
-import { connectError, disconnectError, startHint, timeoutError } from '../../client/routing/status-error.js';
-import { expectedName, foreignContext } from '../../client/security/tls.js';
+import type { Certificate } from '../../model/observation.js';
+import { connectError, disconnectError, startHint, timeoutError } from '../../rpc/status-error.js';
+import { expectedName, foreignContext } from '../../rpc/tls.js';
 import type { Target } from '../model.js';
-import type { Certificate } from '../observation.js';
-import { chainOf } from '../port-probe.js';
+import { chainOf } from '../probing/port-probe.js';
 
 export interface Request {
   /** Default: `GET`. Every other method is taken for a write. */

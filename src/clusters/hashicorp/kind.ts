@@ -1,4 +1,4 @@
-import { type Access, hintFor, type OtherKind, type ProductField } from '../choice.js';
+import { type Access, hintFor, type OtherKind, type ProductField } from '../access/choice.js';
 import type { Product } from './api.js';
 import { type VariableNames, variablesOf } from './variables.js';
 

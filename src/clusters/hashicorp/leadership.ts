@@ -2,8 +2,8 @@
 import { optional, orError, RaftctlError } from '../../base/errors.js';
 import { MAX_LAG_DEFAULT } from '../../base/limits.js';
 import { poll } from '../../base/poll.js';
+import type { Member, MemberId, Observation } from '../../model/observation.js';
 import type { Transfer } from '../model.js';
-import type { Member, MemberId, Observation } from '../observation.js';
 
 export interface Handover {
   observe(): Promise<Observation>;

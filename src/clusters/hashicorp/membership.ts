@@ -1,9 +1,9 @@
 /** Servers of Vault, Nomad and Consul join by themselves, and autopilot promotes them. The API can only remove one. */
 import { orError, RaftctlError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
+import type { Observation } from '../../model/observation.js';
 import type { StepRules } from '../../planning/members/single-steps/roster.js';
 import { rosterOf, type StepMembership } from '../membership.js';
-import type { Observation } from '../observation.js';
 import type { Api, Call } from './api.js';
 
 /** The parts that differ between the products. */

@@ -3,9 +3,9 @@
 import { majority } from '../../base/majority.js';
 import { compareIds } from '../../base/member-id.js';
 import { shellWord } from '../../base/shell-word.js';
+import type { Finding, Member, NotChecked, Observation, Outage, SecurePort } from '../../model/observation.js';
 import type { Target } from '../model.js';
-import type { Finding, Member, NotChecked, Observation, Outage, SecurePort } from '../observation.js';
-import { certificatesIn } from '../port-probe.js';
+import { certificatesIn } from '../probing/port-probe.js';
 import { type Server, type Survey, uninitialized } from './survey.js';
 
 export function observationOf(survey: Survey, target: Target): Observation {

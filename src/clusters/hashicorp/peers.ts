@@ -1,6 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
+import { listAt, serversMax, textAt } from '../../base/json-fields.js';
 import type { Identity } from './api.js';
-import { listAt, serversMax, textAt } from './fields.js';
 import type { Answer } from './http.js';
 
 /**

@@ -3,7 +3,7 @@
  * Autopilot calls it healthy until it lacks hundreds of entries.
  */
 import { optional } from '../../base/errors.js';
-import { reachesIndex } from '../progress.js';
+import { reachesIndex } from '../probing/progress.js';
 import type { OwnWord, Server, Survey } from './survey.js';
 
 type Indexes = Pick<OwnWord, 'commit' | 'lastEntry'>;

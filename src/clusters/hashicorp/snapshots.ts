@@ -1,11 +1,11 @@
 /** Downloads the archive of Vault, Nomad or Consul. */
 
 import { orError, RaftctlError, usageError } from '../../base/errors.js';
+import { countAt } from '../../base/json-fields.js';
 import { memberWord } from '../../base/member-id.js';
-import type { Member, MemberId, Observation } from '../observation.js';
+import type { Member, MemberId, Observation } from '../../model/observation.js';
 import { type Download, type SnapshotRequest, type Snapshots, STALE_HINT } from '../snapshots.js';
 import type { Api, Call } from './api.js';
-import { countAt } from './fields.js';
 
 /** @param url the server to ask; by default any, which passes the call on */
 export async function downloadArchive(api: Api, call: Pick<Call, 'path' | 'needs'>, url?: string): Promise<Download> {

@@ -2,10 +2,10 @@
 import { hostOf, parseAddress, withoutScheme } from '../../base/address.js';
 import { optional, RaftctlError } from '../../base/errors.js';
 import { poll } from '../../base/poll.js';
-import type { CommitMark, Latency } from '../figures.js';
+import type { CommitMark, Latency } from '../../model/figures.js';
+import type { Automation, Certificate, Finding, NotChecked, Observation, Outage } from '../../model/observation.js';
 import type { Target } from '../model.js';
-import type { Automation, Certificate, Finding, NotChecked, Observation, Outage } from '../observation.js';
-import { type PortProbe, probePort } from '../port-probe.js';
+import { type PortProbe, probePort } from '../probing/port-probe.js';
 import { contextOf } from './http.js';
 
 export interface Survey {

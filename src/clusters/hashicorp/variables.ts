@@ -1,8 +1,8 @@
 /** The variables of the programs vault, bao, nomad and consul, as far as they choose a cluster. */
 import { isSecureUrl, normalizeAddress, normalizeEndpoint, socketPathOf, toSecureUrl } from '../../base/address.js';
 import { usageError } from '../../base/errors.js';
-import { addressesOf, type ChosenCluster, type Credentials, firstOf, type Variables } from '../choice.js';
-import { parseBoolean, parseTimeout, readVariable } from '../variables.js';
+import { addressesOf, type ChosenCluster, type Credentials, firstOf, type Variables } from '../access/choice.js';
+import { parseBoolean, parseTimeout, readVariable } from '../access/variables.js';
 
 /** The name of the variable for each setting. */
 export interface VariableNames {

@@ -1,8 +1,8 @@
 /** The reports of Nomad's and Consul's agents about themselves. They need no leader. */
 
 import { optional, orError, RaftctlError } from '../../base/errors.js';
+import { countAt, fieldAt, flagAt, listAt, serversMax, textAt } from '../../base/json-fields.js';
 import type { Call, Contact } from './api.js';
-import { countAt, fieldAt, flagAt, listAt, serversMax, textAt } from './fields.js';
 import { type GossipDialect, raftAddressOf } from './gossip.js';
 import type { Peer, Server } from './survey.js';
 

@@ -1,7 +1,7 @@
+import { fieldAt, flagAt, textAt } from '../../base/json-fields.js';
 import { agentAdvice } from '../hashicorp/advice.js';
 import { listPeers, surveyAgents } from '../hashicorp/agents.js';
 import { Api } from '../hashicorp/api.js';
-import { fieldAt, flagAt, textAt } from '../hashicorp/fields.js';
 import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
 import { observationOf } from '../hashicorp/observe.js';
 import { agentSnapshots } from '../hashicorp/snapshots.js';

@@ -1,6 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
+import { listAt } from '../../base/json-fields.js';
 import type { Product } from '../hashicorp/api.js';
-import { listAt } from '../hashicorp/fields.js';
 import { identifyByPeers } from '../hashicorp/peers.js';
 
 /** Nomad's API. Raft belongs to no namespace, so no call names one. */

@@ -15,7 +15,7 @@ import { RefusalMark } from '../../client/refusal-mark.js';
 import { backOff, callAny, callLeader, callNode, readLeader, unary } from '../../client/routing/calls.js';
 import { ClientContext, type UnansweredChange } from '../../client/routing/context.js';
 import type { NearestNode } from '../../client/routing/directory.js';
-import { type ClientOptions, type TlsOptions, toSettings } from '../../client/routing/options.js';
+import { type ClientOptions, toSettings } from '../../client/routing/options.js';
 import { getStatus, leaderIn, type Probe, survey } from '../../client/routing/survey.js';
 import { saveSnapshot } from '../../client/snapshot.js';
 import * as cluster from '../../gen/raftctl/v1/cluster.js';
@@ -25,7 +25,8 @@ import * as log from '../../gen/raftctl/v1/log.js';
 import * as member from '../../gen/raftctl/v1/member.js';
 import * as nodes from '../../gen/raftctl/v1/node.js';
 import * as snapshot from '../../gen/raftctl/v1/snapshot.js';
-import type { Keys } from '../keys.js';
+import type { TlsOptions } from '../../rpc/tls.js';
+import type { Keys } from '../keys/keys.js';
 import { ownKeys } from './keys.js';
 
 /**

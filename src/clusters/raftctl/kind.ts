@@ -1,4 +1,4 @@
-import type { Kind } from '../choice.js';
+import type { Kind } from '../access/choice.js';
 
 export const raftctl: Kind = {
   name: 'raftctl',

@@ -3,9 +3,9 @@ import { orError, RaftctlError } from '../../base/errors.js';
 import { isOpenSecret } from '../../base/file-access.js';
 import type { ClientContext } from '../../client/routing/context.js';
 import { explainAbsence } from '../../client/routing/no-leader.js';
-import { hasHungUp, seemsDown } from '../../client/routing/status-error.js';
 import { isAnswer, type Probe, survey } from '../../client/routing/survey.js';
 import { HealthService } from '../../gen/grpc/health/v1/health.js';
+import { hasHungUp, seemsDown } from '../../rpc/status-error.js';
 
 /** No node answers at the endpoints. */
 export interface Absence {

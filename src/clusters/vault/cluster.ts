@@ -1,9 +1,9 @@
+import type { Advice } from '../../model/observation.js';
 import { agentAdvice, survivorsOf } from '../hashicorp/advice.js';
 import { Api, type Product } from '../hashicorp/api.js';
 import { moveLeadership } from '../hashicorp/leadership.js';
 import { observationOf } from '../hashicorp/observe.js';
 import type { Cluster, LookOptions, Target } from '../model.js';
-import type { Advice } from '../observation.js';
 import { unsealFirst } from './findings.js';
 import { vaultMembership } from './membership.js';
 import { vault } from './product.js';

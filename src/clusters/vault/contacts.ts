@@ -2,8 +2,8 @@
 
 import { withoutScheme } from '../../base/address.js';
 import { optional } from '../../base/errors.js';
+import { countAt, flagAt, textAt } from '../../base/json-fields.js';
 import type { Contact } from '../hashicorp/api.js';
-import { countAt, flagAt, textAt } from '../hashicorp/fields.js';
 import type { Answer } from '../hashicorp/http.js';
 import { type OwnWord, type Peer, peerAt, uninitialized } from '../hashicorp/survey.js';
 

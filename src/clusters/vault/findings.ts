@@ -3,8 +3,8 @@ import type { RaftctlError } from '../../base/errors.js';
 import { startAdvice } from '../../base/lost-quorum.js';
 import { majority } from '../../base/majority.js';
 import { shellWord } from '../../base/shell-word.js';
+import type { Finding, Outage } from '../../model/observation.js';
 import { type Server, uninitialized } from '../hashicorp/survey.js';
-import type { Finding, Outage } from '../observation.js';
 import { recoverySteps } from './recovery.js';
 
 const unsealCommand = (tool: string, url: string) => `${tool} operator unseal -address=${shellWord(url)}`;

@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import type { OtherKind } from '../choice.js';
+import type { OtherKind } from '../access/choice.js';
 import { hashicorpKind } from '../hashicorp/kind.js';
 import { baoVariables, isOpenBaoOnly, vaultVariables } from './variables.js';
 

@@ -1,6 +1,6 @@
 import { optional } from '../../base/errors.js';
+import { flagAt, listAt, textAt } from '../../base/json-fields.js';
 import type { Product } from '../hashicorp/api.js';
-import { flagAt, listAt, textAt } from '../hashicorp/fields.js';
 
 const [sealPath, leaderPath, healthPath] = ['/v1/sys/seal-status', '/v1/sys/leader', '/v1/sys/health'];
 

@@ -1,8 +1,9 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { retry } from '../../base/poll.js';
+import type { VerifiedSnapshot } from '../../snapshots/format.js';
 import type { Api, Contact } from '../hashicorp/api.js';
 import { downloadArchive } from '../hashicorp/snapshots.js';
-import type { Snapshots, VerifiedSnapshot } from '../snapshots.js';
+import type { Snapshots } from '../snapshots.js';
 import { appliedBy, isActive } from './contacts.js';
 import { openbao } from './product.js';
 

@@ -5,10 +5,9 @@
 
 import { withoutScheme } from '../../base/address.js';
 import { optional, orError, RaftctlError } from '../../base/errors.js';
-import { isCertificateExpired } from '../../client/routing/status-error.js';
-import { isLoopbackUrl, isSameAddress } from '../advertised.js';
+import { countAt, durationMsAt, fieldAt, flagAt, listAt, serversMax, textAt } from '../../base/json-fields.js';
+import { isCertificateExpired } from '../../rpc/status-error.js';
 import { type Api, type Contact, originOf, type Product } from '../hashicorp/api.js';
-import { countAt, durationMsAt, fieldAt, flagAt, listAt, serversMax, textAt } from '../hashicorp/fields.js';
 import { testProgress } from '../hashicorp/progress.js';
 import { withStartTimes } from '../hashicorp/start-times.js';
 import {
@@ -23,7 +22,8 @@ import {
   uninitialized,
 } from '../hashicorp/survey.js';
 import type { LookOptions } from '../model.js';
-import { timed } from '../timed.js';
+import { isLoopbackUrl, isSameAddress } from '../probing/advertised.js';
+import { timed } from '../probing/timed.js';
 import {
   forwardsReads,
   indexesOf,

@@ -1,9 +1,9 @@
 import { setImmediate } from 'node:timers/promises';
 import { overloaded } from '../../base/errors.js';
-import { planEtcdSnapshot } from '../../etcd-file/snapshot-writer.js';
 import type { SnapshotRequest, SnapshotResponse } from '../../gen/etcdserverpb/etcd.js';
 import { readRevisions, scanChanges, scanLeases } from '../../kv/machine/index.js';
 import type { StateView } from '../../node/ports.js';
+import { planEtcdSnapshot } from '../../snapshots/etcd/snapshot-writer.js';
 import type { Call } from '../calls/call.js';
 import { type Handler, stream } from '../calls/handler.js';
 import { type EtcdContext, etcdVersion } from './context.js';

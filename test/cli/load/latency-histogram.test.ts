@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { LatencyHistogram } from '../../../src/cli/load/index.js';
+import { LatencyHistogram } from '../../../src/operations/load/index.js';
 
 const histogramOf = (latenciesMs: readonly number[]) => {
   const histogram = new LatencyHistogram();

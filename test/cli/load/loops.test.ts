@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../../src/base/errors.js';
-import { closedLoop, type LoadReport, openLoop } from '../../../src/cli/load/index.js';
+import { closedLoop, type LoadReport, openLoop } from '../../../src/operations/load/index.js';
 
 /** A server that answers after a time, on a clock that the test moves. */
 const after = (ms: number) => () => new Promise<void>((resolve) => setTimeout(resolve, ms));

@@ -5,9 +5,9 @@ import type { Look, SeenMember } from '../../../src/clusters/etcd/look.js';
 import { parseMetrics } from '../../../src/clusters/etcd/metrics.js';
 import { toObservation } from '../../../src/clusters/etcd/observe.js';
 import { type Status, toStatus } from '../../../src/clusters/etcd/status.js';
-import type { Certificate, Observation } from '../../../src/clusters/observation.js';
 import { assess } from '../../../src/diagnosis/assess.js';
 import { StatusResponse } from '../../../src/gen/wide/etcdserverpb/etcd.js';
+import type { Certificate, Observation } from '../../../src/model/observation.js';
 
 const nowMs = Date.parse('2030-01-01');
 const dayMs = 86_400_000;

@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { afterThisTest } from '../../clean-up.js';
-import { writeEtcdFile, written } from '../../etcd-file/stores.js';
 import { InProcessCluster } from '../../harness/in-process-cluster.js';
 import { freePorts } from '../../harness/ports.js';
 import { base64, JsonClient } from '../../server/etcd/json-client.js';
+import { writeEtcdFile, written } from '../../snapshots/etcd-writer/stores.js';
 import { describeWith } from '../describe-with.js';
 import { startEtcd } from './cluster.js';
 

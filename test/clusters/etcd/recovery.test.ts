@@ -5,11 +5,11 @@ import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { manualPlanText } from '../../../src/cli/recovery/manual-plan.js';
-import { plainStyle } from '../../../src/cli/terminal/style.js';
 import { parsePeers, recoveryPlan, restorePlan } from '../../../src/clusters/etcd/recovery/plans.js';
 import { newestFirst, type Source } from '../../../src/clusters/etcd/recovery/sources.js';
 import { logEndOf } from '../../../src/clusters/etcd/recovery/wal.js';
 import type { ManualPlan, OldMember, RecoveryRequest } from '../../../src/clusters/recovery.js';
+import { plainStyle } from '../../../src/output/style.js';
 import { temporaryFolder } from '../../harness/binary.js';
 
 const member = (n: number, state: OldMember['state']): OldMember => {

@@ -3,8 +3,8 @@ import { Readable } from 'node:stream';
 import { createGzip, gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { verifySnapshot } from '../../../src/clusters/snapshot-formats.js';
 import { recogniseSnapshot } from '../../../src/input/snapshot-input.js';
+import { verifySnapshot } from '../../../src/snapshots/readers.js';
 import { type Entries, entriesOf, tarOf } from './archive-bytes.js';
 
 const read = async (stream: Readable) => verifySnapshot(await recogniseSnapshot('x', stream[Symbol.asyncIterator]()));

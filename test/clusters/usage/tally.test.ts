@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type Figures, figuresOf, totalBytes } from '../../../src/clusters/usage/figures.js';
-import type { PrefixRow } from '../../../src/clusters/usage/prefix-tree.js';
-import { Tally, type TallyOptions } from '../../../src/clusters/usage/tally.js';
+import { type Figures, figuresOf, totalBytes } from '../../../src/clusters/keys/usage/figures.js';
+import type { PrefixRow } from '../../../src/clusters/keys/usage/prefix-tree.js';
+import { Tally, type TallyOptions } from '../../../src/clusters/keys/usage/tally.js';
 
 /** `name` has one character for each byte. */
 interface Key extends Figures {

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { sameJson } from '../../../src/offline/upgrade/old-json.js';
+import { sameJson } from '../../../src/upgrade/old-json.js';
 
 describe('two JSON texts are the same', () => {
   it.each([

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { isJson } from '../../../src/offline/upgrade/old-json.js';
-import { OldKeys } from '../../../src/offline/upgrade/old-keys.js';
 import { ApplyTxn } from '../../../src/storage/state/apply-txn.js';
 import { Overlay } from '../../../src/storage/state/overlay.js';
+import { isJson } from '../../../src/upgrade/old-json.js';
+import { OldKeys } from '../../../src/upgrade/old-keys.js';
 
 function emptyStore() {
   const txn = new ApplyTxn(new Overlay(), { get: () => undefined, range: () => [], count: () => ({ count: 0 }) });

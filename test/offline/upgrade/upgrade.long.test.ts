@@ -6,17 +6,18 @@ import { unpackTar } from 'modern-tar/fs';
 import { describe, expect, test, vi } from 'vitest';
 import { silentLogger } from '../../../src/base/logger.js';
 import { DATA_FORMAT } from '../../../src/base/peer-facts.js';
-import { loadStateMachine } from '../../../src/daemon/load-state-machine.js';
 import { KvAnswer } from '../../../src/gen/raftctl/v1/kv.js';
 import { RegisterValue } from '../../../src/gen/raftctl/v1/register.js';
+import { loadStateMachine } from '../../../src/machine-loader/index.js';
 import { applyWholeLog } from '../../../src/node/loop/applier.js';
 import * as offline from '../../../src/offline/index.js';
-import * as files from '../../../src/offline/snapshot-files.js';
-import { upgradeDirectory } from '../../../src/offline/upgrade/index.js';
+import { readRestorable, restoredSha256 } from '../../../src/offline/restored-snapshot.js';
 import { planRecovery, planRestore } from '../../../src/planning/recovery/index.js';
+import * as files from '../../../src/snapshots/raftctl/contents.js';
 import { Environment } from '../../../src/storage/database/environment.js';
 import { OfflineDirectory, withStore } from '../../../src/storage/offline/index.js';
 import type { Upgrade } from '../../../src/storage/open-store.js';
+import { upgradeDirectory } from '../../../src/upgrade/index.js';
 import { afterThisTest } from '../../clean-up.js';
 import { localPairs, PlainClient } from '../../end-to-end/plain-client.js';
 import { InProcessCluster } from '../../harness/in-process-cluster.js';
@@ -129,9 +130,9 @@ describe.each([1, 4, 5])('the files of format %i', (format) => {
     expect(groups.map(({ type }) => type)).not.toContain('unknown');
 
     const voters = [{ id: 1, address: cluster.address(1) }];
-    const plan = planRestore(await files.readRestorable(snapshot), { ...note, voters });
+    const plan = planRestore(await readRestorable(snapshot), { ...note, voters });
     const options = { dataDir: cluster.dataDir(1), file: snapshot, planId, nodeId: 1, backupDir: undefined };
-    await offline.applyRestore({ ...plan, resultSha256: await files.restoredSha256(snapshot, plan) }, options);
+    await offline.applyRestore({ ...plan, resultSha256: await restoredSha256(snapshot, plan) }, options);
     await start(1);
     expect(KvAnswer.decode(await read()).pairs).toEqual(pairs);
     // A restore compacts the history.

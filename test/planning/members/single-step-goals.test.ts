@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { RaftctlError } from '../../../src/base/errors.js';
-import { StepRun } from '../../../src/cli/member/single-steps/run.js';
 import type { StepMembership } from '../../../src/clusters/membership.js';
+import { StepRun } from '../../../src/operations/members/single-steps/run.js';
 import type { Joiner, MemberRequest, ReplaceRequest } from '../../../src/planning/members/request.js';
 import { stepRefusal } from '../../../src/planning/members/single-steps/checks.js';
 import { goalOf, progressOf } from '../../../src/planning/members/single-steps/goal.js';

@@ -5,7 +5,6 @@ import { crc32 } from 'node:zlib';
 import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import KvGet from '../../../commands/kv/get.js';
-import { codecOf, type Method } from '../../../src/client/routing/connection.js';
 import { newToken, tokenLine } from '../../../src/credentials/index.js';
 import type { Daemon, DaemonOptions } from '../../../src/daemon/index.js';
 import { ForwardStream } from '../../../src/daemon/relay/forward-stream.js';
@@ -24,6 +23,7 @@ import {
   type RequestOp,
   TxnRequest,
 } from '../../../src/gen/etcdserverpb/etcd.js';
+import { codecOf, type Method } from '../../../src/rpc/channels.js';
 import { afterThisTest } from '../../clean-up.js';
 import { runCommand } from '../../cli/run-command.js';
 import { InProcessCluster } from '../../harness/in-process-cluster.js';

@@ -3,11 +3,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { verifySnapshot } from '../../../src/clusters/snapshot-formats.js';
 import type { Daemon } from '../../../src/daemon/index.js';
 import { MaintenanceClient, type SnapshotResponse } from '../../../src/gen/etcdserverpb/etcd.js';
 import { openSnapshot } from '../../../src/input/snapshot-input.js';
 import { ETCD_SNAPSHOTS_MAX } from '../../../src/server/etcd/snapshot-stream.js';
+import { verifySnapshot } from '../../../src/snapshots/readers.js';
 import { InProcessCluster } from '../../harness/in-process-cluster.js';
 import { base64, JsonClient } from './json-client.js';
 

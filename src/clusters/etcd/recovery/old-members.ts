@@ -1,7 +1,7 @@
 /** Finds out which of the old members are stopped. One that runs beside the new cluster could serve old data. */
 
+import type { SnapshotMember } from '../../../snapshots/key-file.js';
 import type { OldMember } from '../../recovery.js';
-import type { SnapshotMember } from '../../snapshots.js';
 import type { PeerPorts } from '../peer-ports.js';
 import { isLocal } from '../peer-ports.js';
 import type { Survey } from '../survey.js';

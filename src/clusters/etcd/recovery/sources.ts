@@ -14,12 +14,12 @@ import {
   reporting,
   type SnapshotInput,
 } from '../../../input/snapshot-input.js';
+import { Contents, Database } from '../../../snapshots/etcd/database.js';
+import type { SnapshotMember } from '../../../snapshots/key-file.js';
 import type { PlanSource } from '../../recovery.js';
-import type { SnapshotMember } from '../../snapshots.js';
 import type { EtcdConnection } from '../connection.js';
 import { findDataProblems } from '../divergence.js';
 import { isKubernetesKey, servesKubernetes } from '../kubernetes.js';
-import { Contents, Database } from '../snapshot/database.js';
 import type { Survey } from '../survey.js';
 import { type LogEnd, readLogEnd } from './wal.js';
 

@@ -1,7 +1,7 @@
 import { destroyedHint } from '../../../base/lost-quorum.js';
 import type { ClusterView } from '../../../client/index.js';
 import { type Assessment, type AssessOptions, assess } from '../../../diagnosis/assess.js';
-import type { Advice } from '../../observation.js';
+import type { Advice } from '../../../model/observation.js';
 import { type Facts, replaceAdvice } from './facts.js';
 import { refineMemberFinding, reviveAdvice } from './node-rules.js';
 import { type NodesObservation, toObservation } from './observation.js';

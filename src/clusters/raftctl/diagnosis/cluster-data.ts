@@ -11,8 +11,9 @@ import type {
 import { phaseNames, progressNames, roleName, spaceNames } from '../../../client/wire-names.js';
 import { toQuorumData } from '../../../diagnosis/quorum.js';
 import { type SetName, setOf } from '../../../diagnosis/status-data.js';
-import type { ProgressData } from '../../figures.js';
-import { isActive, toConfigData, votingOf } from './configuration.js';
+import { toConfigData } from '../../../model/configuration.js';
+import type { ProgressData } from '../../../model/figures.js';
+import { isActive, votingOf } from './configuration.js';
 
 /** The answers of raftctl's own nodes, combined. Their rules and their own commands read it. Unknown values are null. */
 export type ClusterStatusData = ReturnType<typeof toStatusData>;

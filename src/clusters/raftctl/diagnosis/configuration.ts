@@ -1,38 +1,11 @@
 import { isSilent } from '../../../base/limits.js';
 import { judgeShortage, runsInOtherIncarnation } from '../../../base/lost-quorum.js';
-import type {
-  ChangeRecord,
-  ClusterView,
-  ConfState,
-  NodeStatus,
-  NodeView,
-  PeerProgress,
-} from '../../../client/index.js';
-import { mayDistrust } from '../../../client/routing/status-error.js';
+import type { ClusterView, ConfState, NodeStatus, NodeView, PeerProgress } from '../../../client/index.js';
 import { spaceNames } from '../../../client/wire-names.js';
 import { situationOf as situationOfVoting, type Voting } from '../../../diagnosis/quorum.js';
 import { quorumSets, voterSets } from '../../../planning/members/tolerance.js';
 import type { Situation } from '../../../planning/members/what-if.js';
-import type { ConfigData } from '../../figures.js';
-
-/**
- * Converts a configuration, with all sets in ascending order.
- * @param change the running change. It leaves its joint configuration automatically, unless it was told not to.
- */
-export function toConfigData(index: number, confState: ConfState | undefined, change?: ChangeRecord): ConfigData {
-  const sorted = (ids: readonly number[] = []): readonly number[] => ids.toSorted((a, b) => a - b);
-  const joint = confState !== undefined && confState.votersOutgoing.length > 0;
-  return {
-    index,
-    phase: joint ? 'joint' : 'stable',
-    joint,
-    voters: sorted(confState?.voters),
-    votersOutgoing: sorted(confState?.votersOutgoing),
-    learners: sorted(confState?.learners),
-    learnersNext: sorted(confState?.learnersNext),
-    autoLeave: confState?.autoLeave || (joint && change?.request?.explicitLeave === false),
-  };
-}
+import { mayDistrust } from '../../../rpc/status-error.js';
 
 /** Whether a node is in any set of a configuration. */
 export function isMember(id: number, { voters, votersOutgoing, learners, learnersNext }: ConfState): boolean {

@@ -1,5 +1,5 @@
 import type { ClusterView, CredentialsSummary, NodeStatus, NodeView } from '../../../client/index.js';
-import { isCertificateExpired, mayDistrust } from '../../../client/routing/status-error.js';
+import { isCertificateExpired, mayDistrust } from '../../../rpc/status-error.js';
 import { membersIn, situationOf, usesTls } from './configuration.js';
 import type { Rules } from './facts.js';
 

@@ -11,8 +11,8 @@ import {
   sameReleaseHint,
 } from '../../../base/peer-facts.js';
 import type { ClusterView, Stranger } from '../../../client/index.js';
+import type { Finding } from '../../../model/observation.js';
 import { isRivalIncarnation } from '../../../planning/recovery/later-incarnation.js';
-import type { Finding } from '../../observation.js';
 import { nameOf, statusesOf } from './cluster-data.js';
 import { membersIn } from './configuration.js';
 import { type Facts, type Rules, replaceAdvice, shutOut } from './facts.js';

@@ -2,7 +2,7 @@ import { RaftctlError } from '../../../base/errors.js';
 import { whyNotReady } from '../../../base/readiness.js';
 import type { ClusterSight, ClusterView } from '../../../client/index.js';
 import { runRules } from '../../../diagnosis/facts.js';
-import type { Measurement, Member, Observation } from '../../observation.js';
+import type { Measurement, Member, Observation } from '../../../model/observation.js';
 import { clusterTime, compareClocks } from './clocks.js';
 import { type NodeData, statusesOf, toLoadData, toStatusData } from './cluster-data.js';
 import { clusterRules } from './cluster-rules.js';

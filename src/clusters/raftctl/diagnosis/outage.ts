@@ -8,11 +8,11 @@ import {
 import { notSecured, repeatBootstrapHint, sameReleaseHint } from '../../../base/peer-facts.js';
 import { quorumShortage } from '../../../base/words.js';
 import { joinHint, movedNodes, movedText } from '../../../client/routing/moved-nodes.js';
-import { isCertificateExpired } from '../../../client/routing/status-error.js';
 import { nodeLine } from '../../../diagnosis/status-data.js';
+import type { Outage } from '../../../model/observation.js';
 import { STOPPED, tolerance } from '../../../planning/members/tolerance.js';
 import { judgeSituation } from '../../../planning/members/what-if.js';
-import type { Outage } from '../../observation.js';
+import { isCertificateExpired } from '../../../rpc/status-error.js';
 import { nameOf, statusesOf } from './cluster-data.js';
 import { membersIn, shortageOf, situationOf } from './configuration.js';
 import { type Facts, shutOut, votes } from './facts.js';

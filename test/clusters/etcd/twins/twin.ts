@@ -1,7 +1,6 @@
 import { once } from 'node:events';
 import { ChannelCredentials, Client, type ClientDuplexStream, type ServiceError, status } from '@grpc/grpc-js';
 import { expect } from 'vitest';
-import { codecOf, type Method } from '../../../../src/client/routing/connection.js';
 import {
   type Event,
   KVService,
@@ -11,6 +10,7 @@ import {
   type WatchResponse,
   WatchService,
 } from '../../../../src/gen/etcdserverpb/etcd.js';
+import { codecOf, type Method } from '../../../../src/rpc/channels.js';
 import { afterThisTest } from '../../../clean-up.js';
 
 const timeoutMs = 45_000;

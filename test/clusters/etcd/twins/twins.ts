@@ -1,5 +1,4 @@
 import { expect } from 'vitest';
-import type { Method } from '../../../../src/client/routing/connection.js';
 import {
   DeleteRangeRequest,
   KVService,
@@ -9,6 +8,7 @@ import {
   type WatchCreateRequest,
   WatchCreateRequest_FilterType,
 } from '../../../../src/gen/etcdserverpb/etcd.js';
+import type { Method } from '../../../../src/rpc/channels.js';
 import type { Requests } from './requests.js';
 import type { Headed, Twin } from './twin.js';
 

@@ -1,0 +1,162 @@
+import { createHash } from 'node:crypto';
+import type { FileHandle } from 'node:fs/promises';
+import { pipeline, type Writable } from 'node:stream';
+import { constants, createGzip } from 'node:zlib';
+import { ExitCode } from '../../base/error-codes.js';
+import { RaftctlError, reasonOf, usageError } from '../../base/errors.js';
+import type { Download, Mismatch } from '../../clusters/snapshots.js';
+import { binaryFormatOf, peek, raftArchive } from '../../input/formats.js';
+import { type OnProgress, openSnapshot, recogniseSnapshot, type SnapshotInput } from '../../input/snapshot-input.js';
+import { progressBar } from '../../output/progress-bar.js';
+import { escapeControl } from '../../output/style.js';
+import { writeWholeFile } from '../../output/write-file.js';
+import type { VerifiedSnapshot } from '../../snapshots/format.js';
+import { type InFormat, verifySnapshot } from '../../snapshots/readers.js';
+
+export interface SaveOptions {
+  /** Compress the file, unless its source has done that. */
+  readonly gzip?: boolean;
+  /** See `verifySnapshot`. */
+  readonly revisions?: readonly number[];
+  /** See `writeWholeFile`. */
+  readonly finalPath?: (saved: SavedSnapshot, partialPath: string) => Promise<string>;
+}
+
+/** A snapshot that is verified, and compared with the other members if its kind needs that. */
+export interface SavedSnapshot {
+  readonly snapshot: InFormat<VerifiedSnapshot>;
+  readonly mismatch?: Mismatch | undefined;
+}
+
+/** Saves a snapshot atomically. It gets its name after it has been read back and verified. */
+export function saveSnapshotFile(path: string, download: Download, options: SaveOptions = {}) {
+  const fill = async (file: FileHandle, partial: string) => {
+    const chunks = asAnnounced(download);
+    for await (const chunk of options.gzip ? gzipped(chunks) : chunks) {
+      await file.appendFile(chunk).catch(cannotWriteSnapshot);
+    }
+    using bar = progressBar('verifying', 'bytes');
+    const verified = verifyDownload(download, openSnapshot(partial, nameOf(download)), bar.update, options.revisions);
+    // The disk writes while the processor verifies.
+    const [snapshot] = await Promise.all([verified, file.datasync()]);
+    return compared(snapshot, download);
+  };
+  return writeWholeFile(path, 0o600, fill, options.finalPath);
+}
+
+async function* gzipped(input: AsyncGenerator<Buffer>): AsyncGenerator<Buffer> {
+  const { head, chunks } = await peek(input);
+  if (binaryFormatOf(head) === raftArchive) return yield* chunks;
+  // The source holds its snapshot until the last byte, so speed counts for more than size.
+  const compressor = createGzip({ level: constants.Z_BEST_SPEED, chunkSize: 256 * 1024 });
+  // An error of the pipeline also ends its last stream, and is thrown from there.
+  yield* pipeline(chunks, compressor, () => {});
+}
+
+/** More than the hash at the end of a file, so that the bytes that are written are never a whole database. */
+const WITHHELD_BYTES = 64;
+
+/** Streams a snapshot. Its end is written only after all of it is verified, so a damaged one arrives cut short. */
+export async function streamSnapshot(out: Writable, download: Download) {
+  const write = (bytes: Buffer) =>
+    new Promise<void>((resolve, reject) => {
+      out.write(bytes, (error) => (error ? reject(error) : resolve()));
+    }).catch(cannotWriteSnapshot);
+  let withheld = Buffer.alloc(0);
+  async function* copied() {
+    for await (const chunk of asAnnounced(download)) {
+      yield chunk;
+      const unwritten = Buffer.concat([withheld, chunk]);
+      await write(unwritten.subarray(0, -WITHHELD_BYTES));
+      withheld = unwritten.subarray(-WITHHELD_BYTES);
+    }
+  }
+  const snapshot = await verifyDownload(download, recogniseSnapshot(nameOf(download), copied()));
+  await write(withheld);
+  return compared(snapshot, download);
+}
+
+async function compared(snapshot: InFormat<VerifiedSnapshot>, download: Download): Promise<SavedSnapshot> {
+  const { checked = [], notChecked = [], mismatch } = (await download.compare?.()) ?? {};
+  const checks = { checked: [...snapshot.checked, ...checked], notChecked: [...snapshot.notChecked, ...notChecked] };
+  return { snapshot: { ...snapshot, ...checks }, mismatch };
+}
+
+function nameOf({ source }: Download): string {
+  return source === undefined ? 'the snapshot' : `the snapshot from ${source}`;
+}
+
+function cannotWriteSnapshot(cause: unknown): never {
+  throw new RaftctlError('E_DISK', `the snapshot cannot be written: ${reasonOf(cause)}`, { cause });
+}
+
+async function verifyDownload(
+  download: Download,
+  input: Promise<SnapshotInput>,
+  onProgress?: OnProgress,
+  revisions?: readonly number[],
+) {
+  try {
+    const snapshot = await verifySnapshot(await input, onProgress, revisions);
+    download.accept?.(snapshot);
+    return snapshot;
+  } catch (thrown) {
+    if (!(thrown instanceof RaftctlError && thrown.code === 'E_CORRUPT')) throw thrown;
+    throw thrown.with({ facts: [...thrown.facts, nothingSaved], hint: thrown.hint ?? download.damageHint });
+  }
+}
+
+/** Yields the chunks with a progress bar, and checks them against the announced size and hash. */
+async function* asAnnounced(download: Download): AsyncGenerator<Buffer> {
+  const { bytes: announced, sha256 } = download;
+  const broken = (problem: string) => new RaftctlError('E_CORRUPT', `${nameOf(download)} ${problem}`);
+  const hash = createHash('sha256');
+  using bar = progressBar('saving', 'bytes');
+  let bytes = 0;
+  for await (const chunk of download.chunks) {
+    bytes += chunk.length;
+    // Check before writing, or an endless stream would fill the disk.
+    if (bytes > (announced ?? bytes)) throw broken(`has more than the ${announced} bytes that were announced`);
+    if (sha256 !== undefined) hash.update(chunk);
+    bar.update(bytes, announced);
+    yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
+  }
+  if (bytes !== (announced ?? bytes)) throw broken(`has ${bytes} bytes, and ${announced} were announced`);
+  if (sha256 !== undefined && hash.digest('hex') !== sha256) throw broken('does not have the announced SHA-256');
+}
+
+const nothingSaved = 'no complete backup was saved';
+
+interface Backup<Saved> {
+  /** Chooses a source. It has its own retries. */
+  open(): Promise<Download>;
+  save(download: Download): Promise<Saved>;
+  report(line: string): void;
+}
+
+/** Starts a backup again if its source is lost. It cannot resume, because the next snapshot has other bytes. */
+export async function withRestarts<Saved>(restartsMax: number, { open, save, report }: Backup<Saved>): Promise<Saved> {
+  for (let restarts = 0; ; restarts++) {
+    const download = await open();
+    try {
+      return await save(download);
+    } catch (thrown) {
+      if (!(thrown instanceof RaftctlError && thrown.retryable && thrown.exitCode === ExitCode.unreachable))
+        throw thrown;
+      if (restarts === restartsMax) {
+        const hint = thrown.hint ?? 'run the command again, or check the nodes: raftctl status';
+        throw thrown.with({ facts: [...thrown.facts, nothingSaved], hint });
+      }
+      report(`${escapeControl(thrown.message)}; starting again`);
+    } finally {
+      download.cancel();
+    }
+  }
+}
+
+/** @throws RaftctlError E_USAGE if binary data would go to a terminal */
+export function refuseTerminal({ isTTY }: { readonly isTTY?: boolean }): void {
+  if (isTTY !== true) return;
+  const hint = 'name a file, or pipe it as in: raftctl snapshot save --help';
+  throw usageError('a snapshot is not written to a terminal', hint);
+}

@@ -1,0 +1,7 @@
+// Control and text-direction characters that JSON.stringify does not escape, and that a terminal obeys.
+export const unsafePattern = /[\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
+
+/** Escapes JSON so that it is safe to show on a terminal. */
+export function safeJson(text: string): string {
+  return text.replace(unsafePattern, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}
