@@ -19,7 +19,7 @@ const layers = [
   'src/cli/program.ts',
   'src/cli/command/base-command.ts',
   'src/cli/command/cluster-command.ts',
-  'src/clusters/raftctl/adapter.ts',
+  'src/client/library/client.ts',
 ];
 
 // A node gets its own copy of the code that it uses. Calls into a shared file go through a getter, which is slow.

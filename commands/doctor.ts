@@ -30,7 +30,7 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
     if (this.flags['all-contexts']) return this.#fleet();
     const { out, overwrite } = this.flags;
     if (out !== undefined) await refuseToOverwrite(out, overwrite);
-    const client = await this.open();
+    const client = await this.cluster();
     const cluster = assess(await this.observe({ isThorough: true }), client.advice);
     const data = diagnose(cluster);
     const bundle = out === undefined ? null : await writeBundle(out, client, cluster, this.config.version);

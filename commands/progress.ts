@@ -1,6 +1,8 @@
 import { RaftctlError } from '../src/base/errors.js';
 import { progressOf, progressText, toProgressListData } from '../src/cli/status/progress.js';
 import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
+import { watchCluster } from '../src/client/cluster-view.js';
+import { findLeader } from '../src/client/leadership.js';
 import { observationsOf } from '../src/clusters/raftctl/diagnosis/observation.js';
 
 export default class Progress extends WatchCommand<typeof Progress> {
@@ -23,18 +25,18 @@ export default class Progress extends WatchCommand<typeof Progress> {
     });
     if (this.flags.watch) {
       // The updates show errors, and do not end with them.
-      if (await this.isOtherProduct()) throw await this.refusal();
-      const nodes = await this.ownCluster();
+      await this.ability('findLeader');
+      const nodes = await this.nodes();
       const sights = async function* (signal: AbortSignal) {
-        for await (const seen of observationsOf(nodes.watch(signal)))
+        for await (const seen of observationsOf(watchCluster(nodes.context, signal)))
           yield seen instanceof RaftctlError ? seen : { seen };
       };
       return this.watch(sights, ({ seen }) => render(progressOf(seen.facts.view)));
     }
     try {
-      const { leader, status } = await (await this.ownCluster()).leader();
+      const { leader, status } = await findLeader((await this.nodes()).context);
       this.source = { node: leader.id, consistency: 'local', term: leader.term };
-      this.cluster = { id: status.clusterId, name: status.clusterName, incarnation: status.incarnation };
+      this.identity = { id: status.clusterId, name: status.clusterName, incarnation: status.incarnation };
       return render(toProgressListData(status));
     } catch (thrown) {
       if (!(thrown instanceof RaftctlError && ['E_NO_LEADER', 'E_NO_QUORUM'].includes(thrown.code))) throw thrown;

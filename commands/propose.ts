@@ -3,6 +3,7 @@ import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { inputFlag, numberFlag, proposalIdFlag } from '../src/cli/command/flags.js';
 import { checkBatch, readProposals } from '../src/cli/kv/payload.js';
 import { noKeyChanged, proposeAll } from '../src/cli/kv/propose.js';
+import { findLeader } from '../src/client/leadership.js';
 
 export default class Propose extends ClusterCommand<typeof Propose> {
   static override summary = 'append an entry to the log, and wait until it is applied';
@@ -27,13 +28,12 @@ export default class Propose extends ClusterCommand<typeof Propose> {
     const items = await readProposals(this.args.data, this.flags);
     const { batch, noop } = this.flags;
     const checkSize = batch === undefined ? undefined : await checkBatch(batch);
-    const client = await this.session();
-    const cluster = await this.ownCluster();
-    checkSize?.((await cluster.leader()).status.proposalBytesMax);
+    const client = await this.nodes(this.session);
+    checkSize?.((await findLeader(client.context)).status.proposalBytesMax);
     if (this.verbose) this.progress(`request ${client.clientId}`);
-    const { output, error } = await proposeAll(cluster, items, noop ? { noop } : { raw: true });
+    const { output, error } = await proposeAll(client, items, noop ? { noop } : { raw: true });
     // The entry is applied, so a failure here must not fail the command.
-    const leader = noop ? undefined : await cluster.leader().catch(() => undefined);
+    const leader = noop ? undefined : await findLeader(client.context).catch(() => undefined);
     if (leader?.status.stateMachine === 'kv') this.caution(noKeyChanged(items));
     this.fail(error);
     return output;

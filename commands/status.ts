@@ -21,14 +21,14 @@ export default class Status extends WatchCommand<typeof Status> {
     if (this.flags['all-contexts']) return this.#fleet();
     if (this.flags.watch) return this.watchStatus();
     // Other products have a status too, so they must refuse only the flag.
-    await this.open();
+    await this.cluster();
     const node = await this.askedNode();
     if (node !== undefined) {
       this.kind = 'Node';
-      return nodeOutput(await this.ownView(node), await this.ownCluster(), this.tableOptions);
+      return nodeOutput(await this.ownView(node), await this.nodes(), this.tableOptions);
     }
     const seen = await this.observe();
-    const { error, ...screen } = this.renderStatus(seen, (await this.open()).advice);
+    const { error, ...screen } = this.renderStatus(seen, (await this.cluster()).advice);
     // observe() has already warned of nodes of another cluster.
     for (const warning of screen.warnings) if (warning.code !== 'W_WRONG_CLUSTER') this.note(warning);
     // The screen already says why the cluster is unavailable.

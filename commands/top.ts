@@ -34,7 +34,7 @@ export default class Top extends WatchCommand<typeof Top> {
 
   /** A rate needs two looks. */
   async #once() {
-    const cluster = await this.open();
+    const cluster = await this.cluster();
     const { advice } = cluster;
     this.#record(assess(await this.observe(), advice));
     await pause(Math.max(sampleMs, this.flags.interval));

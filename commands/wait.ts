@@ -1,9 +1,9 @@
-import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { durationFlag, wholeClusterFlags, wordArg } from '../src/cli/command/flags.js';
+import { FollowingCommand } from '../src/cli/status/following-command.js';
 import { conditionLine, conditionWords, parseCondition, waitFor } from '../src/operations/waiting/conditions.js';
 import { fitSentence, usualWidth } from '../src/output/table.js';
 
-export default class Wait extends ClusterCommand<typeof Wait> {
+export default class Wait extends FollowingCommand<typeof Wait> {
   static override summary = 'wait for a condition: leader, healthy, …';
   static override description =
     'Conditions: leader, healthy, tolerance=N, config=stable, change=ID, version=X, node=ID:ready, node=ID:caught-up, node=ID:reachable, index>=N and index>=N@all. Exits with 0 when all are met at the same time, and with 8 on timeout. Exits with 5 if a condition can no longer be met, such as change=ID for an aborted change.';

@@ -37,7 +37,7 @@ export default class Watch extends ClusterCommand<typeof Watch> {
     const options = { types, ...watchNotices(this.progress), ...(since && { since: since.seq ?? 0 }) };
     const variables = variablesOf(await this.chosenCluster());
     const isWithin = withinPeriod(since);
-    const client = await this.connect();
+    const client = await this.nodes();
     const lines = new LineWriter();
     for await (const received of lines.whileOpen((signal) => client.watchEvents({ ...options, signal }))) {
       if (!isWithin(received)) continue;

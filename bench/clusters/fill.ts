@@ -1,5 +1,5 @@
+import type { Client } from '../../src/client/index.js';
 import { proposeStream } from '../../src/client/propose-stream.js';
-import type { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { KvCommand } from '../../src/gen/raftctl/v1/kv.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { keyOf, valueText } from '../generator/calls.js';
@@ -12,12 +12,7 @@ const filler = { kind: CommandKind.RAW, payload: new Uint8Array() };
  * @param withLog alternates the command kind to prevent batching, so that the log grows with the keys
  * @throws if a write is refused
  */
-export async function fillKeys(
-  { context }: RaftctlAdapter,
-  keys: number,
-  valueBytes: number,
-  withLog = false,
-): Promise<void> {
+export async function fillKeys({ context }: Client, keys: number, valueBytes: number, withLog = false): Promise<void> {
   const value = valueText(valueBytes);
   function* puts() {
     for (let number = 0; number < keys; number++) {

@@ -4,8 +4,10 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { LocalCluster } from '../../src/cli/node/playground.js';
-import type { NodeStatus } from '../../src/client/index.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import type { Client, NodeStatus } from '../../src/client/index.js';
+import { findLeader } from '../../src/client/leadership.js';
+import { openClient } from '../../src/client/library/client.js';
+import { nodeStatus } from '../../src/client/node-calls.js';
 import type { MeasuredNode } from './measured-cluster.js';
 
 /** The options of a benchmark cluster. All other settings have their defaults. */
@@ -34,7 +36,7 @@ export async function startCluster(options: RaftctlClusterOptions): Promise<Raft
   try {
     await cluster.start();
     const first = Array.from({ length: voters }, (_, at) => ({ id: at + 1, address: cluster.addressOf(at + 1) }));
-    await cluster.adapter.client.bootstrap({ name: 'bench', voters: first, learners: [] });
+    await cluster.adapter.bootstrap({ name: 'bench', voters: first, learners: [] });
     await cluster.leader();
     return cluster;
   } catch (thrown) {
@@ -45,7 +47,7 @@ export async function startCluster(options: RaftctlClusterOptions): Promise<Raft
 
 /** A cluster of real processes on loopback. */
 export class RaftctlCluster {
-  readonly adapter: RaftctlAdapter;
+  readonly adapter: Client;
   readonly endpoints: readonly string[];
   readonly #ids: readonly number[];
   readonly #dir: string;
@@ -59,7 +61,7 @@ export class RaftctlCluster {
     });
     this.#ids = Array.from({ length: nodes }, (_, at) => at + 1);
     this.endpoints = this.#ids.map((id) => this.addressOf(id));
-    this.adapter = new RaftctlAdapter({ endpoints: this.endpoints, timeoutMs: 60_000 });
+    this.adapter = openClient({ endpoints: this.endpoints, timeoutMs: 60_000 });
   }
 
   addressOf(id: number): string {
@@ -74,7 +76,7 @@ export class RaftctlCluster {
   }
 
   async leader(): Promise<string> {
-    return (await this.adapter.leader()).leader.address;
+    return (await findLeader(this.adapter.context)).leader.address;
   }
 
   /** Starts those nodes, or all; resolves when they serve. */
@@ -87,11 +89,11 @@ export class RaftctlCluster {
 
   /** Resolves when that node has applied all that the leader has now. */
   async untilCaughtUp(id: number): Promise<void> {
-    const { status } = await this.adapter.leader();
+    const { status } = await findLeader(this.adapter.context);
     const appliedOf = (one: NodeStatus) => one.log?.applied ?? 0;
     // A node that is busy starting, or installing a snapshot, may give no answer.
     const isBehind = () =>
-      this.adapter.nodeStatus(id).then(
+      nodeStatus(this.adapter.context, id).then(
         (one) => appliedOf(one) < appliedOf(status),
         () => true,
       );

@@ -1,4 +1,6 @@
-import type { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import type { Client } from '../../src/client/index.js';
+import { findLeader, transferLeader } from '../../src/client/leadership.js';
+import { changeMembers, listMembers } from '../../src/client/member-changes.js';
 import { ChangeMembersRequest, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import type { RaftctlCluster } from '../clusters/raftctl-cluster.js';
 
@@ -25,19 +27,19 @@ export const measuredChanges: readonly MeasuredChange[] = [
 ];
 
 /** Transfers the leadership to the node that the change starts with. */
-export async function lead(adapter: RaftctlAdapter, id: number): Promise<void> {
-  const { leader } = await adapter.leader();
-  if (leader.id !== id) await adapter.transferLeader(id);
+export async function lead(adapter: Client, id: number): Promise<void> {
+  const { leader } = await findLeader(adapter.context);
+  if (leader.id !== id) await transferLeader(adapter.context, id);
 }
 
 /** Runs a change. @throws if it does not succeed */
 export async function carryOut(
-  adapter: RaftctlAdapter,
+  adapter: Client,
   cluster: RaftctlCluster,
   { name, voters, learners, killed }: Omit<MeasuredChange, 'leader'>,
 ): Promise<void> {
   await Promise.all(killed.map((id) => cluster.kill(id)));
-  const { members } = await adapter.listMembers();
+  const { members } = await listMembers(adapter.context);
   const isKnown = (id: number) => members.some((member) => member.id === id);
   const peers = [...voters, ...learners]
     .filter((id) => !isKnown(id))
@@ -49,7 +51,7 @@ export async function carryOut(
     requestId: name,
   });
   let last: ChangePhase | undefined;
-  for await (const { phase } of adapter.changeMembers(request)) last = phase;
+  for await (const { phase } of changeMembers(adapter.context, request)) last = phase;
   if (last !== ChangePhase.DONE)
     throw new Error(`${name} ended in phase ${last === undefined ? '-' : ChangePhase[last]}`);
 }

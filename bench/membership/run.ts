@@ -1,3 +1,4 @@
+import { findLeader } from '../../src/client/leadership.js';
 import { readOptions, runCommand, text, wholeNumber } from '../../test/command-line/options.js';
 import { startCluster } from '../clusters/raftctl-cluster.js';
 import { markdownTable, short } from '../figures/markdown-table.js';
@@ -25,7 +26,7 @@ await runCommand(async () => {
     const cluster = await startCluster({ nodes, portBase, voters: 3 });
     const { adapter } = cluster;
     try {
-      electionTimeoutMs = (await adapter.leader()).status.electionTimeoutMs;
+      electionTimeoutMs = (await findLeader(adapter.context)).status.electionTimeoutMs;
       const writers = new SteadyWriters(cluster.endpoints, count);
       await writers.acknowledge(500);
       for (const change of measuredChanges) {

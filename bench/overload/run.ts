@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import type { Client } from '../../src/client/index.js';
+import { findLeader } from '../../src/client/leadership.js';
 import type { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { readOptions, runCommand, text, wholeNumber } from '../../test/command-line/options.js';
 import { startCluster } from '../clusters/raftctl-cluster.js';
@@ -40,11 +41,11 @@ interface Run extends FloodReport {
 
 async function play(
   scenario: Scenario,
-  adapter: RaftctlAdapter,
+  adapter: Client,
   load: OrderProcess<OverloadOrder>,
   portBase: number,
 ): Promise<Run> {
-  const { leader, status: before } = await adapter.leader();
+  const { leader, status: before } = await findLeader(adapter.context);
   const gauges = await NodeGauges.watch(`127.0.0.1:${portBase + metricsOffset + leader.id}`);
   try {
     const { address } = leader;
@@ -53,10 +54,10 @@ async function play(
     if (scenario.attack !== undefined) await load.ask({ kind: 'attack', address, doing: scenario.attack });
     const report = await load.ask<FloodReport>({ kind: 'flood', address, ...scenario.flood });
     const endedAt = performance.now();
-    await adapter.client.kv.put('after', '1');
+    await adapter.kv.put('after', '1');
     const recoveryMs = performance.now() - endedAt;
     await load.ask({ kind: 'leave' });
-    const { status: after } = await adapter.leader();
+    const { status: after } = await findLeader(adapter.context);
     const terms = { termBefore: termOf(before), termAfter: termOf(after) };
     const found = { administrator: await administrator.leave(), ...(await gauges.most()) };
     return { ...report, ...terms, ...found, name: scenario.name, isAttack: scenario.attack !== undefined, recoveryMs };

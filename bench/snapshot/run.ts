@@ -1,5 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import type { Client } from '../../src/client/index.js';
+import { findLeader } from '../../src/client/leadership.js';
+import { triggerSnapshot } from '../../src/client/snapshot.js';
 import { readOptions, runCommand, text, wholeNumber, wholeNumbers } from '../../test/command-line/options.js';
 import { fillKeys } from '../clusters/fill.js';
 import type { MeasuredNode } from '../clusters/measured-cluster.js';
@@ -114,12 +116,12 @@ async function prepare(
 
   return async (count) => {
     await cluster.untilCaughtUp(learner);
-    const { leader, status } = await adapter.leader();
+    const { leader, status } = await findLeader(adapter.context);
     process.kill(away.processId, 'SIGSTOP');
     await fill(Math.min(stateMiB, missedMiB));
     await untilMissed(adapter);
     const beganTakingMs = performance.now();
-    const { logFirst } = await adapter.triggerSnapshot(leader.id, 0);
+    const { logFirst } = await triggerSnapshot(adapter.context, leader.id, 0);
     const takenMs = performance.now() - beganTakingMs;
     if (logFirst <= (status.log?.last ?? 0) + 1) throw new Error('the log still has what the learner needs');
     const writers = new SteadyWriters(cluster.endpoints.slice(0, 3), count);
@@ -147,9 +149,9 @@ async function prepare(
 }
 
 /** The leader does not compact entries that a connected node needs. */
-async function untilMissed(adapter: RaftctlAdapter): Promise<void> {
+async function untilMissed(adapter: Client): Promise<void> {
   const isConnected = async () => {
-    const { status } = await adapter.leader();
+    const { status } = await findLeader(adapter.context);
     return status.links.some(({ id, connected }) => id === learner && connected);
   };
   while (await isConnected()) await pause(lookMs);

@@ -25,7 +25,7 @@ export default class AuditTail extends ClusterCommand<typeof AuditTail> {
   async execute() {
     requireLines(this.format);
     const { since } = this.flags;
-    const client = await this.connect();
+    const client = await this.nodes();
     const options = {
       types: ['audit'] as const,
       ...watchNotices(this.progress),

@@ -24,7 +24,7 @@ export default class AuthCanI extends ClusterCommand<typeof AuthCanI> {
     const { verb: words = [] } = this.args;
     if (words.length > 0 === Boolean(this.flags.list))
       throw usageError('name one command, or give --list', 'raftctl auth can-i --list');
-    const verbs = await checkVerbs(this.flags.list ? allVerbs() : [findVerb(words.join(' '))], () => this.connect());
+    const verbs = await checkVerbs(this.flags.list ? allVerbs() : [findVerb(words.join(' '))], () => this.nodes());
     const names = verbs.filter(({ allowed }) => allowed).map(({ verb }) => `verb/${verb}`);
     if (this.flags.list) {
       const rows = verbs.map(({ verb, needs, allowed }) => [verb, needs ?? '-', allowed ? 'yes' : 'no']);

@@ -13,7 +13,7 @@ export default class AuthWhoami extends ClusterCommand<typeof AuthWhoami> {
   static override kind = 'WhoAmI';
 
   async execute() {
-    const { node, name, role, via, identity, from, expiresAt } = await (await this.connect()).whoAmI();
+    const { node, name, role, via, identity, from, expiresAt } = await (await this.nodes()).whoAmI();
     this.source = { node, consistency: 'local', term: null };
     const expires = expiresAt?.toISOString() ?? null;
     const text = factsText([

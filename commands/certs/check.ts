@@ -33,11 +33,11 @@ export default class CertsCheck extends ClusterCommand<typeof CertsCheck> {
     const seen = await orError(this.observe({ isThorough: true }).then(ofOneCluster));
     const [failure, observed] = seen instanceof RaftctlError ? [seen, undefined] : [undefined, seen];
     if (failure?.code === 'E_USAGE') throw failure;
-    const inventory = await takeInventory(await this.targetWithoutSecrets(), seen);
+    const inventory = await takeInventory(await this.connector.withoutSecrets(), seen);
     // Members and clients each check certificates by their own clock, so the later time counts.
     const nowMs = Date.now() + Math.max(0, observed?.clockAheadMs ?? 0);
     const data = toCheckData(inventory, this.flags.within, nowMs);
-    const cluster = observed && { advice: (await this.open()).advice, members: observed.members };
+    const cluster = observed && { advice: (await this.cluster()).advice, members: observed.members };
     this.fail(checkError(data, failure, renewalHint(data, cluster)));
     return { data, text: () => checkText(data, this.wide, this.tableOptions) };
   }

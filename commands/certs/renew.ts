@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core';
 import { optional, orError, RaftctlError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { dirFlag, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { listMembersOfLeader } from '../../src/client/member-changes.js';
 import { chooseCluster, isOtherKind } from '../../src/clusters/choosing/resolve.js';
 import { renewalText, renewCerts } from '../../src/operations/certificates/renew.js';
 
@@ -45,7 +46,7 @@ export default class CertsRenew extends ClusterCommand<typeof CertsRenew> {
   async #members() {
     const chosen = await optional(chooseCluster(this.flags));
     if (chosen === undefined || isOtherKind(chosen)) return undefined;
-    const list = await orError(this.ownCluster().then((nodes) => nodes.listMembersOfLeader()));
+    const list = await orError(this.nodes().then((nodes) => listMembersOfLeader(nodes.context)));
     if (!(list instanceof RaftctlError)) return { id: list.clusterId, members: list.members.map(({ id }) => id) };
     this.caution({ code: 'W_UNREACHABLE', message: `removed nodes are renewed too, because ${list.message}` });
     return undefined;

@@ -27,7 +27,7 @@ export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> 
   async execute() {
     const { 'require-tolerance': requireTolerance, 'max-lag': maxLag } = this.flags;
     const seen = ofOneCluster(await this.observe());
-    const cluster = assess(seen, (await this.open()).advice, { requireTolerance, maxLag });
+    const cluster = assess(seen, (await this.cluster()).advice, { requireTolerance, maxLag });
     const data = toHealthData(cluster);
     this.fail(healthError(data, outageOf(cluster), cluster.findings));
     return { data, text: () => healthText(data, this.wide, this.style, this.tableOptions, isUncertain(seen)) };

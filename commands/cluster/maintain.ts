@@ -39,7 +39,7 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
 
   async execute() {
     const { 'dry-run': dryRun, 'wait-timeout': timeoutMs, yes, force } = this.flags;
-    const [cluster, space] = [await this.open(), await this.ability('space')];
+    const [cluster, space] = [await this.cluster(), await this.ability('space')];
     if (space === 'automatic') {
       await this.observe();
       const text = 'nothing to do: these nodes compact by themselves, and reuse free space';

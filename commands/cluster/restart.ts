@@ -52,7 +52,7 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
     const seen = ofOneCluster(await this.observe({ isFresh: true, asksStart: true }));
     requireMembers(seen);
     const rules = {
-      cluster: await this.open(),
+      cluster: await this.cluster(),
       requireTolerance: this.flags['require-tolerance'],
       acceptsOutage: this.flags['accept-risk'] !== undefined,
       mayRepair: only !== undefined,

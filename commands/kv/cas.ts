@@ -1,11 +1,11 @@
 import { Args, Flags } from '@oclif/core';
 import { checkKey } from '../../src/base/kv-limits.js';
-import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
+import { KeysCommand } from '../../src/cli/kv/keys-command.js';
 import { kvWriteOutput, notSwapped, toCondition } from '../../src/cli/kv/kv.js';
 import { readValue, ttlFlag, valueArg } from '../../src/cli/kv/values.js';
 
-export default class KvCas extends ClusterCommand<typeof KvCas> {
+export default class KvCas extends KeysCommand<typeof KvCas> {
   static override summary = 'write a key if it matches an expectation';
   static override description = 'Exits with 10 if it does not match. The output then shows the current version.';
   static override examples = [

@@ -2,14 +2,14 @@ import { Args, Flags } from '@oclif/core';
 import { RaftctlError, usageError } from '../../src/base/errors.js';
 import { KV_COMMAND_KEYS_MAX } from '../../src/base/kv-limits.js';
 import { counted } from '../../src/base/words.js';
-import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { proposalIdFlag } from '../../src/cli/command/flags.js';
+import { KeysCommand } from '../../src/cli/kv/keys-command.js';
 import { kvWriteOutput, noSuchKey, prefixDeletedOutput } from '../../src/cli/kv/kv.js';
 import type { Keys } from '../../src/clusters/keys/keys.js';
 import { confirm } from '../../src/output/confirm.js';
 import { escapeControl } from '../../src/output/style.js';
 
-export default class KvDelete extends ClusterCommand<typeof KvDelete> {
+export default class KvDelete extends KeysCommand<typeof KvDelete> {
   static override summary = 'delete a key, or all keys with a prefix';
   static override description =
     'Exits with 1 if the key does not exist. --prefix asks first, deletes up to 1,000,000 keys in one revision, and succeeds even if no key matches.';

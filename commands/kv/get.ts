@@ -1,11 +1,11 @@
 import { Args } from '@oclif/core';
 import { RaftctlError } from '../../src/base/errors.js';
-import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { consistencyFlag, numberFlag } from '../../src/cli/command/flags.js';
+import { KeysCommand } from '../../src/cli/kv/keys-command.js';
 import { noSuchKey, toKvValueData } from '../../src/cli/kv/kv.js';
 import { printable, rawFlag, snapshotFlag, storedText } from '../../src/cli/kv/values.js';
 
-export default class KvGet extends ClusterCommand<typeof KvGet> {
+export default class KvGet extends KeysCommand<typeof KvGet> {
   static override summary = 'read a key';
   static override description =
     'Prints the value as it was stored. Exits with 1 if the key does not exist, and with 9 if --rev is compacted or in the future. --json shows a JSON value parsed, and binary data in base64; valueEncoding says which. If a key of a snapshot file is deleted, the error says which --rev still has it.';

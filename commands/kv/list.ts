@@ -1,11 +1,11 @@
 import { Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { consistencyFlag, numberFlag } from '../../src/cli/command/flags.js';
+import { KeysCommand } from '../../src/cli/kv/keys-command.js';
 import { toKvValueData } from '../../src/cli/kv/kv.js';
 import { afterFlagFor, hexFlag, keyNames, pairsTable, snapshotFlag } from '../../src/cli/kv/values.js';
 import type { KeyReader } from '../../src/clusters/keys/keys.js';
 
-export default class KvList extends ClusterCommand<typeof KvList> {
+export default class KvList extends KeysCommand<typeof KvList> {
   static override summary = 'list keys in order';
   static override description =
     'On a terminal, long values are cut unless you give -o wide. A list ends after 1 MiB of values, and says how to continue. -q prints all keys, as they were at one revision. --json also shows the revision of the list.';

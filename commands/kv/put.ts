@@ -1,11 +1,11 @@
 import { Args } from '@oclif/core';
 import { checkKey } from '../../src/base/kv-limits.js';
-import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { proposalIdFlag } from '../../src/cli/command/flags.js';
+import { KeysCommand } from '../../src/cli/kv/keys-command.js';
 import { kvWriteOutput } from '../../src/cli/kv/kv.js';
 import { readValue, ttlFlag, valueArg } from '../../src/cli/kv/values.js';
 
-export default class KvPut extends ClusterCommand<typeof KvPut> {
+export default class KvPut extends KeysCommand<typeof KvPut> {
   static override summary = 'write a key';
   static override description =
     'Stores the value byte for byte. In a script, pass arbitrary text on standard input, because an argument may begin with @ or -. Each write replaces the time of --ttl, and a write without it makes the key permanent. A new leader starts the time again.';

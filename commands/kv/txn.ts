@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { counted } from '../../src/base/words.js';
-import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { fileArg, proposalIdFlag } from '../../src/cli/command/flags.js';
+import { KeysCommand } from '../../src/cli/kv/keys-command.js';
 import { comparisonFailed, txnOutput } from '../../src/cli/kv/kv.js';
 import { readTxn } from '../../src/cli/kv/txn-input.js';
 import type { KvTxn as Txn } from '../../src/client/index.js';
@@ -9,7 +9,7 @@ import type { Keys } from '../../src/clusters/keys/keys.js';
 import { confirm } from '../../src/output/confirm.js';
 import { escapeControl } from '../../src/output/style.js';
 
-export default class KvTxn extends ClusterCommand<typeof KvTxn> {
+export default class KvTxn extends KeysCommand<typeof KvTxn> {
   static override summary = 'compare and change several keys at once';
   static override description =
     'Reads the format of etcdctl txn: comparisons, an empty line, operations for success, an empty line, operations for failure. Exits with 10 if a comparison fails. Compare value, mod, create, version or lease with =, !=, < or >. mod is the version that kv list shows, and 0 for a missing key; version counts the writes of a key. Operations are put KEY VALUE [--lease HEX], get KEY [--limit N] [--rev N], and del KEY. get and del also take an end key, --prefix or --from-key. Double quotes allow escapes for any byte, as in "a\\xff".';

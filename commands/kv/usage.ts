@@ -54,7 +54,7 @@ export default class KvUsage extends ClusterCommand<typeof KvUsage> {
     const database = await this.#database();
     using bar = progressBar('reading', 'keys');
     const usage = await measureCluster(keys, this.flags, bar.update);
-    const needsMaintenance = typeof (await this.open()).space === 'object';
+    const needsMaintenance = typeof (await this.cluster()).space === 'object';
     return storedOutput(
       usage,
       { source: 'cluster', prefix: this.flags.prefix, database, needsMaintenance },

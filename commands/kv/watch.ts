@@ -1,13 +1,13 @@
 import { Args, Flags } from '@oclif/core';
 import { checkKey, checkKeyPart } from '../../src/base/kv-limits.js';
-import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../src/cli/command/flags.js';
+import { KeysCommand } from '../../src/cli/kv/keys-command.js';
 import { kvEventLine } from '../../src/cli/kv/kv.js';
 import { requireLines } from '../../src/cli/status/events.js';
 import { LineWriter } from '../../src/output/interrupted.js';
 import { escapeControl } from '../../src/output/style.js';
 
-export default class KvWatch extends ClusterCommand<typeof KvWatch> {
+export default class KvWatch extends KeysCommand<typeof KvWatch> {
   static override summary = 'print changes of keys as they happen';
   static override description =
     'Prints the revision, put or delete, the key and the value, until Ctrl-C. For scripts, -o ndjson keeps key and value apart. If its node fails, another one continues without a gap or a duplicate. Exits with 9 if the next revision has been compacted.';

@@ -22,7 +22,7 @@ export default class LeaderPrefer extends ClusterCommand<typeof LeaderPrefer> {
     const { zone = '' } = this.args;
     const { none = false, reason } = this.flags;
     if (none === (zone !== '')) throw usageError('give either a zone or --none', 'raftctl member list');
-    const client = await this.connect();
+    const client = await this.nodes();
     this.requireReason(reason);
     const { previous, leader, leaderZone } = await client.preferZone(none ? null : zone, { reason });
     if (!none && leaderZone !== zone) {

@@ -21,16 +21,16 @@ export default class LeaderShow extends ClusterCommand<typeof LeaderShow> {
   }
 
   async #find() {
-    const cluster = await this.open();
+    const cluster = await this.cluster();
     if (cluster.findLeader) {
       const { leader, status } = await cluster.findLeader();
       this.source = { node: leader.id, consistency: 'local', term: leader.term };
-      this.cluster = { id: status.clusterId, name: status.clusterName, incarnation: status.incarnation };
+      this.identity = { id: status.clusterId, name: status.clusterName, incarnation: status.incarnation };
       const { id, name, address, leaderForMs } = status;
       return { id, name, address, term: leader.term, leaderForMs };
     }
     const { seen, leader } = await awaitLeader(cluster, this.flags.timeout);
-    ({ source: this.source, cluster: this.cluster } = originOf(seen));
+    ({ source: this.source, cluster: this.identity } = originOf(seen));
     const { id, name, address = '' } = leader;
     return { id, name, address, term: seen.leader?.term ?? null, leaderForMs: seen.leader?.forMs ?? 0 };
   }

@@ -18,17 +18,13 @@ export default class LeaderStepDown extends LeadershipCommand<typeof LeaderStepD
 
   async execute() {
     const { cooldown, 'request-id': requestId } = this.flags;
-    const session = sessionOf('step-down', requestId);
-    if (await this.isOtherProduct(session)) return this.#onOtherProduct();
-    const client = await this.connect(session);
-    const response = await client.stepDown({ cooldownMs: cooldown, once: requestId !== undefined });
-    if (response.unchanged) this.caution(alreadyMoved);
-    return transferOutput(response);
-  }
-
-  async #onOtherProduct() {
-    const { stepDown } = await this.ability('leadership');
+    const { stepDown, isManaged } = await this.ability('leadership', sessionOf('step-down', requestId));
     if (stepDown === undefined) throw await this.refusal();
+    if (isManaged) {
+      const response = await stepDown(cooldown, requestId !== undefined);
+      if (response.unchanged) this.caution(alreadyMoved);
+      return transferOutput(response);
+    }
     const flag = (['cooldown', 'request-id'] as const).find((name) => this.flags[name] !== undefined);
     if (flag !== undefined) throw await this.refusal(`--${flag}`, `leave out --${flag}`);
     const members = await this.introduce();

@@ -30,13 +30,12 @@ export default class LeaderTransfer extends LeadershipCommand<typeof LeaderTrans
     if (word !== undefined && auto)
       throw usageError(`--auto lets the leader choose, and ${word} is a choice`, 'leave one out');
     if (requestId !== undefined) return this.#transferOnce(requestId);
-    const { transfer, stepDown } = await this.ability('leadership');
+    const { transfer, stepDown, isManaged } = await this.ability('leadership');
     if (transfer === undefined && word !== undefined) throw await this.refusal('ID');
     if (transfer === undefined && maxLag !== undefined) throw await this.refusal('--max-lag');
-    const move = transfer ?? stepDown;
+    const move = transfer ?? (stepDown && (() => stepDown()));
     if (move === undefined) throw await this.refusal();
-    if (!(await this.isOtherProduct()))
-      return this.#output(await move(word === undefined ? word : await this.nodeId(word), maxLag), []);
+    if (isManaged) return this.#output(await move(word === undefined ? word : await this.nodeId(word), maxLag), []);
     const members = await this.introduce();
     const to = word === undefined ? word : resolveMember(word, members);
     await this.confirmMove(to === undefined ? to : memberWord(to, members));
@@ -52,9 +51,9 @@ export default class LeaderTransfer extends LeadershipCommand<typeof LeaderTrans
   async #transferOnce(requestId: string) {
     const hint = 'name the new leader, and leave out --request-id: that is safe to repeat';
     if (this.args.id !== undefined) throw usageError('--request-id is for a transfer that names no voter', hint);
-    const session = sessionOf('transfer', requestId);
-    if (await this.isOtherProduct(session)) throw await this.refusal('--request-id', 'leave out --request-id');
-    const response = await (await this.ownCluster(session)).transferLeader(undefined, this.flags['max-lag'], true);
+    const { transfer, isManaged } = await this.ability('leadership', sessionOf('transfer', requestId));
+    if (!isManaged || transfer === undefined) throw await this.refusal('--request-id', 'leave out --request-id');
+    const response = await transfer(undefined, this.flags['max-lag'], true);
     if (response.unchanged) this.caution(alreadyMoved);
     return transferOutput(response);
   }

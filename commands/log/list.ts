@@ -20,7 +20,7 @@ export default class LogList extends ClusterCommand<typeof LogList> {
 
   async execute() {
     const { from, to, last } = this.flags;
-    const client = await this.connect();
+    const client = await this.nodes();
     const data = toLogListData(await client.readLog({ node: await this.askedNode(), from, to, last }));
     const names = data.entries.map(({ index }) => `entry/${index}`);
     return { data, names, text: () => logEntriesText(data, this.tableOptions) };

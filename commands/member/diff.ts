@@ -32,7 +32,7 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
 
   async execute() {
     const spec = await readSpec(this.flags.file);
-    const cluster = await this.open();
+    const cluster = await this.cluster();
     const { seen, list, warning } = await readMembers(cluster);
     if (warning) this.caution(warning);
     if (this.flags['detailed-exitcode'] && seen.leader === undefined) throw outageOf(assess(seen, cluster.advice));

@@ -23,7 +23,7 @@ export default class MemberExport extends ClusterCommand<typeof MemberExport> {
   async execute() {
     const file = this.args.file === standardOutput ? undefined : this.args.file;
     if (file !== undefined) await refuseToOverwrite(file, this.flags.overwrite);
-    const { seen, list, warning } = await readMembers(await this.open());
+    const { seen, list, warning } = await readMembers(await this.cluster());
     if (warning) this.caution(warning);
     const data = specOf(list, clusterIdOf(ofOneCluster(seen)));
     const { voters, learners } = data;

@@ -19,7 +19,7 @@ export default class MemberList extends ClusterCommand<typeof MemberList> {
   static override kind = 'MemberList';
 
   async execute() {
-    const { list, nodes, warning } = await readMembers(await this.open());
+    const { list, nodes, warning } = await readMembers(await this.cluster());
     if (warning) this.caution(warning);
     const data = { ...list, members: [...sortRows(list.members, this.flags['sort-by'], nodes)] };
     const text = () =>

@@ -16,7 +16,7 @@ export default class MemberShow extends ClusterCommand<typeof MemberShow> {
   static override kind = 'Member';
 
   async execute() {
-    const { seen, list, warning } = await readMembers(await this.open());
+    const { seen, list, warning } = await readMembers(await this.cluster());
     if (seen.isPartial && findMember(this.args.id, seen.members) === undefined) requireMembers(seen);
     if (warning) this.caution(warning);
     return memberOutput(list, this.args.id);

@@ -21,7 +21,7 @@ export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
 
   async execute() {
     const id = await this.nodeId(this.args.id);
-    const client = await this.connect({
+    const client = await this.nodes({
       onRetry: ({ changed }) => {
         if (changed === 'unknown') this.progress(`no answer from node ${id}; trying again until --timeout`);
       },

@@ -29,7 +29,7 @@ export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
   async execute() {
     const seen = ofOneCluster(await this.observe({ isFresh: true }));
     const ids = seen.isPartial ? [] : this.args.ids.map((word) => resolveMember(word, seen.members));
-    const data = toOkToStopData(seen, (await this.open()).advice, ids, this.flags['require-tolerance']);
+    const data = toOkToStopData(seen, (await this.cluster()).advice, ids, this.flags['require-tolerance']);
     if (!data.ok) this.answer(new RaftctlError('E_UNHEALTHY', 'not ok to stop', { facts: data.reasons }));
     const verdict = [
       data.ok ? `ok to stop${notCheckedRemark(data.notChecked)}` : 'NOT ok to stop',

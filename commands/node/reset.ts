@@ -4,6 +4,7 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { ofFlag } from '../../src/cli/command/errors.js';
 import { backupDirFlag, confirmFlag, dataDirFlag, memberFlag, riskFlag } from '../../src/cli/command/flags.js';
 import { checkMeant, checkRemoved, resetText, STILL_MEMBER } from '../../src/cli/recovery/reset.js';
+import { viewCluster } from '../../src/client/cluster-view.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { isClusterNamed } from '../../src/clusters/choosing/resolve.js';
 import { confirmName } from '../../src/output/confirm.js';
@@ -63,7 +64,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   /** The current context may be meant for something else. So it counts only if the node's own cluster answers. */
   async #askCluster(clusterId: string) {
     if (isClusterNamed(this.flags)) return this.view();
-    const view = await optional(this.ownCluster().then((client) => client.view()));
+    const view = await optional(this.nodes().then((client) => viewCluster(client.context)));
     return view?.clusterId === clusterId ? view : undefined;
   }
 }

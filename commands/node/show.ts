@@ -1,6 +1,7 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { memberArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { nodeOutput } from '../../src/cli/status/nodes.js';
+import { getLogInfo } from '../../src/client/log.js';
 
 export default class NodeShow extends ClusterCommand<typeof NodeShow> {
   static override summary = 'show one node: role, log, storage, load and links';
@@ -16,8 +17,8 @@ export default class NodeShow extends ClusterCommand<typeof NodeShow> {
 
   async execute() {
     const named = this.args.id === undefined ? undefined : await this.nodeId(this.args.id);
-    const client = await this.ownCluster();
-    const id = named ?? (await client.logInfo()).nodeId;
+    const client = await this.nodes();
+    const id = named ?? (await getLogInfo(client.context)).nodeId;
     return nodeOutput(await this.ownView(id), client, this.tableOptions);
   }
 }

@@ -17,7 +17,7 @@ export default class NodeUndrain extends ClusterCommand<typeof NodeUndrain> {
 
   async execute() {
     const id = await this.nodeId(this.args.id);
-    const client = await this.connect();
+    const client = await this.nodes();
     const { unchanged } = await client.undrain(id);
     const { leader, electionsPaused, cooldownMs } = await client.nodeStatus(id).catch(rethrowAfterChanges);
     if (electionsPaused || cooldownMs) {

@@ -42,7 +42,7 @@ export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
       planId: plan.sha256,
       onStep: (step) => this.progress(`  ${stepText[step]}`),
     });
-    this.cluster = { id: plan.clusterId, name: plan.clusterName, incarnation: node.incarnation };
+    this.identity = { id: plan.clusterId, name: plan.clusterName, incarnation: node.incarnation };
     const others = plan.survivors.filter(({ id }) => id !== node.id && id !== plan.base).map(({ id }) => id);
     const data = { ...node, others };
     return { data, text: recoveredText(data, file), names: [`node/${node.id}`] };

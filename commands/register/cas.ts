@@ -24,7 +24,7 @@ export default class RegisterCas extends ClusterCommand<typeof RegisterCas> {
   async execute() {
     const condition = await toRegisterCondition(this.flags['expect-version'], this.flags['expect-value']);
     const value = await readValue(this.args.value);
-    const client = await this.session();
+    const client = await this.nodes(this.session);
     const response = await client.register.cas(condition, value);
     if (!response.swapped) this.fail(notSwapped('the register', response.version));
     return registerWriteOutput(response, client.clientId, response.swapped);

@@ -14,7 +14,7 @@ export default class RegisterRead extends ClusterCommand<typeof RegisterRead> {
   static override kind = 'RegisterValue';
 
   async execute() {
-    const client = await this.connect();
+    const client = await this.nodes();
     const { consistency } = this.flags;
     const { value: bytes, version, modifiedIndex } = await client.register.read({ consistency });
     this.warnOfOldData();

@@ -17,7 +17,7 @@ export default class RegisterWrite extends ClusterCommand<typeof RegisterWrite> 
 
   async execute() {
     const value = await readValue(this.args.value);
-    const client = await this.session();
+    const client = await this.nodes(this.session);
     return registerWriteOutput(await client.register.write(value), client.clientId, true);
   }
 }

@@ -1,5 +1,6 @@
 import { memberArg } from '../../src/cli/command/flags.js';
 import { SnapshotsCommand } from '../../src/cli/snapshot/snapshots.js';
+import { listSnapshots } from '../../src/client/snapshot.js';
 
 export default class SnapshotList extends SnapshotsCommand<typeof SnapshotList> {
   static override summary = 'list the snapshots on the nodes';
@@ -16,7 +17,7 @@ export default class SnapshotList extends SnapshotsCommand<typeof SnapshotList> 
 
   async execute() {
     const ids = await Promise.all((this.args.ids ?? []).map((word) => this.nodeId(word)));
-    const client = await this.ownCluster();
-    return this.onEachNode(ids, async (id) => (await client.listSnapshots(id)).snapshots);
+    const client = await this.nodes();
+    return this.onEachNode(ids, async (id) => (await listSnapshots(client.context, id)).snapshots);
   }
 }

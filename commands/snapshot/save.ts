@@ -104,7 +104,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   async #save<Saved>(save: (download: Download) => Promise<Saved>) {
     const { from, stale, reason } = this.flags;
     const snapshots = await this.ability('snapshots');
-    const id = from === undefined ? undefined : resolveMember(from, (await (await this.open()).observe()).members);
+    const id = from === undefined ? undefined : resolveMember(from, (await (await this.cluster()).observe()).members);
     // A pipe cannot take bytes back, and a named source has no substitute.
     const restartsMax = this.args.file === standardOutput || from !== undefined ? 0 : 2;
     return withRestarts(restartsMax, {

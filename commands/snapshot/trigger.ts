@@ -2,6 +2,8 @@ import { Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
 import { memberArg, numberFlag } from '../../src/cli/command/flags.js';
 import { SnapshotsCommand } from '../../src/cli/snapshot/snapshots.js';
+import { findLeader } from '../../src/client/leadership.js';
+import { triggerSnapshot } from '../../src/client/snapshot.js';
 
 export default class SnapshotTrigger extends SnapshotsCommand<typeof SnapshotTrigger> {
   static override summary = 'take a snapshot, and compact the log';
@@ -22,10 +24,10 @@ export default class SnapshotTrigger extends SnapshotsCommand<typeof SnapshotTri
   async execute() {
     const named = await Promise.all((this.args.ids ?? []).map((word) => this.nodeId(word)));
     if (named.length > 0 && this.flags.all) throw usageError('give either nodes or --all');
-    const client = await this.ownCluster();
-    const ids = named.length > 0 || this.flags.all ? named : [(await client.leader()).leader.id];
+    const client = await this.nodes();
+    const ids = named.length > 0 || this.flags.all ? named : [(await findLeader(client.context)).leader.id];
     return this.onEachNode(ids, async (id) => {
-      const { snapshot } = await client.triggerSnapshot(id, this.flags['keep-entries']);
+      const { snapshot } = await triggerSnapshot(client.context, id, this.flags['keep-entries']);
       return snapshot === undefined ? [] : [snapshot];
     });
   }

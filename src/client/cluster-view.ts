@@ -123,7 +123,7 @@ function mayBeHandingOver({ leader, absence, nodes }: ClusterView): boolean {
 export async function* watchCluster(
   context: ClientContext,
   signal: AbortSignal,
-  { fresh }: ClusterWatchOptions,
+  { fresh }: ClusterWatchOptions = {},
 ): AsyncGenerator<ClusterSight> {
   const finished = new AbortController();
   const stop = AbortSignal.any([signal, finished.signal]);

@@ -3,12 +3,12 @@
  *
  * Start at `library/client.ts`. `library/` is the entry `raftctl/client`: the class `Client` checks arguments, and
  * returns plain data. The files in this folder are functions over a `ClientContext`, which take and return the messages
- * of the protocol. `store/` has those that use etcd's messages. `sharing/` lets concurrent calls on keys share
+ * of the protocol. Commands that show those messages in full call them with `client.context`. `store/` has those that use etcd's messages. `sharing/` lets concurrent calls on keys share
  * requests. `routing/` delivers each call:
  *
  *     calls.ts ─► survey.ts, no-leader.ts          find the leader, or explain its absence
- *        └──────► connection.ts, status-error.ts   send the request, and convert its error
- *                   └─► ../security/   trusts only the cluster's authority, and gives the token only to members
+ *        └──────► connection.ts                    sends the request, with the settings and errors of `src/rpc`
+ *                   └─► token-guard.ts             gives the token only to members
  *
  * A write is resent only if it is idempotent, usually through a session (`../proposals`) or a request id.
  */

@@ -12,7 +12,7 @@ import { proposeOnce } from './machine-calls.js';
 import { type Attempt, callLeader, unary } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
 import type { KnownLeader } from './routing/directory.js';
-import { getStatus } from './routing/survey.js';
+import { getStatus, leaderIn, type Probe, survey } from './routing/survey.js';
 
 /** The leader and its own status. */
 export interface LeaderSight {
@@ -88,4 +88,10 @@ export async function preferZone(context: ClientContext, request: PreferZoneRequ
   const response = await callLeader(context, attempt, { idempotent: false, hint: 'raftctl status' });
   context.directory.learnHandOver(context.directory.leader?.id, response.leader);
   return response;
+}
+
+/** Whether some node hears a leader now. It does not wait for an election. */
+export async function hasLeader(context: ClientContext): Promise<boolean> {
+  const isLed = (probes: readonly Probe[]) => leaderIn(probes) !== undefined;
+  return isLed(await survey(context, Infinity, isLed));
 }

@@ -1,6 +1,6 @@
 import { RaftctlError } from '../base/errors.js';
 import * as log from '../gen/raftctl/v1/log.js';
-import { callAny } from './routing/calls.js';
+import { callAny, unary } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
 
@@ -41,4 +41,9 @@ export async function collectEntries(
     entries.push(entry);
   }
   return entries;
+}
+
+/** A summary of the log of one node, by default the leader. */
+export function getLogInfo(context: ClientContext, id?: number): Promise<log.GetLogInfoResponse> {
+  return callAny(context, unary(log.LogServiceService.getLogInfo, {}), id);
 }

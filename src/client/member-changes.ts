@@ -14,7 +14,7 @@ import {
 } from '../gen/raftctl/v1/member.js';
 import { isTokenWithheld, isTransient, timeoutError } from '../rpc/status-error.js';
 import { statusIfUp } from './joiners.js';
-import { callAny, callLeader, checkBeforeRead, unary, type Write } from './routing/calls.js';
+import { callAny, callLeader, checkBeforeRead, readLeader, unary, type Write } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
 import type { KnownLeader } from './routing/directory.js';
@@ -178,7 +178,7 @@ async function noteEverywhere(
 export async function* changeMembers(
   context: ClientContext,
   request: member.ChangeMembersRequest,
-  caller: Caller,
+  caller: Caller = { signal: undefined, onOutage: undefined },
 ): ChangeEvents {
   let strangers = !request.dryRun && context.settings.tls !== undefined ? await introduce(context, request.peers) : [];
   async function* send() {
@@ -323,4 +323,9 @@ function firstEvent(open: OpenEvents, signal?: AbortSignal) {
     if (done) throw timeoutError(node.address, 'unknown');
     return { first: value, rest };
   };
+}
+
+/** The member list to base a change on. Without a leader it fails, because another node may have missed a change. */
+export function listMembersOfLeader(context: ClientContext): Promise<member.ListMembersResponse> {
+  return readLeader(context, unary(Members.listMembers, {}));
 }

@@ -4,6 +4,7 @@ import { namesakeText } from '../base/peer-facts.js';
 import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import {
   type DrainResponse,
+  type GetDiagnosticsResponse,
   NodeServiceService as Nodes,
   type SetElectionsResponse,
   type UndrainResponse,
@@ -57,4 +58,14 @@ function onMember<Result>({ directory }: ClientContext, attempt: Attempt<Result>
 export function requireNode(wanted: number, found: number, address: string): void {
   if (found !== wanted)
     throw new RaftctlError('E_WRONG_NODE', `node ${found} answers at ${address}, not node ${wanted}`);
+}
+
+/** The status of the node at an address. It need not be a member. */
+export async function statusAt(context: ClientContext, address: string): Promise<NodeStatus> {
+  return getStatus(context.connect(address), context.dialDeadline());
+}
+
+/** The settings of one node, and the end of the log of its process. Needs the role operator, but no quorum. */
+export function getDiagnostics(context: ClientContext, id: number): Promise<GetDiagnosticsResponse> {
+  return callNode(context, id, unary(Nodes.getDiagnostics, { nodeId: id }));
 }

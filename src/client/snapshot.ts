@@ -1,6 +1,11 @@
-import { type SaveSnapshotResponse, SnapshotServiceService } from '../gen/raftctl/v1/snapshot.js';
+import {
+  type ListSnapshotsResponse,
+  type SaveSnapshotResponse,
+  SnapshotServiceService,
+  type TriggerSnapshotResponse,
+} from '../gen/raftctl/v1/snapshot.js';
 import { findLeader } from './leadership.js';
-import { callAny, checkBeforeRead } from './routing/calls.js';
+import { callAny, callNode, checkBeforeRead, unary } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
 
 /**
@@ -17,4 +22,19 @@ export async function saveSnapshot(
   await checkBeforeRead(context);
   const source = id ?? (stale ? undefined : (await findLeader(context)).leader.id);
   return callAny(context, async (node, _, signal) => node.download(method, { stale, reason }, signal), source);
+}
+
+/** Takes a snapshot on one node. */
+export function triggerSnapshot(
+  context: ClientContext,
+  id: number,
+  keepEntries: number,
+): Promise<TriggerSnapshotResponse> {
+  const attempt = unary(SnapshotServiceService.triggerSnapshot, { keepEntries });
+  return callNode(context, id, attempt, { idempotent: false, hint: `raftctl snapshot list ${id}` });
+}
+
+/** The snapshots that one node stores. */
+export function listSnapshots(context: ClientContext, id: number): Promise<ListSnapshotsResponse> {
+  return callNode(context, id, unary(SnapshotServiceService.listSnapshots, {}));
 }

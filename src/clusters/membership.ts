@@ -4,14 +4,12 @@ import { RaftctlError } from '../base/errors.js';
 import type { Member, Observation } from '../model/observation.js';
 import type { MemberRequest } from '../planning/members/request.js';
 import type { Role, Roster, RosterMember, StepRules } from '../planning/members/single-steps/roster.js';
-import type { RaftctlAdapter } from './raftctl/adapter.js';
 
 export type Membership = JointMembership | StepMembership;
 
 /** The leader plans, records and runs a whole change, through a joint configuration. It supports everything. */
 export interface JointMembership {
   readonly engine: 'joint';
-  readonly nodes: RaftctlAdapter;
 }
 
 /**

@@ -6,7 +6,6 @@ import type { Advice, Member, MemberId, Observation } from '../model/observation
 import type { Claims } from './claim.js';
 import type { Keys } from './keys/keys.js';
 import type { Membership } from './membership.js';
-import type { RaftctlAdapter } from './raftctl/adapter.js';
 import type { Records } from './records.js';
 import type { Recovery } from './recovery.js';
 import type { Snapshots } from './snapshots.js';
@@ -35,8 +34,6 @@ export interface Target {
   readonly clusterId?: string | undefined;
   /** Settings from the product's own variables, such as `namespace` or `region`. */
   readonly settings?: Readonly<Record<string, string | undefined>> | undefined;
-  /** For raftctl's own nodes: their client, which has all these settings. */
-  readonly nodes?: RaftctlAdapter | undefined;
 }
 
 /** An open cluster. Each optional member is an ability that only some kinds have. */
@@ -77,10 +74,15 @@ export interface LookOptions {
 
 /** Moves the leadership, as far as the product can. Both calls wait for the result. */
 export interface Leadership {
+  /**
+   * Set if the cluster itself checks and records each move, so that no question is needed. Only such a cluster knows a
+   * cooldown, and can act once for a request id.
+   */
+  readonly isManaged?: boolean;
   /** @param to by default the most up-to-date voter @param maxLag in entries */
-  transfer?(to?: MemberId, maxLag?: number): Promise<Transfer>;
+  transfer?(to?: MemberId, maxLag?: number, isOnce?: boolean): Promise<Transfer>;
   /** Lets the cluster choose the successor. */
-  stepDown?(): Promise<Transfer>;
+  stepDown?(cooldownMs?: number, isOnce?: boolean): Promise<Transfer>;
   /** Whether this leader's version has neither call. */
   isFixed?(leader: Member): boolean;
 }

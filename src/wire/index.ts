@@ -5,6 +5,7 @@
 export { decodeBatch, encodeBatch, entryBytes } from './batch-codec.js';
 export { limitedReader, type MessageDecoder, type MessageInput, SharingReader, tryDecode } from './decode.js';
 export { encode, fieldBytes, fieldHeadBytes, type MessageCodec, writeFieldHead } from './encode.js';
+export { FieldReader } from './field-reader.js';
 export { MessageReader, messagePrefixBytes, withMessagePrefix, writeMessagePrefix } from './grpc-message.js';
 export {
   type Bytes,

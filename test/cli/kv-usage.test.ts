@@ -1,9 +1,12 @@
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { storedOutput } from '../../src/cli/kv/usage-report.js';
+import type { Client } from '../../src/client/index.js';
+import { openClient } from '../../src/client/library/client.js';
+import type { Keys } from '../../src/clusters/keys/keys.js';
 import { measureCluster } from '../../src/clusters/keys/usage/measure.js';
 import { Tally } from '../../src/clusters/keys/usage/tally.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import { ownKeys } from '../../src/clusters/raftctl/keys.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';
@@ -15,12 +18,12 @@ import { runCommand } from './run-command.js';
 const commands = await allCommands();
 const running = new InProcessCluster();
 let node: Daemon;
-let nodes: RaftctlAdapter;
+let nodes: Client;
 
 beforeAll(async () => {
   node = await running.startNode(1);
   await running.bootstrapOverGrpc([node]);
-  nodes = new RaftctlAdapter({ endpoints: [node.address], timeoutMs: 60_000 });
+  nodes = openClient({ endpoints: [node.address], timeoutMs: 60_000 });
 });
 afterAll(async () => {
   nodes.close();
@@ -39,23 +42,23 @@ async function putAll(prefix: string): Promise<number> {
     { length: 30 },
     (_, at) => ({ op: 'put', key: `${prefix}${at + 10}`, value: 'x' }) as const,
   );
-  return (await nodes.keys.txn({ success })).revision;
+  return (await ownKeys(nodes).txn({ success })).revision;
 }
 
 test('a scan counts the old revisions that are stored, also if they are compacted while it runs', async () => {
   const revisions = [await putAll('s/'), await putAll('s/'), await putAll('s/'), await putAll('s/')];
   await compact(revisions[1]!);
   const options = { prefix: 's/', top: 1 };
-  const whole = await measureCluster(nodes.keys, options);
+  const whole = await measureCluster(ownKeys(nodes), options);
   expect(whole).toMatchObject({
     oldestRevision: revisions[1],
     total: { keys: 30, oldRevisions: 60, historyBytes: 300 },
   });
 
   let pages = 0;
-  const range: typeof nodes.keys.range = async (query, limit) => {
+  const range: Keys['range'] = async (query, limit) => {
     if (query.revision === undefined && ++pages === 2) await compact(revisions[2]!);
-    return nodes.keys.range(query, limit);
+    return ownKeys(nodes).range(query, limit);
   };
   const disturbed = await measureCluster({ range }, options);
   expect(disturbed).toMatchObject({ oldestRevision: revisions[2], total: { keys: 30, oldRevisions: 8 * 2 + 22 } });
@@ -63,7 +66,7 @@ test('a scan counts the old revisions that are stored, also if they are compacte
 
 test('a file needs no cluster, lists in pages, and says if a deleted key is beyond its history', async () => {
   await putAll('f/');
-  const { revision } = await nodes.keys.txn({ success: [{ op: 'delete', key: 'f/10' }] });
+  const { revision } = await ownKeys(nodes).txn({ success: [{ op: 'delete', key: 'f/10' }] });
   await compact(revision);
   const file = join(running.folder, 'keys.snap');
   await online('snapshot:save', file);
@@ -80,7 +83,7 @@ test('--watch ranks what is written in its period', async () => {
   const { kind, data } = await waitUntil(async () => {
     let isWatching = true;
     const watch = online('kv:usage', '--watch', '1s', '--prefix', 'w/', '--json').finally(() => (isWatching = false));
-    while (isWatching) await nodes.keys.txn({ success });
+    while (isWatching) await ownKeys(nodes).txn({ success });
     const document = JSON.parse((await watch).stdout);
     return document.data.total.writes > 0 && document;
   });

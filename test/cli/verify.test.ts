@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { collectHashes, toVerifyData, verifyError, verifyText } from '../../src/cli/health/verify.js';
 import { toObservation } from '../../src/clusters/raftctl/diagnosis/observation.js';
-import { stateHashesOf } from '../../src/clusters/raftctl/state-hashes.js';
+import { toHash } from '../../src/clusters/raftctl/state-hashes.js';
 import type { StateHash } from '../../src/clusters/upkeep.js';
 import { GetStateHashResponse, StateHashPhase } from '../../src/gen/raftctl/v1/cluster.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
@@ -57,11 +57,9 @@ describe('comparing the states of nodes', () => {
     expect(compare(2, done('aa'), short).nodes.map(({ ok }) => ok)).toEqual([true, false]);
   });
 
-  test('says which node was not compared, and why', async () => {
-    const client = { beginStateHash: async () => ({ index: 50 }), awaitStateHash: async () => waiting };
-    const hashing = await stateHashesOf(client).begin(0, 0);
+  test('says which node was not compared, and why', () => {
     for (const [answer, reason] of [
-      [await hashing.hashOf(3, 0), 'has applied up to 40, not to 50 yet'],
+      [toHash(waiting, 50), 'has applied up to 40, not to 50 yet'],
       [away, '10.0.0.3:7400 refused the connection'],
     ] as const) {
       const data = compare(1, done('aa'), done('aa'), answer);

@@ -1,8 +1,10 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
+import type { Client } from '../../src/client/index.js';
+import { openClient } from '../../src/client/library/client.js';
 import { Runner } from '../../src/client/library/runner.js';
+import { abortChange } from '../../src/client/member-changes.js';
 import type { ClientContext } from '../../src/client/routing/context.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import {
   type AbortChangeRequest,
   AbortChangeResponse,
@@ -14,11 +16,11 @@ import { type FakeNode, startTrio } from './fake-node.js';
 
 describe('aborting a change', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
-  let client: RaftctlAdapter;
+  let client: Client;
 
   beforeEach(async () => {
     nodes = await startTrio();
-    client = new RaftctlAdapter({ endpoints: [nodes[0].address], timeoutMs: 5000 });
+    client = openClient({ endpoints: [nodes[0].address], timeoutMs: 5000 });
   });
   afterEach(() => {
     client.close();
@@ -43,7 +45,7 @@ describe('aborting a change', () => {
   test('succeeds if the response was lost and the change is now aborted', async () => {
     loseTheAnswer();
     remembered(ChangeResult.ABORTED);
-    expect(await client.changes.abort({ id: 'c1' })).toMatchObject({
+    expect(await abortChange(client.context, { id: 'c1' })).toMatchObject({
       change: { id: 'c1', result: ChangeResult.ABORTED },
       notedBy: [],
     });
@@ -53,13 +55,13 @@ describe('aborting a change', () => {
   test('reports a conflict if the change completed anyway', async () => {
     loseTheAnswer();
     remembered(ChangeResult.DONE);
-    await expect(client.changes.abort({ id: 'c1' })).rejects.toMatchObject({ code: 'E_CONFLICT' });
+    await expect(abortChange(client.context, { id: 'c1' })).rejects.toMatchObject({ code: 'E_CONFLICT' });
   });
 
   test('reports a conflict if another caller aborted it first', async () => {
     nodes[0].on('abortChange', () => tooLate);
     remembered(ChangeResult.ABORTED);
-    await expect(client.changes.abort({ id: 'c1' })).rejects.toMatchObject({ code: 'E_CONFLICT' });
+    await expect(abortChange(client.context, { id: 'c1' })).rejects.toMatchObject({ code: 'E_CONFLICT' });
   });
 
   test('sends the id of the running change, so that a retry cannot abort a later one', async () => {
@@ -68,7 +70,7 @@ describe('aborting a change', () => {
       ++asked === 1 ? 'lost' : AbortChangeResponse.fromPartial({ change: { id: 'c1' } }),
     );
     remembered(ChangeResult.RUNNING);
-    await client.changes.abort();
+    await abortChange(client.context);
     expect(nodes[0].requests<AbortChangeRequest>('abortChange').map(({ id }) => id)).toEqual(['c1', 'c1']);
   });
 });

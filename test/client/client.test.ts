@@ -5,8 +5,12 @@ import { type AddressInfo, createServer as createNetServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import type { ClientOptions } from '../../src/client/index.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import { viewCluster } from '../../src/client/cluster-view.js';
+import type { Client, ClientOptions } from '../../src/client/index.js';
+import { transferLeader } from '../../src/client/leadership.js';
+import { openClient } from '../../src/client/library/client.js';
+import { nodeStatus, statusAt } from '../../src/client/node-calls.js';
+import { saveSnapshot } from '../../src/client/snapshot.js';
 import { LogStatus, NodeStatus, Role, SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
 import type { PutRequest } from '../../src/gen/raftctl/v1/kv.js';
 import { listenOn } from '../../src/server/connections/listener.js';
@@ -17,11 +21,11 @@ const written = { index: 7, term: 1, version: 1 };
 
 describe('a client of three nodes', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
-  let adapter: RaftctlAdapter;
-  const open: RaftctlAdapter[] = [];
+  let adapter: Client;
+  const open: Client[] = [];
 
-  function connect(options: Partial<ClientOptions> = {}): RaftctlAdapter {
-    const made = new RaftctlAdapter({ endpoints: [nodes[1].address], timeoutMs: 5000, ...options });
+  function connect(options: Partial<ClientOptions> = {}): Client {
+    const made = openClient({ endpoints: [nodes[1].address], timeoutMs: 5000, ...options });
     open.push(made);
     return made;
   }
@@ -37,7 +41,7 @@ describe('a client of three nodes', () => {
 
   test('finds the leader from any endpoint, and sends the request only there', async () => {
     nodes[0].on('put', () => written);
-    expect(await adapter.client.kv.put('key', '1')).toMatchObject(written);
+    expect(await adapter.kv.put('key', '1')).toMatchObject(written);
     expect(nodes[1].requests('put')).toEqual([]);
   });
 
@@ -57,7 +61,9 @@ describe('a client of three nodes', () => {
     await once(silent.listen(port, '127.0.0.2'), 'listening');
     moveTo('127.0.0.2');
     const moved = connect({ insecure: true, dialTimeoutMs: 250 });
-    await expect.poll(() => moved.identify(`pod.invalid:${port}`), { timeout: 10_000 }).toMatchObject({ id: 1 });
+    await expect
+      .poll(() => statusAt(moved.context, `pod.invalid:${port}`), { timeout: 10_000 })
+      .toMatchObject({ id: 1 });
   });
 
   test('dials a silent IP address again, instead of waiting for the first attempt', async () => {
@@ -69,20 +75,20 @@ describe('a client of three nodes', () => {
     onTestFinished(() => void silent.close());
     const address = `127.0.0.1:${await listenOn(silent, '127.0.0.1:0')}`;
     const cutOff = connect({ dialTimeoutMs: 100 });
-    await waitUntil(() => cutOff.identify(address).catch(() => dials > 1));
+    await waitUntil(() => statusAt(cutOff.context, address).catch(() => dials > 1));
   });
 
   test('a timeout of a month does not overflow the timer of the server', async () => {
     nodes[0].on('put', () => sleep(50, written));
     const onRetry = (error: RaftctlError) => expect.fail(error.message);
-    expect(await connect({ timeoutMs: 30 * 86_400_000, onRetry }).client.kv.put('key', '1')).toMatchObject(written);
+    expect(await connect({ timeoutMs: 30 * 86_400_000, onRetry }).kv.put('key', '1')).toMatchObject(written);
   });
 
   test('follows the hint of a former leader', async () => {
     nodes[0].on('put', () => notLeader(nodes[2]));
     nodes[2].on('put', () => written);
-    expect(await adapter.client.kv.put('key', '1')).toMatchObject(written);
-    await adapter.client.kv.put('key', '2');
+    expect(await adapter.kv.put('key', '1')).toMatchObject(written);
+    await adapter.kv.put('key', '2');
     expect([nodes[0].requests('put').length, nodes[2].requests('put').length]).toEqual([1, 2]);
   });
 
@@ -91,7 +97,7 @@ describe('a client of three nodes', () => {
     nodes[0].on('put', () => notLeader(nodes[2]));
     nodes[2].on('put', () => notLeader(nodes[0]));
     // The outcome is unknown if the last call was in flight at the deadline.
-    expect(['E_NOT_LEADER', 'E_OUTCOME_UNKNOWN']).toContain((await errorOf(impatient.client.kv.put('key', '1'))).code);
+    expect(['E_NOT_LEADER', 'E_OUTCOME_UNKNOWN']).toContain((await errorOf(impatient.kv.put('key', '1'))).code);
   });
 
   test('waits for a running election', async () => {
@@ -103,7 +109,7 @@ describe('a client of three nodes', () => {
       if (looks === 3) for (const node of nodes) node.status.leader = 3;
       return { status: nodes[1].status };
     });
-    expect(await adapter.client.kv.put('key', '1')).toMatchObject(written);
+    expect(await adapter.kv.put('key', '1')).toMatchObject(written);
     expect(looks).toBeGreaterThanOrEqual(3);
   });
 
@@ -114,7 +120,7 @@ describe('a client of three nodes', () => {
       first = false;
       return answer;
     });
-    expect(await adapter.client.kv.put('key', '1')).toMatchObject(written);
+    expect(await adapter.kv.put('key', '1')).toMatchObject(written);
     const [sent, again] = nodes[0].requests<PutRequest>('put');
     expect(sent?.session).toMatchObject({ sequence: 1, lowestPending: 1 });
     expect(again).toEqual(sent);
@@ -122,7 +128,7 @@ describe('a client of three nodes', () => {
 
   test('reuses a session only for the same client id and the same write', async () => {
     nodes[0].on('put', () => written);
-    const job = (key: string) => connect({ clientId: 'job-1' }).client.kv.put(key, '1');
+    const job = (key: string) => connect({ clientId: 'job-1' }).kv.put(key, '1');
     for (const key of ['a', 'a', 'b']) await job(key);
     const [first, again, other] = nodes[0].requests<PutRequest>('put').map(({ session }) => session);
     expect(again).toEqual(first);
@@ -131,8 +137,8 @@ describe('a client of three nodes', () => {
 
   test('numbers its writes and reports the lowest pending one', async () => {
     nodes[0].on('put', () => written);
-    await adapter.client.kv.put('key', '1');
-    await adapter.client.kv.put('key', '2');
+    await adapter.kv.put('key', '1');
+    await adapter.kv.put('key', '2');
     const sessions = nodes[0].requests<PutRequest>('put').map(({ session }) => session);
     expect(sessions.map((session) => [session?.sequence, session?.lowestPending])).toEqual([
       [1, 1],
@@ -142,21 +148,21 @@ describe('a client of three nodes', () => {
 
   test('does not retry a permanent refusal', async () => {
     nodes[0].on('put', () => new RaftctlError('E_NO_SPACE', 'the disk has too little room'));
-    expect((await errorOf(adapter.client.kv.put('key', '1'))).code).toBe('E_NO_SPACE');
+    expect((await errorOf(adapter.kv.put('key', '1'))).code).toBe('E_NO_SPACE');
     expect(nodes[0].requests('put').length).toBe(1);
   });
 
   test('reports an unknown outcome with the request id for a retry', async () => {
     const brief = connect({ timeoutMs: 600 });
     nodes[0].on('put', () => 'lost');
-    const error = await errorOf(brief.client.kv.put('key', '1'));
+    const error = await errorOf(brief.kv.put('key', '1'));
     expect([error.code, error.changed]).toEqual(['E_OUTCOME_UNKNOWN', 'unknown']);
-    expect(error.hint).toContain(`--request-id ${brief.client.clientId}`);
+    expect(error.hint).toContain(`--request-id ${brief.clientId}`);
   });
 
   test('lists its unanswered writes with a hint for each', async () => {
     const seen: unknown[] = [];
-    const look = () => seen.push(adapter.unanswered.map(({ hint }) => hint));
+    const look = () => seen.push([...adapter.context.unanswered].map(({ hint }) => hint));
     nodes[0].on('get', () => {
       look();
       return { index: 7 };
@@ -165,10 +171,10 @@ describe('a client of three nodes', () => {
       look();
       return written;
     });
-    await adapter.client.kv.get('key');
-    await adapter.client.kv.put('key', '1');
+    await adapter.kv.get('key');
+    await adapter.kv.put('key', '1');
     look();
-    expect(seen).toEqual([[], [expect.stringContaining(`--request-id ${adapter.client.clientId}`)], []]);
+    expect(seen).toEqual([[], [expect.stringContaining(`--request-id ${adapter.clientId}`)], []]);
   });
 
   test('treats a server-side timeout of a write as an unknown outcome', async () => {
@@ -177,7 +183,7 @@ describe('a client of three nodes', () => {
       withoutLeader(nodes);
       return 'expired';
     });
-    expect(await errorOf(brief.client.kv.put('key', '1'))).toMatchObject({
+    expect(await errorOf(brief.kv.put('key', '1'))).toMatchObject({
       code: 'E_OUTCOME_UNKNOWN',
       changed: 'unknown',
     });
@@ -185,7 +191,7 @@ describe('a client of three nodes', () => {
 
   test.each(['quorum', 'local'] as const)('says that a %s read without an answer changed nothing', async (kind) => {
     for (const node of nodes) node.on('get', () => 'expired');
-    const error = await errorOf(connect({ timeoutMs: 600 }).client.kv.get('key', { consistency: kind }));
+    const error = await errorOf(connect({ timeoutMs: 600 }).kv.get('key', { consistency: kind }));
     expect(error).toMatchObject({ code: 'E_CONN_TIMEOUT', changed: 'no' });
   });
 
@@ -193,7 +199,7 @@ describe('a client of three nodes', () => {
     const denied = new RaftctlError('E_PERMISSION', 'the certificate has ended');
     let calls = 0;
     nodes[0].on('put', () => (++calls === 1 ? 'expired' : denied));
-    const error = await errorOf(adapter.client.kv.put('key', '1'));
+    const error = await errorOf(adapter.kv.put('key', '1'));
     expect(error).toMatchObject({ code: 'E_PERMISSION', changed: 'unknown' });
     expect(error.facts.join()).toContain(`sent to ${nodes[0].address}`);
   });
@@ -202,19 +208,19 @@ describe('a client of three nodes', () => {
     const impatient = connect({ timeoutMs: 3000 });
     const overloaded = new RaftctlError('E_OVERLOADED', 'too much is under way', { retryable: true });
     nodes[0].on('put', () => new Promise((resolve) => setTimeout(() => resolve(overloaded), 220)));
-    expect(await errorOf(impatient.client.kv.put('key', '1'))).toMatchObject({ code: 'E_OVERLOADED', changed: 'no' });
+    expect(await errorOf(impatient.kv.put('key', '1'))).toMatchObject({ code: 'E_OVERLOADED', changed: 'no' });
     expect(nodes[0].requests('put').length).toBeGreaterThan(1);
   });
 
   test('gives up early on a full disk', async () => {
     nodes[0].on('put', () => new RaftctlError('E_NO_SPACE', 'the disk is full', { retryable: true }));
     const patient = connect({ timeoutMs: 600_000 });
-    expect(await errorOf(patient.client.kv.put('key', '1'))).toMatchObject({ code: 'E_NO_SPACE', changed: 'no' });
+    expect(await errorOf(patient.kv.put('key', '1'))).toMatchObject({ code: 'E_NO_SPACE', changed: 'no' });
   });
 
   test('never sends a transfer a second time when the first may have arrived', async () => {
     nodes[0].on('transferLeader', () => 'lost');
-    expect((await errorOf(adapter.transferLeader(2))).code).toBe('E_OUTCOME_UNKNOWN');
+    expect((await errorOf(transferLeader(adapter.context, 2))).code).toBe('E_OUTCOME_UNKNOWN');
     expect(nodes[0].requests('transferLeader').length).toBe(1);
   });
 
@@ -223,7 +229,7 @@ describe('a client of three nodes', () => {
       'transferLeader',
       () => new RaftctlError('E_TRANSFER_TIMEOUT', 'it still runs', { changed: 'unknown' }),
     );
-    expect(await errorOf(adapter.transferLeader(2))).toMatchObject({
+    expect(await errorOf(transferLeader(adapter.context, 2))).toMatchObject({
       code: 'E_OUTCOME_UNKNOWN',
       message: 'it still runs',
     });
@@ -234,7 +240,7 @@ describe('a client of three nodes', () => {
     nodes[1].stop();
     nodes[2].stop();
     const alone = connect({ endpoints: [nodes[0].address], timeoutMs: 3_600_000 });
-    const error = await errorOf(alone.client.kv.put('key', '1'));
+    const error = await errorOf(alone.kv.put('key', '1'));
     expect([error.code, error.changed]).toEqual(['E_NO_QUORUM', 'no']);
     expect(error.message).toBe('no leader — 1 of 3 voters is reachable, 2 are needed');
     expect(error.facts).toEqual([
@@ -247,7 +253,7 @@ describe('a client of three nodes', () => {
   test('sees the whole cluster without a leader', async () => {
     withoutLeader(nodes);
     nodes[2].stop();
-    const view = await adapter.view();
+    const view = await viewCluster(adapter.context);
     expect(view.leader).toBeUndefined();
     expect(view.absence?.code).toBe('E_NO_LEADER');
     expect(view.nodes.map(({ id, status, error }) => [id, status !== undefined, error?.code])).toEqual([
@@ -267,7 +273,7 @@ describe('a client of three nodes', () => {
       });
     }
     const indexes = [];
-    for await (const { part } of await adapter.saveSnapshot(true, '')) {
+    for await (const { part } of await saveSnapshot(adapter.context, true, '')) {
       if (part?.$case === 'snapshot') indexes.push(part.value.index);
     }
     expect(indexes).toEqual([7]);
@@ -276,13 +282,13 @@ describe('a client of three nodes', () => {
   test('prefers the higher term if two nodes claim to lead', async () => {
     Object.assign(nodes[2].status, { role: Role.LEADER, leader: 3 });
     nodes[2].status.hardState = { term: 2, vote: 3, commit: 0 };
-    expect((await adapter.view()).leader?.id).toBe(3);
+    expect((await viewCluster(adapter.context)).leader?.id).toBe(3);
   });
 
   test('refuses the wrong cluster before it sends anything', async () => {
     const pinned = connect({ clusterId: 'd'.repeat(32) });
     nodes[0].on('put', () => written);
-    expect((await errorOf(pinned.client.kv.put('key', '1'))).code).toBe('E_WRONG_CLUSTER');
+    expect((await errorOf(pinned.kv.put('key', '1'))).code).toBe('E_WRONG_CLUSTER');
     expect(nodes[0].requests('put')).toEqual([]);
   });
 
@@ -295,9 +301,9 @@ describe('a client of three nodes', () => {
     });
     for (const node of nodes) node.on('put', () => written);
     const waiting = connect({ timeoutMs: 1500 });
-    expect(['E_NO_LEADER', 'E_NO_QUORUM']).toContain((await errorOf(waiting.client.kv.put('key', '1'))).code);
+    expect(['E_NO_LEADER', 'E_NO_QUORUM']).toContain((await errorOf(waiting.kv.put('key', '1'))).code);
     expect(nodes.flatMap((node) => node.requests('put'))).toEqual([]);
-    expect(await adapter.view()).toMatchObject({ clusterId: 'a'.repeat(32), strangers: [{ id: 3 }] });
+    expect(await viewCluster(adapter.context)).toMatchObject({ clusterId: 'a'.repeat(32), strangers: [{ id: 3 }] });
   });
 
   test.each([
@@ -310,7 +316,7 @@ describe('a client of three nodes', () => {
     for (const node of nodes)
       node.status = NodeStatus.fromPartial({ ...node.status, clusterId: 'a'.repeat(32), members, confState });
     nodes[2].status = NodeStatus.fromPartial({ id: 3, instance: 'd'.repeat(32) });
-    const view = await adapter.view();
+    const view = await viewCluster(adapter.context);
     expect(view.strangers).toMatchObject(strangers);
     expect(view.nodes[2]?.status !== undefined).toBe(strangers.length === 0);
   });
@@ -326,9 +332,7 @@ describe('a client of three nodes', () => {
     });
     for (const node of nodes) node.on('put', () => written);
     for (let round = 0; round < 5; round++) {
-      const error = await errorOf(
-        connect({ endpoints: nodes.map(({ address }) => address) }).client.kv.put('key', '1'),
-      );
+      const error = await errorOf(connect({ endpoints: nodes.map(({ address }) => address) }).kv.put('key', '1'));
       expect([error.code, error.facts.length]).toEqual(['E_WRONG_CLUSTER', expect.any(Number)]);
     }
     expect(nodes.flatMap((node) => node.requests('put'))).toEqual([]);
@@ -337,14 +341,14 @@ describe('a client of three nodes', () => {
   test('does not follow hints if a node is chosen', async () => {
     const pinned = connect({ node: 2 });
     nodes[1].on('put', () => notLeader(nodes[0]));
-    expect((await errorOf(pinned.client.kv.put('key', '1'))).code).toBe('E_NOT_LEADER');
+    expect((await errorOf(pinned.kv.put('key', '1'))).code).toBe('E_NOT_LEADER');
     expect(nodes[0].requests('put')).toEqual([]);
-    expect((await errorOf(adapter.nodeStatus(9))).code).toBe('E_NOT_FOUND');
+    expect((await errorOf(nodeStatus(adapter.context, 9))).code).toBe('E_NOT_FOUND');
   });
 
   test('uses only the endpoints if discovery is off', async () => {
     const confined = connect({ discover: false });
-    const view = await confined.view();
+    const view = await viewCluster(confined.context);
     expect(view.nodes.map(({ id, status }) => [id, status !== undefined])).toEqual([
       [1, false],
       [2, true],
@@ -360,8 +364,8 @@ describe('an unusable endpoint', () => {
     ['a socket that is not there', 'unix:/nowhere/at/all.sock', 'E_CONN_REFUSED'],
     ['a name without an address', 'no-such-host.invalid:7400', 'E_TLS|E_DNS'],
   ])('has its own error code: %s', async (_, endpoint, code) => {
-    const adapter = new RaftctlAdapter({ endpoints: [endpoint], timeoutMs: 3000 });
-    const error = await errorOf(adapter.client.kv.get('key'));
+    const adapter = openClient({ endpoints: [endpoint], timeoutMs: 3000 });
+    const error = await errorOf(adapter.kv.get('key'));
     adapter.close();
     expect(code.split('|')).toContain(error.code);
     expect(error.exitCode).toBe(3);
@@ -372,10 +376,10 @@ describe('an unusable endpoint', () => {
     const server = createServer((_, response) => response.end('hello'));
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const plain = new RaftctlAdapter({ endpoints: [endpoint] });
-    expect((await errorOf(plain.view())).code).toBe('E_NOT_RAFTNODE');
-    const secured = new RaftctlAdapter({ endpoints: [endpoint], tls: {} });
-    expect((await errorOf(secured.view())).code).toBe('E_TLS');
+    const plain = openClient({ endpoints: [endpoint] });
+    expect((await errorOf(viewCluster(plain.context))).code).toBe('E_NOT_RAFTNODE');
+    const secured = openClient({ endpoints: [endpoint], tls: {} });
+    expect((await errorOf(viewCluster(secured.context))).code).toBe('E_TLS');
     plain.close();
     secured.close();
     server.close();
@@ -384,7 +388,7 @@ describe('an unusable endpoint', () => {
   test.each(['', 'host', 'host:', 'host:0', 'host:65536', ':7400', 'a b:1', '[::1]', 'unix:'])(
     'is rejected as malformed: %j',
     (text) => {
-      expect(() => new RaftctlAdapter({ endpoints: [text] })).toThrowError(/is not an address/);
+      expect(() => openClient({ endpoints: [text] })).toThrowError(/is not an address/);
     },
   );
 });

@@ -5,9 +5,10 @@ import { describe, type TestContext, test, vi } from 'vitest';
 import { parseAddress } from '../../src/base/address.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import type { Client } from '../../src/client/index.js';
+import { openClient } from '../../src/client/library/client.js';
+import { watchChange } from '../../src/client/member-changes.js';
 import { probe } from '../../src/client/routing/survey.js';
 import { roleName } from '../../src/client/wire-names.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { NodeStatus, PeerProgress, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { GetResponse } from '../../src/gen/raftctl/v1/kv.js';
 import { StepDownResponse, TransferLeaderResponse } from '../../src/gen/raftctl/v1/leader.js';
@@ -23,8 +24,9 @@ const never = () => new Promise<never>(() => {});
 async function start({ onTestFinished, expect }: TestContext) {
   const nodes = await startTrio();
   const options = { endpoints: [nodes[1].address], timeoutMs: 3_600_000, dialTimeoutMs: 600_000 };
-  const adapter = new RaftctlAdapter(options);
-  const { client, context } = adapter;
+  const adapter = openClient(options);
+  const client = adapter;
+  const { context } = client;
   for (const node of nodes) node.on('get', () => GetResponse.fromPartial({ pair: { value: node.status.name } }));
   onTestFinished(() => {
     client.close();
@@ -120,7 +122,7 @@ describe.concurrent('distant nodes', () => {
       yield { event: ChangeMembersResponse.fromPartial({ phase: ChangePhase.DONE }) };
     });
     const phases = [];
-    for await (const { phase } of adapter.changes.watch()) phases.push(phase);
+    for await (const { phase } of watchChange(adapter.context)) phases.push(phase);
     expect(phases).toEqual([ChangePhase.UNSPECIFIED, ChangePhase.DONE]);
   });
 
@@ -243,7 +245,8 @@ describe.concurrent('distant nodes', () => {
 
   test('a slow download leaves half of the timeout for a second node', async (story) => {
     const { nodes, expect } = await start(story);
-    const { client, context } = new RaftctlAdapter({ endpoints: [nodes[1].address], timeoutMs: 10_000 });
+    const client = openClient({ endpoints: [nodes[1].address], timeoutMs: 10_000 });
+    const { context } = client;
     story.onTestFinished(() => client.close());
     context.directory.slowestRead = { downloadMs: 60_000, endedMs: performance.now() };
     nodes[1].on('get', never);

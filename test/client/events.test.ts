@@ -1,17 +1,19 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import { watchEvents } from '../../src/client/events.js';
+import type { Client } from '../../src/client/index.js';
+import { openClient } from '../../src/client/library/client.js';
 import { EventType, HistoryEvent, type WatchEventsRequest } from '../../src/gen/raftctl/v1/history.js';
 import { waitUntil } from '../wait-until.js';
 import { type FakeNode, startTrio, withoutLeader } from './fake-node.js';
 
 let nodes: [FakeNode, FakeNode, FakeNode];
-let client: RaftctlAdapter;
+let client: Client;
 const stop = () => new AbortController();
 
 beforeEach(async () => {
   nodes = await startTrio();
-  client = new RaftctlAdapter({ endpoints: [nodes[0].address], timeoutMs: 3000 });
+  client = openClient({ endpoints: [nodes[0].address], timeoutMs: 3000 });
 });
 afterEach(() => {
   client.close();
@@ -39,7 +41,7 @@ describe('watching events', () => {
       node.on('listEvents', () => ({ events: [event(41).event], oldest: 3, newest: 41 }));
       node.onStream('watchEvents', ({ since }: WatchEventsRequest) => eventsAfter(since ?? 0, 43));
     }
-    expect(await take(2, client.watchEvents({}, stop().signal))).toEqual([42, 43]);
+    expect(await take(2, watchEvents(client.context, {}, stop().signal))).toEqual([42, 43]);
   });
 
   test('starts after the newest event of any type, and resumes after those that it has passed', async () => {
@@ -49,7 +51,7 @@ describe('watching events', () => {
         yield since === 2000 ? { position: 4000 } : event(since + 1);
       });
     }
-    expect(await take(1, client.watchEvents({}, stop().signal))).toEqual([4001]);
+    expect(await take(1, watchEvents(client.context, {}, stop().signal))).toEqual([4001]);
   });
 
   test('resumes on another node without duplicates or gaps', async () => {
@@ -59,7 +61,11 @@ describe('watching events', () => {
     }
     const asked = () => nodes.filter((node) => node.requests('watchEvents').length > 0);
     const told: number[] = [];
-    for await (const { seq } of client.watchEvents({ since: 0, onMove: (to) => moves.push(to) }, stop().signal)) {
+    for await (const { seq } of watchEvents(
+      client.context,
+      { since: 0, onMove: (to) => moves.push(to) },
+      stop().signal,
+    )) {
       told.push(seq);
       if (seq === 2) for (const node of asked()) node.stop();
       if (seq === 4) break;
@@ -71,7 +77,9 @@ describe('watching events', () => {
 
   test('fails with the reason if no node answers at the start', async () => {
     for (const node of nodes) node.stop();
-    await expect(client.watchEvents({ since: 0 }, stop().signal).next()).rejects.toMatchObject({ exitCode: 3 });
+    await expect(watchEvents(client.context, { since: 0 }, stop().signal).next()).rejects.toMatchObject({
+      exitCode: 3,
+    });
   });
 
   /** Passes event 1, wipes all nodes, and after the timeout gives them this cluster id. Returns the next event. */
@@ -85,7 +93,7 @@ describe('watching events', () => {
     const onOutage = () => {
       for (const [at, { status }] of nodes.entries()) Object.assign(status, statuses[at], { clusterId });
     };
-    const watching = client.watchEvents({ since: 0, onOutage }, stop().signal);
+    const watching = watchEvents(client.context, { since: 0, onOutage }, stop().signal);
     await watching.next();
     for (const { status } of nodes)
       Object.assign(status, { clusterId: '', confState: undefined, members: [], leader: 0 });
@@ -108,7 +116,7 @@ describe('watching events', () => {
       });
     }
     const outages: string[] = [];
-    await take(2, client.watchEvents({ since: 0, onOutage: ({ code }) => outages.push(code) }, stop().signal));
+    await take(2, watchEvents(client.context, { since: 0, onOutage: ({ code }) => outages.push(code) }, stop().signal));
     expect(outages).toEqual(['E_NO_LEADER', 'E_NO_LEADER']);
   });
 
@@ -119,7 +127,7 @@ describe('watching events', () => {
   test('asks for the members after an event, because they may have changed', async () => {
     const asked = () => nodes.flatMap((node) => node.requests('getStatus')).length;
     for (const node of nodes) node.onStream('watchEvents', () => eventsAfter(0, 1));
-    await client.watchEvents({ since: 0 }, stop().signal).next();
+    await watchEvents(client.context, { since: 0 }, stop().signal).next();
     const before = asked();
     await waitUntil(() => asked() > before);
   });
@@ -130,14 +138,16 @@ describe('watching events', () => {
         yield new RaftctlError('E_USAGE', 'no such type');
       });
     }
-    await expect(take(1, client.watchEvents({ since: 0 }, stop().signal))).rejects.toMatchObject({ code: 'E_USAGE' });
+    await expect(take(1, watchEvents(client.context, { since: 0 }, stop().signal))).rejects.toMatchObject({
+      code: 'E_USAGE',
+    });
   });
 
   test('ends without an error when it is aborted', async () => {
     const gone = stop();
     for (const node of nodes)
       node.onStream('watchEvents', ({ since }: WatchEventsRequest) => eventsAfter(since ?? 0, 1));
-    const watching = client.watchEvents({ since: 0 }, gone.signal);
+    const watching = watchEvents(client.context, { since: 0 }, gone.signal);
     expect((await watching.next()).value).toMatchObject({ seq: 1 });
     gone.abort();
     expect(await watching.next()).toEqual({ value: undefined, done: true });

@@ -1,10 +1,13 @@
 import { Metadata, Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
+import { viewCluster } from '../../src/client/cluster-view.js';
+import type { Client } from '../../src/client/index.js';
+import { openClient } from '../../src/client/library/client.js';
 import { collectEntries } from '../../src/client/log.js';
+import { updateMember } from '../../src/client/member-changes.js';
 import { ClientContext } from '../../src/client/routing/context.js';
 import { toSettings } from '../../src/client/routing/options.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { type Changed, ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import { ListEntriesResponse, LogServiceService } from '../../src/gen/raftctl/v1/log.js';
@@ -46,10 +49,10 @@ class Stranger {
 
 describe('bad input: responses of a server', () => {
   let stranger: Stranger;
-  let client: RaftctlAdapter;
+  let client: Client;
   beforeEach(async () => {
     stranger = await new Stranger().start();
-    client = new RaftctlAdapter({ endpoints: [stranger.address], timeoutMs: 1000 });
+    client = openClient({ endpoints: [stranger.address], timeoutMs: 1000 });
   });
   afterEach(() => {
     client.close();
@@ -60,7 +63,7 @@ describe('bad input: responses of a server', () => {
     const random = seededRandom(1);
     for (let size = 1; size < 60; size++) {
       stranger.answer = (_, answer) => answer(null, Buffer.from(Array.from({ length: size }, () => random() * 256)));
-      const outcome = await client.view().then(
+      const outcome = await viewCluster(client.context).then(
         () => ours,
         (thrown: unknown) => thrown,
       );
@@ -70,16 +73,16 @@ describe('bad input: responses of a server', () => {
 
   test('an oversized response', async () => {
     stranger.answer = (_, answer) => answer(null, Buffer.alloc(17 * 1024 * 1024));
-    await expect(client.view()).rejects.toMatchObject({ code: 'E_TOO_LARGE', exitCode: 2 });
+    await expect(viewCluster(client.context)).rejects.toMatchObject({ code: 'E_TOO_LARGE', exitCode: 2 });
   });
 
   test('no response at all', async () => {
-    await expect(client.view()).rejects.toMatchObject({ code: 'E_CONN_TIMEOUT', exitCode: 3 });
+    await expect(viewCluster(client.context)).rejects.toMatchObject({ code: 'E_CONN_TIMEOUT', exitCode: 3 });
   });
 
   test('another version of the interface', async () => {
     stranger.answer = (_, answer) => answer({ code: status.UNIMPLEMENTED, details: 'no such method' });
-    await expect(client.view()).rejects.toMatchObject({ code: 'E_NOT_RAFTNODE' });
+    await expect(viewCluster(client.context)).rejects.toMatchObject({ code: 'E_NOT_RAFTNODE' });
   });
 
   test.each([
@@ -90,7 +93,7 @@ describe('bad input: responses of a server', () => {
     const metadata = new Metadata();
     metadata.set('raftctl-error-bin', bytes);
     stranger.answer = (_call, answer) => answer({ code: status.ABORTED, details: 'lost', metadata });
-    await expect(client.view()).rejects.toEqual(ours);
+    await expect(viewCluster(client.context)).rejects.toEqual(ours);
   });
 
   test('an error with a thousand facts, an unknown code and a malformed address', async () => {
@@ -104,7 +107,7 @@ describe('bad input: responses of a server', () => {
     });
     metadata.set('raftctl-error-bin', Buffer.from(ErrorDetail.encode(detail).finish()));
     stranger.answer = (_call, answer) => answer({ code: status.ABORTED, details: '', metadata });
-    const error = await client.view().catch((thrown: unknown) => thrown);
+    const error = await viewCluster(client.context).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code: 'E_VERSION_SKEW', changed: 'unknown', leaderHint: undefined });
     expect((error as { message: string }).message.length).toBeLessThan(2100);
     expect((error as { facts: string[] }).facts.length).toBeLessThan(100);
@@ -113,10 +116,10 @@ describe('bad input: responses of a server', () => {
 
 describe('bad input: addresses that a node reports', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
-  let client: RaftctlAdapter;
+  let client: Client;
   beforeEach(async () => {
     nodes = await startTrio();
-    client = new RaftctlAdapter({ endpoints: [nodes[0].address], timeoutMs: 2000 });
+    client = openClient({ endpoints: [nodes[0].address], timeoutMs: 2000 });
   });
   afterEach(() => {
     client.close();
@@ -137,7 +140,7 @@ describe('bad input: addresses that a node reports', () => {
         })),
       ],
     });
-    const { nodes: seen } = await client.view();
+    const { nodes: seen } = await viewCluster(client.context);
     expect(seen.map(({ id }) => id)).toEqual([1, 2, 3]);
   });
 
@@ -146,7 +149,7 @@ describe('bad input: addresses that a node reports', () => {
     nodes[0].on('updateMember', () => notLeader(nodes[1]));
     nodes[1].on('updateMember', () => notLeader(nodes[0]));
     const request = UpdateMemberRequest.fromPartial({ id: 1, by: 'x' });
-    await expect(client.updateMember(request)).rejects.toMatchObject({ code: 'E_NOT_LEADER' });
+    await expect(updateMember(client.context, request)).rejects.toMatchObject({ code: 'E_NOT_LEADER' });
   });
 
   test('a leader hint with a malformed address', async () => {
@@ -155,7 +158,7 @@ describe('bad input: addresses that a node reports', () => {
       return Object.assign(error, { leaderHint: { id: 2, address: 'not an address', term: 1 } });
     });
     const request = UpdateMemberRequest.fromPartial({ id: 1, by: 'x' });
-    await expect(client.updateMember(request)).rejects.toEqual(ours);
+    await expect(updateMember(client.context, request)).rejects.toEqual(ours);
   });
 });
 

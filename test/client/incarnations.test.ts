@@ -1,7 +1,10 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import type { ClientOptions } from '../../src/client/index.js';
+import { viewCluster } from '../../src/client/cluster-view.js';
+import { watchEvents } from '../../src/client/events.js';
+import type { Client, ClientOptions } from '../../src/client/index.js';
+import { findLeader } from '../../src/client/leadership.js';
+import { openClient } from '../../src/client/library/client.js';
 import { Directory } from '../../src/client/routing/directory.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { afterThisTest } from '../clean-up.js';
@@ -11,10 +14,10 @@ const written = { index: 7, term: 1, version: 1 };
 
 describe('a client after a recovery', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
-  const open: RaftctlAdapter[] = [];
+  const open: Client[] = [];
 
-  function connect(options: Partial<ClientOptions> = {}): RaftctlAdapter {
-    const made = new RaftctlAdapter({ endpoints: [nodes[1].address], timeoutMs: 5000, ...options });
+  function connect(options: Partial<ClientOptions> = {}): Client {
+    const made = openClient({ endpoints: [nodes[1].address], timeoutMs: 5000, ...options });
     open.push(made);
     return made;
   }
@@ -35,7 +38,7 @@ describe('a client after a recovery', () => {
     nodes[2].status = NodeStatus.fromPartial({ id: 3, clusterId, incarnation: 1 });
     nodes[0].on('put', () => written);
     for (let round = 0; round < 5; round++) {
-      await connect({ endpoints: nodes.map(({ address }) => address) }).client.kv.put('key', '1');
+      await connect({ endpoints: nodes.map(({ address }) => address) }).kv.put('key', '1');
     }
   });
 
@@ -47,10 +50,10 @@ describe('a client after a recovery', () => {
     let isSlow = true;
     recovered.on('getStatus', () => (isSlow ? new Promise(() => {}) : { status: recovered.status }));
     const writer = connect({ endpoints: [old.address, recovered.address] });
-    expect((await writer.leader()).leader.id).toBe(1);
+    expect((await findLeader(writer.context)).leader.id).toBe(1);
 
     isSlow = false;
-    await Promise.all([writer.client.kv.put('a', '1'), writer.client.kv.put('b', '1')]);
+    await Promise.all([writer.kv.put('a', '1'), writer.kv.put('b', '1')]);
     expect([old.requests('put').length, recovered.requests('put').length]).toEqual([0, 2]);
   });
 
@@ -74,7 +77,7 @@ describe('a client after a recovery', () => {
         await vi.waitUntil(() => nodes[0].requests('getStatus').length + nodes[0].requests(call).length > 1, 5000);
         return { status: nodes[2].status };
       });
-      const { kv } = connectToAll().client;
+      const { kv } = connectToAll();
       await (call === 'put' ? kv.put('key', '1') : kv.get('key'));
       expect(nodes.map((node) => node.requests(call).length)).toEqual([0, 0, 1]);
     });
@@ -83,16 +86,16 @@ describe('a client after a recovery', () => {
       split();
       nodes[2].on('getStatus', () => new Promise(() => {}));
       const endpoints = nodes.map(({ address }) => address);
-      await connect({ endpoints, timeoutMs: 3000, dialTimeoutMs: 3000 }).client.kv.put('key', '1');
+      await connect({ endpoints, timeoutMs: 3000, dialTimeoutMs: 3000 }).kv.put('key', '1');
       expect(nodes[0].requests('put')).toHaveLength(1);
     });
 
     test('a running client moves to node 3', async () => {
       const running = connectToAll();
-      await running.view();
-      await running.client.kv.put('key', '1');
+      await viewCluster(running.context);
+      await running.kv.put('key', '1');
       split();
-      await expect.poll(() => running.client.kv.put('key', '2').then(() => nodes[2].requests('put').length)).toBe(1);
+      await expect.poll(() => running.kv.put('key', '2').then(() => nodes[2].requests('put').length)).toBe(1);
     });
 
     test('a quiet watch of events moves to node 3', async () => {
@@ -105,7 +108,7 @@ describe('a client after a recovery', () => {
         });
       }
       nodes[2].status.leader = 0;
-      const first = await connectToAll().watchEvents({ since: 1 }, new AbortController().signal).next();
+      const first = await watchEvents(connectToAll().context, { since: 1 }, new AbortController().signal).next();
       expect(first.value).toMatchObject({ seq: 9 });
     });
   });
@@ -127,7 +130,7 @@ describe('a client after a recovery', () => {
       }
       nodes[2].status.leader = 0;
       const watcher = connect({ endpoints: nodes.map(({ address }) => address) });
-      const first = await watcher.watchEvents({ since: 1 }, new AbortController().signal).next();
+      const first = await watchEvents(watcher.context, { since: 1 }, new AbortController().signal).next();
       expect(first.value).toMatchObject({ seq: 9 });
     });
 
@@ -143,7 +146,7 @@ describe('a client after a recovery', () => {
         check.mock.calls.length === 0 ? new Promise(() => {}) : { status: recovered.status },
       );
       const options = { endpoints: [old.address, recovered.address], timeoutMs: 60_000, dialTimeoutMs: 60_000 };
-      await connect(options).client.kv.get('key', { consistency: 'local' });
+      await connect(options).kv.get('key', { consistency: 'local' });
       expect(nodes.map((node) => node.requests('get').length)).toEqual([0, 0, 1]);
     });
   });
@@ -157,8 +160,8 @@ describe('a client after a recovery', () => {
       await new Promise((resolve) => setImmediate(resolve));
       return { status: nodes[0].status };
     });
-    await late.view();
-    await late.client.kv.put('key', '1');
+    await viewCluster(late.context);
+    await late.kv.put('key', '1');
     expect(nodes[2].requests('put')).toEqual([]);
   });
 });

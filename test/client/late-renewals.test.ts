@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import type { ClientOptions } from '../../src/client/index.js';
+import { openClient } from '../../src/client/library/client.js';
 import { silenceMs } from '../../src/client/routing/lookout.js';
 import { keepAlive } from '../../src/client/store/lease-calls.js';
 import { forwardedMax } from '../../src/client/store/renewals.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { LeaseKeepAliveResponse } from '../../src/gen/etcdserverpb/etcd.js';
 import { GetResponse } from '../../src/gen/raftctl/v1/kv.js';
 import { afterThisTest } from '../clean-up.js';
@@ -37,11 +37,12 @@ const renewalsAt = (node: FakeNode) => node.requests('leaseKeepAlive').length;
 
 /** Returns a function that holds a lease of one second, and rejects when it has ended. */
 async function connect(options: Partial<ClientOptions> = {}) {
-  const { client, context } = new RaftctlAdapter({
+  const client = openClient({
     endpoints: nodes.map(({ address }) => address),
     timeoutMs: 600_000,
     ...options,
   });
+  const { context } = client;
   afterThisTest(() => client.close());
   // A first answer makes the client remember the leader, as the grant of a lease does.
   nodes[0].on('get', () => GetResponse.create());
@@ -115,7 +116,8 @@ test.each([
 });
 
 test('a held lease is lost in a restore, because its keys may be gone', async () => {
-  const { client, context } = new RaftctlAdapter({ endpoints: nodes.map(({ address }) => address) });
+  const client = openClient({ endpoints: nodes.map(({ address }) => address) });
+  const { context } = client;
   afterThisTest(() => client.close());
   await client.leader();
   answerRenewals(nodes[0], async () => {

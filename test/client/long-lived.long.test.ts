@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
+import { openClient } from '../../src/client/library/client.js';
 import { type Client, createClient } from '../../src/client/library/index.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { afterThisTest } from '../clean-up.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';
 
@@ -79,13 +79,13 @@ test('a watch of events leaves a node that is removed', async () => {
 test('renewals of a lease reset no stream, because a node closes a connection after 1000 resets', async () => {
   const { address } = await daemons().startNode(1, { bootstrap: true });
   const retries: string[] = [];
-  const wire = new RaftctlAdapter({
+  const wire = openClient({
     endpoints: [address],
     timeoutMs: 60_000,
     onRetry: ({ code }) => retries.push(code),
   });
   afterThisTest(() => wire.close());
-  const { leases } = wire.client;
+  const { leases } = wire;
   const { id } = await leases.grant(600);
   retries.length = 0;
   for (let round = 0; round < 40; round++) await Promise.all(Array.from({ length: 50 }, () => leases.renew(id)));

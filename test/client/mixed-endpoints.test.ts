@@ -1,7 +1,14 @@
 import { describe, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
+import { viewCluster } from '../../src/client/cluster-view.js';
+import { watchEvents } from '../../src/client/events.js';
+import type { Client } from '../../src/client/index.js';
+import { findLeader, hasLeader } from '../../src/client/leadership.js';
+import { openClient } from '../../src/client/library/client.js';
+import { listMembers } from '../../src/client/member-changes.js';
+import { nodeStatus } from '../../src/client/node-calls.js';
 import { ClientContext } from '../../src/client/routing/context.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import { saveSnapshot } from '../../src/client/snapshot.js';
 import { NodeStatus, PeerLink, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { SaveSnapshotResponse } from '../../src/gen/raftctl/v1/snapshot.js';
 import { afterThisTest } from '../clean-up.js';
@@ -23,7 +30,7 @@ function serve<Nodes extends FakeNode[]>(nodes: Nodes): Nodes {
 }
 
 function connect(...nodes: FakeNode[]) {
-  const adapter = new RaftctlAdapter({ endpoints: nodes.map(({ address }) => address), dialTimeoutMs: 60_000 });
+  const adapter = openClient({ endpoints: nodes.map(({ address }) => address), dialTimeoutMs: 60_000 });
   afterThisTest(() => adapter.close());
   return adapter;
 }
@@ -54,12 +61,12 @@ describe('an endpoint at which a member is listed', () => {
     const patient = vi.spyOn(ClientContext.prototype, 'briefDeadline').mockReturnValue(performance.now() + 60_000);
     afterThisTest(() => patient.mockRestore());
     const adapter = connect(...nodes);
-    await adapter.hasLeader();
-    expect(await adapter.view()).toMatchObject({
+    await hasLeader(adapter.context);
+    expect(await viewCluster(adapter.context)).toMatchObject({
       strangers: [{ id: 3 }],
       twoClustersError: { code: 'E_WRONG_CLUSTER' },
     });
-    expect((await errorOf(adapter.client.kv.put('key', '1'))).message).toContain('two clusters');
+    expect((await errorOf(adapter.kv.put('key', '1'))).message).toContain('two clusters');
     expect(nodes.flatMap((node) => node.requests('put'))).toEqual([]);
   });
 
@@ -70,27 +77,27 @@ describe('an endpoint at which a member is listed', () => {
     answerAfter(nodes[0], nodes[2]);
     for (const { status } of nodes) status.links = [PeerLink.fromPartial({ id: 3, connected: true })];
     const adapter = connect(...nodes);
-    await adapter.leader();
-    await adapter.view();
-    expect((await errorOf(adapter.client.kv.put('key', '1'))).message).toContain('two clusters');
+    await findLeader(adapter.context);
+    await viewCluster(adapter.context);
+    expect((await errorOf(adapter.kv.put('key', '1'))).message).toContain('two clusters');
     nodes[2].status = member;
-    expect(await adapter.client.kv.put('key', '1')).toMatchObject(written);
+    expect(await adapter.kv.put('key', '1')).toMatchObject(written);
   });
 
   test('does not stop a write if it hangs', async () => {
     const nodes = serve(await startTrio());
     nodes[2].on('getStatus', () => Promise.withResolvers<object>().promise);
-    expect(await connect(...nodes).client.kv.put('key', '1')).toMatchObject(written);
+    expect(await connect(...nodes).kv.put('key', '1')).toMatchObject(written);
   });
 });
 
 describe('endpoints of two clusters', () => {
-  test.each<[string, (adapter: RaftctlAdapter) => Promise<unknown>]>([
-    ['a read', (adapter) => adapter.client.kv.get('key')],
-    ['a local read', (adapter) => adapter.client.query(Buffer.of(), { consistency: 'local' })],
-    ['the member list', (adapter) => adapter.listMembers()],
-    ['the status of one node', (adapter) => adapter.nodeStatus(1)],
-    ['a watch of events', (adapter) => adapter.watchEvents({ since: 0 }, new AbortController().signal).next()],
+  test.each<[string, (adapter: Client) => Promise<unknown>]>([
+    ['a read', (adapter) => adapter.kv.get('key')],
+    ['a local read', (adapter) => adapter.query(Buffer.of(), { consistency: 'local' })],
+    ['the member list', (adapter) => listMembers(adapter.context)],
+    ['the status of one node', (adapter) => nodeStatus(adapter.context, 1)],
+    ['a watch of events', (adapter) => watchEvents(adapter.context, { since: 0 }, new AbortController().signal).next()],
   ])('stop %s', async (_, read) => {
     const nodes = serve([await FakeNode.start(1), await FakeNode.start(1)]);
     for (const [at, node] of nodes.entries()) leadAlone(node, { clusterId: String(at).repeat(32) });
@@ -102,7 +109,7 @@ describe('endpoints of two clusters', () => {
     for (const [at, node] of [own, other].entries()) leadAlone(node, { clusterId: String(at).repeat(32) });
     own.on('get', () => ({ index: 7 }));
     other.on('getStatus', () => new RaftctlError('E_STOPPED', 'the node is stopping'));
-    const { kv } = connect(own, other).client;
+    const { kv } = connect(own, other);
     await kv.put('key', '1');
     other.on('getStatus', () => ({ status: other.status }));
     await expect.poll(() => kv.get('key').catch(({ code }) => code)).toBe('E_WRONG_CLUSTER');
@@ -117,22 +124,25 @@ test('a backup comes from the restored cluster, although the old one answers fir
   leadAlone(restored, { clusterId: old[0].status.clusterId, incarnation: 9 });
   answerAfter(old[0], restored);
   const adapter = connect(...old, restored);
-  await adapter.hasLeader();
-  await (await adapter.saveSnapshot(false, '')).next();
+  await hasLeader(adapter.context);
+  await (await saveSnapshot(adapter.context, false, '')).next();
   expect([restored, ...old].map((node) => node.requests('saveSnapshot').length)).toEqual([1, 0, 0, 0]);
 });
 
 test('a question to an empty node does not wait for an endpoint that hangs', async () => {
   const [empty, hung] = serve([await FakeNode.start(4), await FakeNode.start(5)]);
   hung.on('getStatus', () => Promise.withResolvers<object>().promise);
-  expect(await connect(empty, hung).nodeStatus(4)).toMatchObject({ id: 4 });
+  expect(await nodeStatus(connect(empty, hung).context, 4)).toMatchObject({ id: 4 });
 });
 
 test('an empty node with the id of the leader does not take its place', async () => {
   const [wiped, leader, follower] = serve([await FakeNode.start(1), ...(await startTrio())]);
   const adapter = connect(wiped, follower);
-  expect(await adapter.view()).toMatchObject({ leader: { address: leader.address }, strangers: [{ clusterId: '' }] });
-  await adapter.client.kv.put('key', '1');
+  expect(await viewCluster(adapter.context)).toMatchObject({
+    leader: { address: leader.address },
+    strangers: [{ clusterId: '' }],
+  });
+  await adapter.kv.put('key', '1');
   expect([wiped, leader].map((node) => node.requests('put').length)).toEqual([0, 1]);
 });
 
@@ -141,11 +151,11 @@ test.each(['E_WRONG_CLUSTER', 'E_NOT_BOOTSTRAPPED'] as const)(
   async (code) => {
     const [first, second, third] = serve(await startTrio());
     const adapter = connect(first, second);
-    await adapter.client.kv.put('key', '1');
+    await adapter.kv.put('key', '1');
     first.status = NodeStatus.fromPartial({ id: 1, clusterId: code === 'E_WRONG_CLUSTER' ? 'd'.repeat(32) : '' });
     first.on('put', () => new RaftctlError(code, 'another node has this address'));
     for (const { status } of [second, third]) status.leader = 2;
-    await adapter.client.kv.put('key', '2');
+    await adapter.kv.put('key', '2');
     expect(second.requests('put')).toHaveLength(1);
   },
 );
@@ -161,19 +171,19 @@ test.each([
     status.links = [PeerLink.fromPartial({ id: 2, connected: true })];
   }
   const endpoints = [nodes[0].address, ...(isEndpoint ? [empty.address] : [])];
-  const adapter = new RaftctlAdapter({ endpoints, discover: isAdvertised });
+  const adapter = openClient({ endpoints, discover: isAdvertised });
   afterThisTest(() => adapter.close());
-  await adapter.view();
-  expect((await errorOf(adapter.client.drain(2))).exitCode).toBe(3);
+  await viewCluster(adapter.context);
+  expect((await errorOf(adapter.drain(2))).exitCode).toBe(3);
   expect(empty.requests('drain')).toEqual([]);
 });
 
 test('without discovery, a member that is down is unreachable, and not unknown', async () => {
   const nodes = serve(await startTrio());
   nodes[2].stop();
-  const adapter = new RaftctlAdapter({ endpoints: nodes.map(({ address }) => address), discover: false });
+  const adapter = openClient({ endpoints: nodes.map(({ address }) => address), discover: false });
   afterThisTest(() => adapter.close());
-  expect((await errorOf(adapter.nodeStatus(3))).code).toBe('E_CONN_REFUSED');
+  expect((await errorOf(nodeStatus(adapter.context, 3))).code).toBe('E_CONN_REFUSED');
 });
 
 test('a view does not wait for the advertised address of a node that has answered through a tunnel', async () => {
@@ -184,7 +194,7 @@ test('a view does not wait for the advertised address of a node that has answere
   hung.on('getStatus', () => new Promise(() => askedHung.resolve()));
   second.on('getStatus', () => askedHung.promise.then(() => ({ status: second.status })));
   const endpoints = [leader, second, third].map(({ address }) => address);
-  const adapter = new RaftctlAdapter({ endpoints, dialTimeoutMs: 600_000, timeoutMs: 600_000 });
+  const adapter = openClient({ endpoints, dialTimeoutMs: 600_000, timeoutMs: 600_000 });
   afterThisTest(() => adapter.close());
-  expect((await adapter.view()).nodes.map(({ status }) => status?.id)).toEqual([1, 2, 3]);
+  expect((await viewCluster(adapter.context)).nodes.map(({ status }) => status?.id)).toEqual([1, 2, 3]);
 });

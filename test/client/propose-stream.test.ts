@@ -1,7 +1,9 @@
 import { type ServerDuplexStream, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import type { Client } from '../../src/client/index.js';
+import { openClient } from '../../src/client/library/client.js';
+import { nodeStatus } from '../../src/client/node-calls.js';
 import { type BatchItem, type BatchOutcome, proposeStream } from '../../src/client/propose-stream.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { Changed, ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import {
   type Command,
@@ -14,13 +16,13 @@ import { type FakeNode, startTrio } from './fake-node.js';
 type Call = ServerDuplexStream<ProposeStreamRequest, ProposeStreamResponse>;
 
 let nodes: [FakeNode, FakeNode, FakeNode];
-let adapter: RaftctlAdapter;
+let adapter: Client;
 /** The applied sequences in log order. A repeated one is a duplicate. */
 let log: number[];
 
 beforeEach(async () => {
   nodes = await startTrio();
-  adapter = new RaftctlAdapter({ endpoints: [nodes[0].address], timeoutMs: 20_000 });
+  adapter = openClient({ endpoints: [nodes[0].address], timeoutMs: 20_000 });
   log = [];
 });
 afterEach(() => {
@@ -97,7 +99,7 @@ test('unanswered proposals are resent to the next leader and applied once', asyn
   };
   nodes[1].onProposals = answerAll;
   adapter.close();
-  adapter = new RaftctlAdapter({ endpoints: nodes.map(({ address }) => address), timeoutMs: 20_000 });
+  adapter = openClient({ endpoints: nodes.map(({ address }) => address), timeoutMs: 20_000 });
   expect(indexes(await all(proposeStream(adapter.context, items(1500))))).toEqual(inOrder(1500));
   expect(new Set(log).size).toBe(1500);
 });
@@ -138,7 +140,7 @@ test('an error does not say that nothing changed while an earlier proposal is un
   await expect(all(proposeStream(adapter.context, items(3)))).rejects.toMatchObject({
     code: 'E_OUTCOME_UNKNOWN',
     message: '1 proposal got no answer, and may or may not be applied',
-    hint: expect.stringContaining(adapter.client.clientId),
+    hint: expect.stringContaining(adapter.clientId),
   });
 });
 
@@ -146,7 +148,7 @@ test('a batch that is refused in several responses has changed nothing', async (
   nodes[0].onProposals = (call) => {
     call.on('data', async () => {
       call.write({ applied: [], failed: [{ firstTag: 0, count: 1, error: full }] });
-      await adapter.nodeStatus(1);
+      await nodeStatus(adapter.context, 1);
       call.write({ applied: [], failed: [{ firstTag: 1, count: 2, error: full }] });
     });
   };
@@ -163,7 +165,7 @@ test('the window moves although the leader takes only a part of it, and refuses 
       const taken = commands.slice(0, 2).map(apply);
       if (commands.length > 2) call.write({ applied: [], failed: [{ firstTag: firstTag + 2, count: 9, error }] });
       // A round trip lets the client see the refusal alone.
-      await adapter.nodeStatus(1);
+      await nodeStatus(adapter.context, 1);
       const results = taken.map(() => Buffer.of());
       call.write(ProposeStreamResponse.create({ applied: [{ firstTag, firstIndex: taken[0]!.index, results }] }));
     });
@@ -183,7 +185,7 @@ test('outcomes do not wait for more input, and an input error comes after them',
   const outcomes = proposeStream(adapter.context, slow());
   const seen = [await outcomes.next(), await outcomes.next()];
   // Ctrl-C must show the request id now too.
-  expect(adapter.unanswered).toMatchObject([{ hint: expect.stringContaining(adapter.client.clientId) }]);
+  expect([...adapter.context.unanswered]).toMatchObject([{ hint: expect.stringContaining(adapter.clientId) }]);
   next.resolve();
   seen.push(await outcomes.next());
   expect(seen.map(({ value }) => value?.position)).toEqual([0, 1, 2]);

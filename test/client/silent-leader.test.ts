@@ -1,7 +1,10 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
+import { viewCluster } from '../../src/client/cluster-view.js';
+import type { Client } from '../../src/client/index.js';
+import { openClient } from '../../src/client/library/client.js';
+import { changeMembers, listMembers, updateMember, watchChange } from '../../src/client/member-changes.js';
 import type { ClientOptions } from '../../src/client/routing/options.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { PeerLink } from '../../src/gen/raftctl/v1/cluster.js';
 import {
   ChangeMembersRequest,
@@ -15,13 +18,13 @@ import { errorOf, type FakeNode, startTrio, withoutLeader } from './fake-node.js
 const unknownToken = new RaftctlError('E_PERMISSION', 'the token is not one that this node knows');
 
 let nodes: [FakeNode, FakeNode, FakeNode];
-let adapter: RaftctlAdapter;
+let adapter: Client;
 
 /** Longer than a test may run, so that a busy machine cannot change a result. */
 const timeoutMs = 600_000;
 
-function connect(options: Partial<ClientOptions> = {}): RaftctlAdapter {
-  return new RaftctlAdapter({ endpoints: [nodes[1].address], timeoutMs, dialTimeoutMs: timeoutMs, ...options });
+function connect(options: Partial<ClientOptions> = {}): Client {
+  return openClient({ endpoints: [nodes[1].address], timeoutMs, dialTimeoutMs: timeoutMs, ...options });
 }
 
 beforeEach(async () => {
@@ -50,7 +53,7 @@ describe('a leader that other nodes follow, and that does not serve this client'
   test('is reported as the leader, with its refusal', async () => {
     linkedToLeader(true);
     nodes[0].on('getStatus', () => unknownToken);
-    const view = await adapter.view();
+    const view = await viewCluster(adapter.context);
     expect([view.ledBy, view.leader, view.nodes[0]?.isRunning]).toEqual([{ id: 1, term: 1 }, undefined, true]);
     expect(view.absence).toMatchObject({
       code: 'E_PERMISSION',
@@ -62,7 +65,7 @@ describe('a leader that other nodes follow, and that does not serve this client'
     linkedToLeader(true);
     nodes[0].stop();
     expireAfterFirstAttempt();
-    const error = await errorOf(adapter.client.kv.put('key', '1'));
+    const error = await errorOf(adapter.kv.put('key', '1'));
     expect(error.code).toBe('E_CONN_REFUSED');
     expect(error.message).toMatch(/^node 1 leads, but does not serve this client: /);
   });
@@ -71,13 +74,13 @@ describe('a leader that other nodes follow, and that does not serve this client'
     linkedToLeader(true);
     nodes[0].stop();
     nodes[1].on('listMembers', () => ListMembersResponse.fromPartial({ members: [{ id: 2 }] }));
-    expect((await adapter.listMembers()).members).toMatchObject([{ id: 2 }]);
+    expect((await listMembers(adapter.context)).members).toMatchObject([{ id: 2 }]);
   });
 
   test('is dead if the nodes that name it have lost the connection to it', async () => {
     linkedToLeader(false);
     nodes[0].stop();
-    const view = await adapter.view();
+    const view = await viewCluster(adapter.context);
     expect([view.ledBy, view.absence?.code, view.nodes[0]?.isRunning]).toEqual([undefined, 'E_NO_LEADER', false]);
   });
 });
@@ -87,9 +90,9 @@ test('voters that only other nodes reach count for the quorum', async () => {
   nodes[0].stop();
   nodes[2].stop();
   nodes[1].status.links = [1, 3].map((id) => PeerLink.fromPartial({ id, connected: true }));
-  expect((await adapter.view()).absence?.code).toBe('E_NO_LEADER');
+  expect((await viewCluster(adapter.context)).absence?.code).toBe('E_NO_LEADER');
   nodes[1].status.links = [];
-  expect((await adapter.view()).absence?.code).toBe('E_NO_QUORUM');
+  expect((await viewCluster(adapter.context)).absence?.code).toBe('E_NO_QUORUM');
 });
 
 test('a clock that is set back does not make a call wait longer', async () => {
@@ -99,13 +102,13 @@ test('a clock that is set back does not make a call wait longer', async () => {
     vi.spyOn(Date, 'now').mockImplementation(() => now() - 3_600_000);
     return new RaftctlError('E_NO_LEADER', 'no leader', { retryable: true });
   });
-  expect((await errorOf(adapter.client.kv.put('key', '1'))).code).toBe('E_NO_LEADER');
+  expect((await errorOf(adapter.kv.put('key', '1'))).code).toBe('E_NO_LEADER');
 });
 
 test('a client that has seen a new leader does not return to the old one, which answers sooner', async () => {
   for (const { status } of nodes.slice(1))
     Object.assign(status, { leader: 2, hardState: { term: 2, vote: 2, commit: 0 } });
-  await adapter.view();
+  await viewCluster(adapter.context);
   const polledAgain = new Promise<void>((resolve) => {
     let polls = 0;
     nodes[0].on('getStatus', () => {
@@ -115,7 +118,7 @@ test('a client that has seen a new leader does not return to the old one, which 
   });
   for (const node of nodes) node.on('listMembers', () => ListMembersResponse.create({ configIndex: node.status.id }));
   for (const node of nodes.slice(1)) node.on('getStatus', () => polledAgain.then(() => ({ status: node.status })));
-  expect((await adapter.listMembers()).configIndex).toBe(2);
+  expect((await listMembers(adapter.context)).configIndex).toBe(2);
 });
 
 test.each([ChangePhase.DONE, ChangePhase.ABORTED])(
@@ -125,7 +128,7 @@ test.each([ChangePhase.DONE, ChangePhase.ABORTED])(
       yield { event: ChangeMembersResponse.create({ phase }) };
       await new Promise(() => {});
     });
-    const events = adapter.changes.watch('change');
+    const events = watchChange(adapter.context, 'change');
     expect((await events.next()).value).toMatchObject({ phase });
     nodes[0].stop();
     expect((await events.next()).done).toBe(true);
@@ -152,7 +155,8 @@ describe('a caller that follows a change and loses the leader', () => {
     async (phase) => {
       resumeIn(phase);
       const seen = [];
-      for await (const event of adapter.changes.watch('change')) seen.push([event.phase, event.plan !== undefined]);
+      for await (const event of watchChange(adapter.context, 'change'))
+        seen.push([event.phase, event.plan !== undefined]);
       expect(seen).toEqual([
         [ChangePhase.CATCHING_UP, true],
         [phase, false],
@@ -169,7 +173,7 @@ describe('a caller that follows a change and loses the leader', () => {
       yield ChangeMembersResponse.create({ changeId, phase: ChangePhase.CATCHING_UP });
       if (joined.push(joinedChangeId) === 1) yield lost;
     });
-    for await (const _ of adapter.changeMembers(ChangeMembersRequest.create({ requestId: 'mine' })));
+    for await (const _ of changeMembers(adapter.context, ChangeMembersRequest.create({ requestId: 'mine' })));
     expect(joined).toEqual([undefined, named]);
   });
 
@@ -184,7 +188,7 @@ describe('a caller that follows a change and loses the leader', () => {
         ? new RaftctlError('E_NO_LEADER', 'not now', { changed, retryable: true })
         : done;
     });
-    await adapter.changeMembers(ChangeMembersRequest.create()).next();
+    await changeMembers(adapter.context, ChangeMembersRequest.create()).next();
     expect(flags).toEqual([undefined, expected]);
   });
 
@@ -192,7 +196,7 @@ describe('a caller that follows a change and loses the leader', () => {
     resumeIn(ChangePhase.DONE);
     const stop = new AbortController();
     const stopAndHang = () => new Promise<never>(() => stop.abort());
-    const events = adapter.changes.watch('change', stop.signal, () => {
+    const events = watchChange(adapter.context, 'change', stop.signal, () => {
       for (const node of nodes) node.on('getStatus', stopAndHang);
     });
     await events.next();
@@ -202,16 +206,16 @@ describe('a caller that follows a change and loses the leader', () => {
   test('reports the outage between the events', async () => {
     resumeIn(ChangePhase.DONE);
     const seen: unknown[] = [];
-    const events = adapter.changes.watch('change', undefined, ({ code }) => seen.push(code));
+    const events = watchChange(adapter.context, 'change', undefined, ({ code }) => seen.push(code));
     for await (const { phase } of events) seen.push(phase);
     expect(seen).toEqual([ChangePhase.CATCHING_UP, lost.code, ChangePhase.DONE]);
   });
 });
 
-test.each<[string, (adapter: RaftctlAdapter) => Promise<unknown>]>([
-  ['updateMember', (adapter) => adapter.updateMember(UpdateMemberRequest.create({ id: 1, zone: 'paris' }))],
-  ['undrain', (adapter) => adapter.client.undrain(1)],
-  ['setElections', (adapter) => adapter.client.setElections(1, 'enabled')],
+test.each<[string, (adapter: Client) => Promise<unknown>]>([
+  ['updateMember', (adapter) => updateMember(adapter.context, UpdateMemberRequest.create({ id: 1, zone: 'paris' }))],
+  ['undrain', (adapter) => adapter.undrain(1)],
+  ['setElections', (adapter) => adapter.setElections(1, 'enabled')],
 ])('%s is not sent again after a lost answer, because it could overwrite a later decision', async (method, call) => {
   nodes[0].on(method, () => new RaftctlError('E_STOPPED', 'stopping', { changed: 'unknown', retryable: true }));
   expect((await errorOf(call(adapter))).code).toBe('E_OUTCOME_UNKNOWN');

@@ -1,6 +1,7 @@
 import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { expect, onTestFinished, test } from 'vitest';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import { openClient } from '../../src/client/library/client.js';
+import { statusAt } from '../../src/client/node-calls.js';
 import { fromStatus } from '../../src/rpc/status-error.js';
 import { freePorts } from '../harness/ports.js';
 
@@ -14,9 +15,9 @@ function failure(code: status, details: string): ServiceError {
 test('every client in a process learns that a stopped node refuses the connection', async () => {
   const address = `127.0.0.1:${await freePorts(1)}`;
   for (let count = 0; count < 3; count++) {
-    const client = new RaftctlAdapter({ endpoints: [address] });
+    const client = openClient({ endpoints: [address] });
     onTestFinished(() => client.close());
-    await expect(client.identify(address)).rejects.toThrow('refused the connection');
+    await expect(statusAt(client.context, address)).rejects.toThrow('refused the connection');
   }
 });
 

@@ -5,7 +5,10 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import Status from '../../commands/status.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import type { Client } from '../../src/client/index.js';
+import { statusIfUp } from '../../src/client/joiners.js';
+import { openClient } from '../../src/client/library/client.js';
+import { statusAt } from '../../src/client/node-calls.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import { AuthServiceService, GetMemberIdsResponse } from '../../src/gen/raftctl/v1/auth.js';
 import { afterThisTest } from '../clean-up.js';
@@ -50,9 +53,9 @@ async function startNode(
 
 type Node = Awaited<ReturnType<typeof startNode>>;
 
-function connect(...nodes: { address: string }[]): RaftctlAdapter {
+function connect(...nodes: { address: string }[]): Client {
   const endpoints = nodes.map(({ address }) => address);
-  const client = new RaftctlAdapter({
+  const client = openClient({
     endpoints,
     token,
     tls: { ca: authority.cert },
@@ -64,8 +67,8 @@ function connect(...nodes: { address: string }[]): RaftctlAdapter {
 }
 
 /** Calls each node, and returns for each whether it has the token. */
-async function receivers(client: RaftctlAdapter, nodes: readonly Node[]): Promise<boolean[]> {
-  await Promise.allSettled(nodes.map(({ address }) => client.identify(address)));
+async function receivers(client: Client, nodes: readonly Node[]): Promise<boolean[]> {
+  await Promise.allSettled(nodes.map(({ address }) => statusAt(client.context, address)));
   return nodes.map(({ hasToken }) => hasToken);
 }
 
@@ -150,7 +153,7 @@ test('the token waits for a member that answers after the removed node', async (
   const answered = Promise.withResolvers<void>();
   member.beforeAnswer = () => answered.promise;
   removed.beforeAnswer = async () => void setImmediate(answered.resolve);
-  await expect(connect(removed, member).identify(removed.address)).rejects.toMatchObject({
+  await expect(statusAt(connect(removed, member).context, removed.address)).rejects.toMatchObject({
     code: 'E_TLS',
     changed: 'no',
     message: expect.stringContaining(`node 2 is not a member, says node 1 at ${member.address}`),
@@ -165,7 +168,7 @@ test('a running client asks again when it reconnects, and remembers the answer w
   await old.stop();
   member.report = { members: [1] };
   const thief = await startNode(2, undefined, { port: old.port });
-  const isRefused = () => expect(client.identify(thief.address)).rejects.toThrow('node 2 is not a member');
+  const isRefused = () => expect(statusAt(client.context, thief.address)).rejects.toThrow('node 2 is not a member');
   await vi.waitFor(isRefused, 20_000);
   await member.stop();
   await isRefused();
@@ -188,14 +191,14 @@ test.each([
 ])('at the address of a joiner, %s gets no token', async (_, id, named) => {
   const [member, joiner] = [await startNode(1, { members: [1], removed: [2] }), await startNode(id, {})];
   joiner.beforeAnswer = vi.fn(async () => {});
-  await Promise.allSettled([connect(member).statusIfUp(joiner.address, named)]);
+  await Promise.allSettled([statusIfUp(connect(member).context, joiner.address, named)]);
   expect(joiner.beforeAnswer).toHaveBeenCalled();
   expect(joiner.hasToken).toBe(false);
 });
 
 test('if the endpoints have certificates of two clusters, neither gets the token', async () => {
   const nodes = [await startNode(1), await startNode(1, undefined, { clusterId: 'ee'.repeat(16) })];
-  await expect(connect(...nodes).client.kv.get('a')).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
+  await expect(connect(...nodes).kv.get('a')).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
   expect(nodes.map(({ hasToken }) => hasToken)).toEqual([false, false]);
 });
 
@@ -206,9 +209,9 @@ test('a real member tells, also if the token is the password of etcdctl', async 
   writeFileSync(clientTokens, tokenLine('admin', 'ci', token), { mode: 0o600 });
   const tls = authority.issueNode(join(daemons.folder, 'tls'), 1);
   const member = await daemons.startNode(1, { tls, clientTokens });
-  await connect(member).client.bootstrap({ name: 'test', voters: [{ id: 1, address: member.address }], learners: [] });
+  await connect(member).bootstrap({ name: 'test', voters: [{ id: 1, address: member.address }], learners: [] });
   const removed = await startNode(2);
-  await connect(removed, member).client.kv.put('a', '1');
+  await connect(removed, member).kv.put('a', '1');
 
   afterThisTest(() => void vi.unstubAllEnvs());
   vi.stubEnv('RAFTCTL_ENDPOINTS', '');

@@ -3,12 +3,12 @@ import { constants, createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
+import { openClient } from '../../src/client/library/client.js';
 import { createClient as createLibraryClient } from '../../src/client/library/index.js';
 import { ClientContext } from '../../src/client/routing/context.js';
 import { toSettings } from '../../src/client/routing/options.js';
 import { probe } from '../../src/client/routing/survey.js';
 import { EtcdConnection } from '../../src/clusters/etcd/connection.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { MaintenanceService } from '../../src/gen/etcdserverpb/etcd.js';
 import { HealthService } from '../../src/gen/grpc/health/v1/health.js';
 import { errorOf, startTrio } from './fake-node.js';
@@ -93,9 +93,9 @@ async function droppingLate(method: 'get' | 'put') {
 }
 
 test('a read whose connection breaks after a long wait names the dial timeout', async () => {
-  const client = new RaftctlAdapter(await droppingLate('get'));
+  const client = openClient(await droppingLate('get'));
   onTestFinished(() => client.close());
-  expect((await errorOf(client.client.kv.get('key'))).facts.join()).toContain('needs a longer dial timeout');
+  expect((await errorOf(client.kv.get('key'))).facts.join()).toContain('needs a longer dial timeout');
 });
 
 test('the library does not promise that a write without an answer can be repeated', async () => {

@@ -1,15 +1,17 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import { viewCluster, watchCluster } from '../../src/client/cluster-view.js';
+import type { Client } from '../../src/client/index.js';
+import { openClient } from '../../src/client/library/client.js';
 import { Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { type FakeNode, startTrio } from './fake-node.js';
 
 let nodes: [FakeNode, FakeNode, FakeNode];
-let client: RaftctlAdapter;
+let client: Client;
 
 beforeEach(async () => {
   nodes = await startTrio();
-  client = new RaftctlAdapter({ endpoints: [nodes[0].address], timeoutMs: 3000 });
+  client = openClient({ endpoints: [nodes[0].address], timeoutMs: 3000 });
 });
 afterEach(() => {
   client.close();
@@ -34,7 +36,7 @@ test('a restarted node is noticed even if the others send constant updates', asy
   late.stop();
   const stop = new AbortController();
   let isBack = false;
-  for await (const sight of client.watch(stop.signal)) {
+  for await (const sight of watchCluster(client.context, stop.signal)) {
     if (sight instanceof RaftctlError) throw sight;
     const isSeen = sight.nodes.some(({ id, status }) => id === 3 && status !== undefined);
     expect(isSeen && !isBack).toBe(false);
@@ -51,7 +53,7 @@ test('the streams end when the caller aborts or stops iterating', async () => {
     node.onStream('watchStatus', () => busy(node, ended.resolve));
     return ended.promise;
   });
-  for await (const _ of client.watch(new AbortController().signal)) {
+  for await (const _ of watchCluster(client.context, new AbortController().signal)) {
     if (nodes.every((node) => node.requests('watchStatus').length > 0)) break;
   }
   await Promise.all(ends);
@@ -60,11 +62,11 @@ test('the streams end when the caller aborts or stops iterating', async () => {
 test('a watch of many nodes makes Node print no warning', async () => {
   const warn = vi.spyOn(process, 'emitWarning');
   const dead = Array.from({ length: 12 }, (_, at) => `127.0.0.${at + 2}:1`);
-  const wide = new RaftctlAdapter({ endpoints: [nodes[0].address, ...dead] });
+  const wide = openClient({ endpoints: [nodes[0].address, ...dead] });
   onTestFinished(() => wide.close());
   nodes[0].onStream('watchStatus', () => busy(nodes[0]));
   let sights = 0;
-  for await (const _ of wide.watch(new AbortController().signal)) if (++sights === 5) break;
+  for await (const _ of watchCluster(wide.context, new AbortController().signal)) if (++sights === 5) break;
   expect(warn).not.toHaveBeenCalled();
 });
 
@@ -79,7 +81,7 @@ test('a clock that jumps during the watch is read again', async () => {
     await Promise.withResolvers<void>().promise;
   });
   let readMs = 0;
-  for await (const sight of client.watch(AbortSignal.timeout(3000))) {
+  for await (const sight of watchCluster(client.context, AbortSignal.timeout(3000))) {
     if (sight instanceof RaftctlError) throw sight;
     readMs = sight.nodes[0]?.clockAheadMs ?? 0;
     if (readMs > aheadMs / 2 && aheadMs > 0) break;
@@ -92,5 +94,5 @@ test('a view that falls into a hand-over is taken again', async () => {
     const during = { ...node.status, leader: 0, role: Role.FOLLOWER };
     node.on('getStatus', () => ({ status: node.requests('getStatus').length === 1 ? during : node.status }));
   }
-  expect(await client.view()).toMatchObject({ ledBy: { id: 1 }, absence: undefined });
+  expect(await viewCluster(client.context)).toMatchObject({ ledBy: { id: 1 }, absence: undefined });
 });

@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { ChannelCredentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { DATA_FORMAT, features } from '../../src/base/peer-facts.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import { viewCluster } from '../../src/client/cluster-view.js';
+import { openClient } from '../../src/client/library/client.js';
+import { changeMembers } from '../../src/client/member-changes.js';
 import type { TlsFiles } from '../../src/daemon/index.js';
 import { nodeCertificate, readTlsFiles } from '../../src/daemon/tls-files.js';
 import {
@@ -74,21 +76,21 @@ describe('the certificate of a node', () => {
     const address = daemon.address.replace('127.0.0.1', 'localhost');
     const admin = authority.certify({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'ops' });
     const tls = { ca: Buffer.from(authority.cert), cert: Buffer.from(admin.cert), key: Buffer.from(admin.key) };
-    const adapter = new RaftctlAdapter({ endpoints: [address], tls });
+    const adapter = openClient({ endpoints: [address], tls });
     afterThisTest(() => adapter.close());
-    await adapter.client.bootstrap({
+    await adapter.bootstrap({
       clusterId: testClusterId,
       name: 'test',
       voters: [{ id: 1, address }],
       learners: [],
     });
-    await adapter.client.kv.put('a', '1');
+    await adapter.kv.put('a', '1');
     const problemWith = async (host: string) => {
       const { cert, key } = authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 1 }, 1, [host]);
       writeFileSync(files.cert, cert);
       writeFileSync(files.key, key);
       await daemon.reloadCredentials();
-      return (await adapter.view()).leader?.credentialsProblem;
+      return (await viewCluster(adapter.context)).leader?.credentialsProblem;
     };
     expect(await problemWith('127.0.0.1')).toContain(`does not name ${address}`);
     expect(await problemWith('localhost')).toBeUndefined();
@@ -99,18 +101,18 @@ describe('the certificate of a node', () => {
     const daemon = await cluster.startNode(1, { tls: files });
     const admin = authority.certify({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'ops' });
     const tls = { ca, cert: Buffer.from(admin.cert), key: Buffer.from(admin.key) };
-    const adapter = new RaftctlAdapter({ endpoints: [daemon.address], tls });
+    const adapter = openClient({ endpoints: [daemon.address], tls });
     const { cert, key } = authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 4 });
     const shown = ChannelCredentials.createSsl(ca, Buffer.from(key), Buffer.from(cert));
     const members = new MemberServiceClient(daemon.address, shown, ownConnection);
     try {
-      await adapter.client.bootstrap({
+      await adapter.bootstrap({
         clusterId: testClusterId,
         name: 'test',
         voters: [{ id: 1, address: daemon.address }],
         learners: [],
       });
-      await adapter.client.kv.put('a', '1');
+      await adapter.kv.put('a', '1');
       const announce = (certificateNames: string[]) =>
         unary(
           members,
@@ -122,7 +124,7 @@ describe('the certificate of a node', () => {
         );
       const verdict = async () => {
         const wanted = ChangeMembersRequest.fromPartial({ learners: { ids: [4] }, dryRun: true, requestId: 'r' });
-        for await (const { plan } of adapter.changeMembers(wanted)) {
+        for await (const { plan } of changeMembers(adapter.context, wanted)) {
           const check = plan?.checks.find(({ id }) => id === 'tls-identity');
           return check && `${CheckStatus[check.status]} ${check.message}`;
         }

@@ -1,7 +1,9 @@
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import { viewCluster } from '../../src/client/cluster-view.js';
+import { openClient } from '../../src/client/library/client.js';
+import { triggerSnapshot } from '../../src/client/snapshot.js';
 import { assessNodes } from '../../src/clusters/raftctl/diagnosis/advice.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { applyRecovery, applyRestore, collectNode } from '../../src/offline/index.js';
@@ -30,7 +32,7 @@ async function start(...ids: number[]): Promise<void> {
 }
 
 function clientOf(id: number) {
-  const client = new RaftctlAdapter({ endpoints: [node(id).address] });
+  const client = openClient({ endpoints: [node(id).address] });
   afterThisTest(() => client.close());
   return client;
 }
@@ -69,9 +71,9 @@ beforeEach(async () => {
   [daemons, nodes] = [new InProcessCluster(), new Map()];
   await start(1, 2, 3, 4);
   const placed = (ids: number[]) => ids.map((id) => ({ id, address: node(id).address }));
-  await clientOf(1).client.bootstrap({ name: '', voters: placed([1, 4]), learners: placed([2, 3]) });
+  await clientOf(1).bootstrap({ name: '', voters: placed([1, 4]), learners: placed([2, 3]) });
   await write('old', 1, 4);
-  const { index, term } = (await clientOf(1).triggerSnapshot(1, 0)).snapshot ?? {};
+  const { index, term } = (await triggerSnapshot(clientOf(1).context, 1, 0)).snapshot ?? {};
   await cp(join(dataDirOf(1), 'snapshots', `${index}-${term}.snap`), join(daemons.folder, 'backup.snap'));
   await stop(1, 2, 3, 4);
 });
@@ -95,7 +97,7 @@ describe.each([
   test('a majority waits for the last voter, and names it', async () => {
     await startWithoutThird();
     await expect(daemons.put(node(1), 'early')).rejects.toThrow('waits for n3');
-    const view = await clientOf(1).view();
+    const view = await viewCluster(clientOf(1).context);
     expect(view.absence?.message).toContain('waits for n3');
     expect(assessNodes(view).findings[0]).toMatchObject({ id: 'first-election', nodes: [3] });
     await start(3);
@@ -123,7 +125,7 @@ describe.each([
     const isRefused = ({ id, error }: { id: number; error: string }) => id === 1 && error.includes('another data');
     const status = await daemons.untilStatus(node(2), ({ links }) => links.some(isRefused));
     expect(status.awaitedVoters).toContain(1);
-    expect(await clientOf(1).client.kv.get('paid')).toMatchObject({ value: '1' });
+    expect(await clientOf(1).kv.get('paid')).toMatchObject({ value: '1' });
   });
 
   test.each([

@@ -1,7 +1,10 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { viewCluster } from '../../src/client/cluster-view.js';
+import { checkJoiners } from '../../src/client/joiners.js';
+import { openClient } from '../../src/client/library/client.js';
 import * as library from '../../src/client/library/index.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import { changeMembers, listMembers } from '../../src/client/member-changes.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
 import { ChangeMembersRequest, MemberServiceClient } from '../../src/gen/raftctl/v1/member.js';
@@ -19,14 +22,14 @@ beforeEach(() => {
 afterEach(() => daemons.close());
 
 function clientOf(...nodes: Daemon[]) {
-  const client = new RaftctlAdapter({ endpoints: nodes.map(({ address }) => address) });
+  const client = openClient({ endpoints: nodes.map(({ address }) => address) });
   afterThisTest(() => client.close());
   return client;
 }
 
 function bootstrap(first: Daemon, ...others: Daemon[]) {
   const voters = [first, ...others].map(({ address }, at) => ({ id: at + 1, address }));
-  return clientOf(first).client.bootstrap({ name: '', voters });
+  return clientOf(first).bootstrap({ name: '', voters });
 }
 
 describe('a fresh node that has found a cluster is not bootstrapped, and sends clients elsewhere', () => {
@@ -34,9 +37,9 @@ describe('a fresh node that has found a cluster is not bootstrapped, and sends c
     const fresh = await daemons.startNode(id, { dataDir: join(daemons.folder, 'fresh'), ...options });
     await daemons.untilStatus(fresh, ({ foundClusterAt }) => foundClusterAt.includes(seed.address));
     const hint = `raftctl doctor --endpoints ${seed.address}`;
-    await expect(clientOf(fresh).client.kv.get('a')).rejects.toMatchObject({ code: 'E_NOT_BOOTSTRAPPED', hint });
+    await expect(clientOf(fresh).kv.get('a')).rejects.toMatchObject({ code: 'E_NOT_BOOTSTRAPPED', hint });
     const plan = { name: '', voters: [{ id, address: fresh.address }] };
-    await expect(clientOf(fresh).client.bootstrap(plan)).rejects.toMatchObject({ code: 'E_REFUSED', hint });
+    await expect(clientOf(fresh).bootstrap(plan)).rejects.toMatchObject({ code: 'E_REFUSED', hint });
     const read = unary(daemons.clientOf(KVClient, fresh), KVService.range, everything);
     await expect(read).rejects.toThrow('there is no connection available');
   }
@@ -82,12 +85,15 @@ test('wiped members are not bootstrapped while a member that they remember is do
 
   const voters = [second, third].map(({ address }, at) => ({ id: at + 2, address }));
   const hint = `raftctl doctor --endpoints ${intact.address}`;
-  await expect(clientOf(wiped).client.bootstrap({ name: '', voters })).rejects.toMatchObject({
+  await expect(clientOf(wiped).bootstrap({ name: '', voters })).rejects.toMatchObject({
     code: 'E_REFUSED',
     hint,
   });
-  await expect(clientOf(wiped, second).view()).rejects.toMatchObject({ code: 'E_NOT_BOOTSTRAPPED', hint });
-  const alone = clientOf(wiped, second).client.bootstrap({ name: '', voters: voters.slice(0, 1) });
+  await expect(viewCluster(clientOf(wiped, second).context)).rejects.toMatchObject({
+    code: 'E_NOT_BOOTSTRAPPED',
+    hint,
+  });
+  const alone = clientOf(wiped, second).bootstrap({ name: '', voters: voters.slice(0, 1) });
   await expect(alone).rejects.toThrow('may form a second cluster');
 });
 
@@ -100,7 +106,7 @@ test('a node that asks to join one cluster refuses another, although both have a
   await daemons.untilStatus(fresh, ({ seedClusterId }) => seedClusterId === clusterId);
 
   const peers = [{ id: 2, name: 'n2', address: fresh.address, addedIndex: 0 }];
-  await expect(clientOf(other).checkJoiners(peers)).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
+  await expect(checkJoiners(clientOf(other).context, peers)).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
   const unchecked = ChangeMembersRequest.fromPartial({ peers, voters: { ids: [1] }, learners: { ids: [2] } });
   const events = daemons.clientOf(MemberServiceClient, other).changeMembers(unchecked);
   events.on('error', () => {}).resume();
@@ -121,7 +127,7 @@ test('a waiting node may be added right after its seed has formed a new cluster'
   await daemons.writeOnLeader([seed], 'b');
 
   const peers = [{ id: 2, name: 'n2', address: fresh.address, addedIndex: 0 }];
-  expect(await clientOf(seed).checkJoiners(peers)).toEqual([]);
+  expect(await checkJoiners(clientOf(seed).context, peers)).toEqual([]);
 });
 
 test('a removed voter with an empty directory is refused before the change, even without --join', async () => {
@@ -130,15 +136,15 @@ test('a removed voter with an empty directory is refused before the change, even
   await daemons.writeOnLeader(members, 'a');
   const client = clientOf(members[0], members[1]);
   const removal = { voters: { ids: [1, 2] }, requestId: 'removal' };
-  for await (const _ of client.changeMembers(ChangeMembersRequest.create(removal)));
-  await waitUntil(async () => (await client.listMembers()).removed.length === 1, { interval: 50 });
+  for await (const _ of changeMembers(client.context, ChangeMembersRequest.create(removal)));
+  await waitUntil(async () => (await listMembers(client.context)).removed.length === 1, { interval: 50 });
   const peers = [{ id: 3, address: members[2].address }];
-  expect(await client.checkJoiners(peers)).toEqual([]);
+  expect(await checkJoiners(client.context, peers)).toEqual([]);
 
   await members[2].stop();
   await daemons.startNode(3, { dataDir: join(daemons.folder, 'empty'), listen: members[2].address });
-  await expect(client.checkJoiners(peers)).rejects.toThrow('now has another data directory');
-  expect(await client.checkJoiners(peers, ['id-reuse'])).toEqual([]);
+  await expect(checkJoiners(client.context, peers)).rejects.toThrow('now has another data directory');
+  expect(await checkJoiners(client.context, peers, ['id-reuse'])).toEqual([]);
 });
 
 test('a node whose seed is fresh too can be bootstrapped', async () => {
@@ -165,7 +171,9 @@ describe('if the only seed is gone', () => {
     await seed.stop();
 
     const client = clientOf(...members);
-    await waitUntil(async () => (await client.listMembers()).announced.some(({ id }) => id === 4), { interval: 50 });
+    await waitUntil(async () => (await listMembers(client.context)).announced.some(({ id }) => id === 4), {
+      interval: 50,
+    });
     await daemons.untilStatus(spare, (status) => status.foundClusterAt[0] !== seed.address);
   });
 
@@ -174,13 +182,15 @@ describe('if the only seed is gone', () => {
     await seed.stop();
     const fresh = await daemons.startNode(4, { join: [seed.address] });
     await daemons.untilStatus(fresh, ({ joinError }) => joinError !== undefined);
-    await expect(clientOf(fresh).view()).rejects.toMatchObject({ hint: expect.stringContaining('--join') });
+    await expect(viewCluster(clientOf(fresh).context)).rejects.toMatchObject({
+      hint: expect.stringContaining('--join'),
+    });
 
     const client = clientOf(...others);
     const peers = [{ id: 4, name: 'n4', address: fresh.address, addedIndex: 0 }];
-    expect(await client.checkJoiners(peers)).toEqual([]);
+    expect(await checkJoiners(client.context, peers)).toEqual([]);
     const request = ChangeMembersRequest.fromPartial({ requestId: 'add', peers, learners: { ids: [4] } });
-    await Array.fromAsync(client.changeMembers(request));
+    await Array.fromAsync(changeMembers(client.context, request));
     await daemons.untilStatus(fresh, ({ members: known }) => known.length === 4);
   });
 });
@@ -192,7 +202,7 @@ test('a wiped voter is neither added nor bootstrapped, and both errors say how t
   const { address } = await daemons.startNode(3, { dataDir: join(daemons.folder, 'wiped'), listen: third.address });
 
   const client = clientOf(first);
-  await expect(resolveJoiner(client, { address }, await client.listMembers())).rejects.toMatchObject({
+  await expect(resolveJoiner(client, { address }, await listMembers(client.context))).rejects.toMatchObject({
     message: `node 3 at ${address} is a member, but its data is gone`,
     hint: `after that: raftctl member replace 3 --with ${address}`,
   });
@@ -207,24 +217,24 @@ test('a client tells a second bootstrap from the first, although both have one c
   const { clusterId } = await bootstrap(first, second, third);
   await Promise.all([first, second, third].map((daemon) => daemon.stop()));
   const twin = await daemons.startNode(1, { dataDir: join(daemons.folder, 'wiped'), listen: first.address });
-  await clientOf(twin).client.bootstrap({ name: '', clusterId, voters: [{ id: 1, address: twin.address }] });
+  await clientOf(twin).bootstrap({ name: '', clusterId, voters: [{ id: 1, address: twin.address }] });
   const intact = await daemons.startNode(2, { listen: second.address });
   await daemons.writeOnLeader([twin], 'a');
 
-  const view = await clientOf(intact).view();
+  const view = await viewCluster(clientOf(intact).context);
   expect(view).toMatchObject({ ledBy: undefined, strangers: [{ id: 1, clusterId }] });
   await daemons.startNode(3, { listen: third.address });
-  await clientOf(intact).client.kv.put('b', '1');
+  await clientOf(intact).kv.put('b', '1');
   const peers = [{ id: 1, name: '', address: twin.address, addedIndex: 0 }];
-  await expect(clientOf(intact).checkJoiners(peers)).rejects.toThrow('another cluster with the same id');
-  await expect(clientOf(twin, intact).client.kv.put('b', '2')).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
+  await expect(checkJoiners(clientOf(intact).context, peers)).rejects.toThrow('another cluster with the same id');
+  await expect(clientOf(twin, intact).kv.put('b', '2')).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
 });
 
 test('the library refuses an address at which another node answers, and changes nothing', async () => {
   const [own, foreign] = await Promise.all([daemons.startNode(1), daemons.startNode(2)]);
   const { address } = foreign;
   await bootstrap(own);
-  await clientOf(foreign).client.bootstrap({ name: '', voters: [{ id: 2, address }] });
+  await clientOf(foreign).bootstrap({ name: '', voters: [{ id: 2, address }] });
   const client = library.createClient({ endpoints: [own.address] });
   afterThisTest(() => client.close());
 

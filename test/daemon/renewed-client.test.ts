@@ -30,7 +30,7 @@ test.each([
 
   class Renewing extends ClusterCommand<typeof Renewing> {
     async execute() {
-      const clients = hasSeveral ? await this.connectMany(2) : [await this.connect()];
+      const clients = [await this.nodes(), ...(hasSeveral ? [await this.connector.client({})] : [])];
       const identify = () => Promise.all(clients.map((client) => client.whoAmI()));
       await expect(identify()).rejects.toMatchObject({ exitCode: 3 });
       copyFileSync(renewed.key, key);

@@ -4,9 +4,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { openClient } from '../../src/client/library/client.js';
+import { statusAt } from '../../src/client/node-calls.js';
 import { Channel } from '../../src/clusters/etcd/channel.js';
 import { fetchMetrics } from '../../src/clusters/etcd/metrics.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { isCertifiedBy } from '../../src/credentials/index.js';
 import { readTlsFiles } from '../../src/daemon/tls-files.js';
 import { HealthService } from '../../src/gen/grpc/health/v1/health.js';
@@ -48,7 +49,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 function connect(address: string, ca: string | undefined, name: string, chain = '') {
   const tls = { ...(ca && { ca: pem(ca) }), cert: pem(name) + chain, key: keyOf(name) };
-  const adapter = new RaftctlAdapter({ endpoints: [address], tls, dialTimeoutMs: 20_000, timeoutMs: 20_000 });
+  const adapter = openClient({ endpoints: [address], tls, dialTimeoutMs: 20_000, timeoutMs: 20_000 });
   afterThisTest(() => adapter.close());
   return adapter;
 }
@@ -60,21 +61,21 @@ test('an intermediate authority without its root is enough for nodes and their c
   const voters = nodes.map(({ address }, at) => ({ id: at + 1, address }));
   const { address } = nodes[0]!;
   const adapter = connect(address, 'ours', 'ops');
-  await adapter.client.bootstrap({ name: 'test', voters, learners: [] });
-  await adapter.client.kv.put('a', '1');
+  await adapter.bootstrap({ name: 'test', voters, learners: [] });
+  await adapter.kv.put('a', '1');
 
   const tls = { ca: pem('ours'), cert: pem('ops'), key: keyOf('ops') };
   const options = { endpoints: [], timeoutMs: 20_000, dialTimeoutMs: 20_000, discover: false, tls };
   const channel = new Channel(`https://${address}`, options);
   afterThisTest(() => channel.close());
   await channel.unary(HealthService.check, { service: '' }, options.timeoutMs);
-  expect(await fetchMetrics(`https://${address}`, options)).toMatch(/^it answers 404/);
+  expect(await fetchMetrics(`https://${address}`, options)).toContain('belongs to a cluster of raftctl');
 
   const stranger = connect(address, 'ours', 'stranger', pem('sibling') + pem('root'));
-  await expect(stranger.identify(address)).rejects.toThrow();
+  await expect(statusAt(stranger.context, address)).rejects.toThrow();
   expect(JSON.stringify(daemons.logger)).toContain('not one of our authority');
   for (const ca of ['sibling', undefined]) {
-    await expect(connect(address, ca, 'ops').identify(address)).rejects.toMatchObject({ code: 'E_TLS' });
+    await expect(statusAt(connect(address, ca, 'ops').context, address)).rejects.toMatchObject({ code: 'E_TLS' });
   }
 });
 

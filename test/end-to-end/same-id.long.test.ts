@@ -1,7 +1,9 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
+import { openClient } from '../../src/client/library/client.js';
+import { updateMember } from '../../src/client/member-changes.js';
+import { statusAt } from '../../src/client/node-calls.js';
 import { UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
 import type { MemberListData } from '../../src/operations/members/member-list.js';
 import { afterThisTest } from '../clean-up.js';
@@ -41,10 +43,10 @@ test('no command or hint gives a member the address of an empty node with its id
   expect(json.data).toMatchObject({ findings: [{ id: 'duplicate-id', what: expect.stringContaining(other) }] });
 
   // The leader refuses too, for callers that do not ask the new address.
-  const client = new RaftctlAdapter({ endpoints: [cluster.address(1)] });
+  const client = openClient({ endpoints: [cluster.address(1)] });
   afterThisTest(() => client.close());
-  await expect.poll(async () => (await client.identify(other)).joinError).toContain('another data directory');
-  const moving = client.updateMember(UpdateMemberRequest.create({ id: 1, address: other }));
+  await expect.poll(async () => (await statusAt(client.context, other)).joinError).toContain('another data directory');
+  const moving = updateMember(client.context, UpdateMemberRequest.create({ id: 1, address: other }));
   await expect(moving).rejects.toMatchObject({ code: 'E_WRONG_NODE' });
   expect((await listed())[0]?.address).toBe(cluster.address(1));
 });
@@ -93,8 +95,8 @@ test('a removed learner that still runs is not taken for the new member with its
   const { json } = await cluster.run(['doctor'], [5, ...voters]);
   expect(json.data).toMatchObject({ findings: [{ id: 'duplicate-id' }] });
   await cluster.succeed(['node', 'drain', '4'], [5, ...voters]);
-  const client = new RaftctlAdapter({ endpoints: [cluster.address(1)] });
+  const client = openClient({ endpoints: [cluster.address(1)] });
   afterThisTest(() => client.close());
-  const statuses = await Promise.all([4, 5].map((place) => client.identify(cluster.address(place))));
+  const statuses = await Promise.all([4, 5].map((place) => statusAt(client.context, cluster.address(place))));
   expect(statuses.map(({ drained }) => drained === true)).toEqual([true, false]);
 });

@@ -4,11 +4,11 @@ import type { ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { openClient } from '../../src/client/library/client.js';
 import { CLAIM_SECONDS_MAX, leaseClaims, takeClaim } from '../../src/clusters/claim.js';
 import { openCluster as openConsul } from '../../src/clusters/consul/cluster.js';
 import { openCluster as openEtcd } from '../../src/clusters/etcd/cluster.js';
 import type { Cluster } from '../../src/clusters/model.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { openCluster as openOwn } from '../../src/clusters/raftctl/cluster.js';
 import { afterThisFile } from '../clean-up.js';
 import { startConsul } from '../clusters/consul/cluster.js';
@@ -32,14 +32,14 @@ describe.concurrent('the claim', () => {
     story(async () => {
       const cluster = await InProcessCluster.start({ ids: [1], voters: [1] });
       const endpoints = [cluster.address(1)];
-      const nodes = new RaftctlAdapter({ endpoints });
+      const nodes = openClient({ endpoints });
       afterThisFile(() => {
         nodes.close();
         return cluster.close();
       });
       return {
         home: cluster.folder,
-        open: () => openOwn({ ...timing, endpoints, nodes }),
+        open: () => openOwn(nodes),
         start: (args) => startBinary([...args, '-e', cluster.address(1)], cluster.folder),
       };
     }));

@@ -6,11 +6,11 @@
 import { globSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { orError, RaftctlError } from '../../src/base/errors.js';
+import { openClient } from '../../src/client/library/client.js';
 import { openCluster as openConsul } from '../../src/clusters/consul/cluster.js';
 import { openCluster as openEtcd } from '../../src/clusters/etcd/cluster.js';
 import type { Cluster, Target } from '../../src/clusters/model.js';
 import { openCluster as openNomad } from '../../src/clusters/nomad/cluster.js';
-import { RaftctlAdapter } from '../../src/clusters/raftctl/adapter.js';
 import { openCluster as openOwn } from '../../src/clusters/raftctl/cluster.js';
 import { openCluster as openVault } from '../../src/clusters/vault/cluster.js';
 import { assess } from '../../src/diagnosis/assess.js';
@@ -155,8 +155,8 @@ describe('raftctl', () =>
       loseQuorum: () => Promise.all([cluster.kill(2), cluster.kill(3)]),
       open(target) {
         const { endpoints, timeoutMs, dialTimeoutMs, discover } = target;
-        const nodes = new RaftctlAdapter({ endpoints: [...endpoints], timeoutMs, dialTimeoutMs, discover });
-        return { ...openOwn({ ...target, nodes }), [Symbol.dispose]: () => nodes.close() };
+        const nodes = openClient({ endpoints: [...endpoints], timeoutMs, dialTimeoutMs, discover });
+        return { ...openOwn(nodes), [Symbol.dispose]: () => nodes.close() };
       },
     };
   }));

@@ -2,7 +2,7 @@ import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { reasonFlag } from '../../../src/cli/command/flags.js';
 import { needlessYesFlag, waitFlags } from '../../../src/cli/member/change-flags.js';
-import { abortChange, changeStatusOutput } from '../../../src/operations/members/joint/change-status.js';
+import { abortAndSettle, changeStatusOutput } from '../../../src/operations/members/joint/change-status.js';
 
 export default class MemberChangeAbort extends ClusterCommand<typeof MemberChangeAbort> {
   static override summary = 'abort a running membership change';
@@ -19,7 +19,7 @@ export default class MemberChangeAbort extends ClusterCommand<typeof MemberChang
   static override mutating = true;
 
   async execute() {
-    const { data, error } = await abortChange(await this.ownCluster(), this.args.id ?? '', this.flags, this.progress);
+    const { data, error } = await abortAndSettle(await this.nodes(), this.args.id ?? '', this.flags, this.progress);
     this.fail(error);
     return changeStatusOutput(data, this.tableOptions.width);
   }

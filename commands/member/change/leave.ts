@@ -1,6 +1,7 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { needlessYesFlag } from '../../../src/cli/member/change-flags.js';
+import { leaveJoint } from '../../../src/client/member-changes.js';
 import { configText, toConfigData } from '../../../src/model/configuration.js';
 import { silentVoterWarnings } from '../../../src/operations/members/joint/change-status.js';
 
@@ -19,8 +20,8 @@ export default class MemberChangeLeave extends ClusterCommand<typeof MemberChang
   static override mutating = true;
 
   async execute() {
-    const client = await this.ownCluster();
-    const { configIndex, confState } = await client.changes.leave(this.args.id ?? '');
+    const client = await this.nodes();
+    const { configIndex, confState } = await leaveJoint(client.context, this.args.id ?? '');
     for (const warning of await silentVoterWarnings(client)) this.caution(warning);
     const data = toConfigData(configIndex, confState);
     return { data, text: configText(data) };

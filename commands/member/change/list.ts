@@ -1,5 +1,7 @@
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../../src/cli/command/flags.js';
+import { hasLeader } from '../../../src/client/leadership.js';
+import { listChanges } from '../../../src/client/member-changes.js';
 import { toRecordData } from '../../../src/operations/members/joint/change-data.js';
 import { changeListText } from '../../../src/operations/members/joint/change-status.js';
 
@@ -15,9 +17,12 @@ export default class MemberChangeList extends ClusterCommand<typeof MemberChange
   static override kind = 'ChangeList';
 
   async execute() {
-    const client = await this.ownCluster();
-    const [records, hasLeader] = await Promise.all([client.changes.list(this.flags.limit), client.hasLeader()]);
-    if (!hasLeader) {
+    const client = await this.nodes();
+    const [records, isLed] = await Promise.all([
+      listChanges(client.context, this.flags.limit),
+      hasLeader(client.context),
+    ]);
+    if (!isLed) {
       this.caution({ code: 'W_NO_LEADER', message: 'there is no leader, so recent changes may be missing' });
     }
     const changes = records.map(toRecordData);

@@ -16,7 +16,7 @@ export default class MemberChangeStatus extends ClusterCommand<typeof MemberChan
   static override kind = 'ChangeStatus';
 
   async execute() {
-    const client = await this.ownCluster();
+    const client = await this.nodes();
     let { data, end } = await fetchChange(client, this.args.id ?? '');
     if (this.flags.watch) {
       for await (const next of pollChange(client, data.id)) {

@@ -2,6 +2,7 @@ import { Args } from '@oclif/core';
 import { RaftctlError } from '../../../src/base/errors.js';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { waitFlags } from '../../../src/cli/member/change-flags.js';
+import { watchChange } from '../../../src/client/member-changes.js';
 import { phaseNames } from '../../../src/client/wire-names.js';
 import { stillRunning } from '../../../src/operations/members/joint/change-data.js';
 import { changeStatusOutput, fetchChange } from '../../../src/operations/members/joint/change-status.js';
@@ -21,14 +22,14 @@ export default class MemberChangeWatch extends ClusterCommand<typeof MemberChang
   static override kind = 'ChangeStatus';
 
   async execute() {
-    const client = await this.ownCluster();
+    const client = await this.nodes();
     const { data: before, end: ended } = await fetchChange(client, this.args.id ?? '');
     if (before.endedAt !== null) {
       this.answer(ended);
       return changeStatusOutput(before, this.tableOptions.width);
     }
     const reporting = { quiet: this.quiet, verbose: this.verbose, format: this.format };
-    const { last, detached } = await followChange((...caller) => client.changes.watch(before.id, ...caller), {
+    const { last, detached } = await followChange((...caller) => watchChange(client.context, before.id, ...caller), {
       id: before.id,
       report: reportFor(before.id, reporting, process.stderr, process.env),
       wait: true,

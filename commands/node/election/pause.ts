@@ -18,6 +18,6 @@ export default class NodeElectionPause extends ClusterCommand<typeof NodeElectio
 
   async execute() {
     const id = await this.nodeId(this.args.id);
-    return setElections(await this.connect(), id, true);
+    return setElections(await this.nodes(), id, true);
   }
 }

@@ -17,6 +17,6 @@ export default class NodeElectionResume extends ClusterCommand<typeof NodeElecti
 
   async execute() {
     const id = await this.nodeId(this.args.id);
-    return setElections(await this.connect(), id, false);
+    return setElections(await this.nodes(), id, false);
   }
 }

@@ -54,7 +54,7 @@ export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRes
       },
       onProgress: (done, total) => bar.update(done, total),
     }).finally(() => bar[Symbol.dispose]());
-    this.cluster = { id: plan.clusterId, name: plan.clusterName, incarnation: node.incarnation };
+    this.identity = { id: plan.clusterId, name: plan.clusterName, incarnation: node.incarnation };
     const data = { ...node, others: plan.members.map(({ id }) => id).filter((id) => id !== node.id) };
     return { data, text: restoredText(data, { plan: planFile, snapshot: file }), names: [`node/${node.id}`] };
   }

@@ -49,7 +49,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   /** A command that streams a file to stdout sets this to stderr. */
   protected resultStream: NodeJS.WritableStream = process.stdout;
   protected source: Source | undefined;
-  protected cluster: ClusterIdentity | undefined;
+  protected identity: ClusterIdentity | undefined;
   /** Whether the output suggested commands that do not name their cluster. */
   protected hasShownCommands = false;
   #errorStyle: Style = plainStyle;
@@ -202,7 +202,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
 
   async #writeDocument(data: unknown, failure: RaftctlError | undefined): Promise<void> {
     if (!isDocument(this.format)) return;
-    const { kind, source, cluster } = this;
+    const { kind, source, identity: cluster } = this;
     const error = failure && this.#withFullHint(failure);
     const envelope = toEnvelope({ kind, data, error, source, cluster, warnings: this.#warnings }, new Date());
     this.resultStream.write(await documentText(envelope, this.format));

@@ -9,7 +9,7 @@ export class Members extends ClusterCommand<typeof Members> {
   static override baseFlags = wholeClusterFlags;
 
   async execute() {
-    return { data: await (await this.open()).listNames(), text: '' };
+    return { data: await (await this.cluster()).listNames(), text: '' };
   }
 }
 

@@ -1,4 +1,3 @@
-/** `--all-contexts`: asks the cluster of every context, each with only its own credentials. */
 import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { memberName } from '../../base/member-id.js';
@@ -7,7 +6,6 @@ import { counted } from '../../base/words.js';
 import type { ConnectionFlags, Context } from '../../clusters/access/choice.js';
 import { Connector } from '../../clusters/choosing/connector.js';
 import { configFiles, listContexts } from '../../clusters/choosing/contexts.js';
-import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { type Assessment, assess, diagnose, doctorError, outageOf } from '../../diagnosis/assess.js';
 import { isUncertain } from '../../diagnosis/cluster-rules.js';
 import { answers } from '../../diagnosis/members.js';
@@ -145,16 +143,13 @@ async function ask(context: Context, question: Question, timing: Timing) {
 
 function connectorOf(context: Context, timing: Timing, warn: (code: string, message: string) => void): Connector {
   const { timeout, 'dial-timeout': dialTimeout, 'no-discover': noDiscover } = timing;
-  let nodes: Promise<RaftctlAdapter> | undefined;
-  const connector: Connector = new Connector({
+  return new Connector({
     only: context,
     flags: () => ({ timeout, 'dial-timeout': dialTimeout, 'no-discover': noDiscover, insecure: false }),
     isTyped: () => true,
-    nodes: (options) => (nodes ??= connector.client(options)),
     warn,
     withhold: (message) => warn('W_SECRET_WITHHELD', message),
   });
-  return connector;
 }
 
 function summaryOf({ seen: { leader, members }, causes }: Assessment): string {

@@ -1,8 +1,8 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
 import { counted } from '../../base/words.js';
-import type { ProposeOptions, ProposeOutcome, ProposeResult } from '../../client/index.js';
-import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
+import type { Client, ProposeOptions, ProposeOutcome, ProposeResult } from '../../client/index.js';
+import { RefusalMark } from '../../client/refusal-mark.js';
 import { isJson } from '../../input/read-file.js';
 import type { Output } from '../../output/result.js';
 import { APPLIED_BEFORE } from './kv.js';
@@ -13,14 +13,13 @@ import { encodeBytes, type Proposals } from './payload.js';
  * @throws RaftctlError if none was applied
  */
 export async function proposeAll(
-  cluster: RaftctlAdapter,
+  client: Client,
   items: Proposals,
   options: ProposeOptions,
 ): Promise<{ output: Output; error?: RaftctlError }> {
-  const { client } = cluster;
   const tally = new Tally();
   if (items instanceof Uint8Array) tally.add({ ok: true, position: 0, ...(await client.propose(items, options)) });
-  else await proposeBatch(cluster, items, options, tally);
+  else await proposeBatch(client, items, options, tally);
   if (tally.last === undefined) {
     const error = tally.stop ?? tally.firstError ?? usageError('the batch is empty');
     throw error.changed === 'no' ? (tally.inDoubt ?? error) : error;
@@ -31,21 +30,21 @@ export async function proposeAll(
 }
 
 async function proposeBatch(
-  cluster: RaftctlAdapter,
+  client: Client,
   items: Exclude<Proposals, Uint8Array>,
   options: ProposeOptions,
   tally: Tally,
 ): Promise<void> {
-  let mark: ReturnType<RaftctlAdapter['refusalMark']> | undefined;
+  let mark: RefusalMark | undefined;
   let marking: Promise<void> | undefined;
   async function* withMark() {
     for await (const item of items) {
-      mark ??= cluster.refusalMark(item);
+      mark ??= new RefusalMark(client.context, item);
       yield item;
     }
   }
   try {
-    for await (const outcome of cluster.client.proposeStream(withMark(), options)) {
+    for await (const outcome of client.proposeStream(withMark(), options)) {
       tally.add(outcome);
       // The batch ends with an error in any case, and that one says more.
       if (tally.refusal !== undefined && tally.count > 0) marking ??= mark?.set().catch(() => {});

@@ -28,7 +28,11 @@ export interface LoadSettings {
 export abstract class LoadCommand<C extends typeof Command> extends ClusterCommand<C> {
   /** Runs a load and removes its keys, also after an error or Ctrl-C. `leftBehind` is the prefix of remaining keys. */
   protected async runLoad(settings: LoadSettings, durationMs: number, options?: { stop: AbortSignal; keep?: boolean }) {
-    const load = new KvLoad(await this.connectMany(Math.ceil(settings.clients / callersPerConnection)), settings);
+    const { node } = (await this.nodes()).context.settings;
+    // Each client has its own connections and session.
+    const length = Math.ceil(settings.clients / callersPerConnection);
+    const clients = await Promise.all(Array.from({ length }, () => this.connector.client(node ? { node } : {})));
+    const load = new KvLoad(clients, settings);
     let leftBehind = options?.keep ? load.prefix : null;
     const warnOfKeys = (thrown: unknown) => {
       leftBehind = load.prefix;

@@ -30,7 +30,7 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
   /** The engine of this cluster. @throws RaftctlError E_USAGE if the cluster cannot serve the verb */
   protected async engine(verb?: Verb, flag?: string): Promise<Engine> {
     const membership = await this.ability('membership');
-    if (membership.engine === 'joint') return new JointEngine(membership.nodes, this.#options, this.#dialogue);
+    if (membership.engine === 'joint') return this.jointEngine();
     const remedy = verb && membership.lacks[verb];
     if (remedy !== undefined) throw await this.refusal(flag, remedy);
     const engine = new StepEngine(membership, this.#options, this.#dialogue);
@@ -40,7 +40,7 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
 
   /** For commands that need the cluster's record of its changes. */
   protected async jointEngine(): Promise<JointEngine> {
-    return new JointEngine(await this.ownCluster(), this.#options, this.#dialogue);
+    return new JointEngine(await this.nodes(), this.#options, this.#dialogue);
   }
 
   /** Runs a change, or with `--dry-run` shows its plan. */

@@ -172,7 +172,7 @@ async function untilEnter(): Promise<void> {
 
 /** Bootstraps the cluster without the tour. */
 export async function makeCluster(nodes: readonly LocalNode[], endpoints: readonly string[]): Promise<void> {
-  const { client } = await openNodes({ endpoints, timeoutMs: 20_000 });
+  const client = await openNodes({ endpoints, timeoutMs: 20_000 });
   try {
     const voters = nodes.map(({ id, address }) => ({ id, address, name: `n${id}` }));
     await client.bootstrap({ name: 'playground', voters, learners: [] });

@@ -1,10 +1,11 @@
 import type { Interfaces } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
+import type { Client } from '../../client/index.js';
+import { statusAt } from '../../client/node-calls.js';
 import type { ChosenCluster } from '../../clusters/access/choice.js';
 import { toClientOptions } from '../../clusters/access/client-options.js';
 import { openNodes } from '../../clusters/choosing/connector.js';
 import { chooseCluster, isClusterNamed, isOtherKind, mayBeOwnNodes } from '../../clusters/choosing/resolve.js';
-import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { newClusterId } from '../../credentials/index.js';
 import type { Warning } from '../../output/result.js';
 import {
@@ -93,9 +94,9 @@ async function probeAll(cluster: ChosenCluster, flags: ProbeFlags): Promise<Prob
   return merge(answers);
 }
 
-async function probe(client: RaftctlAdapter, address: string): Promise<Probed> {
+async function probe(client: Client, address: string): Promise<Probed> {
   try {
-    const { id, clusterId, incarnation, leader } = await client.identify(address);
+    const { id, clusterId, incarnation, leader } = await statusAt(client.context, address);
     const one = { address, node: id, clusterId: clusterId || null, incarnation, leader: leader || null, reason: null };
     return { found: [one], silent: [] };
   } catch (thrown) {

@@ -59,10 +59,9 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
     const flags = { ...this.values, timeout: this.values['dial-timeout'] } as ConnectionFlags;
     const dataDir = this.values['data-dir'] as string | undefined;
     const isTyped = (flag: string) => this.raw.some((token) => token.type === 'flag' && token.flag === flag);
-    const connector: Connector = new Connector({
+    const connector = new Connector({
       flags: () => flags,
       isTyped,
-      nodes: (options) => connector.client(options),
       warn: (code, message) => this.caution({ code, message }),
       withhold: (message) => this.caution({ code: 'W_SECRET_WITHHELD', message }),
     });

@@ -1,6 +1,7 @@
 import type { Command } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
+import { viewCluster } from '../../client/cluster-view.js';
 import type { SnapshotInfo } from '../../client/index.js';
 import type { Output } from '../../output/result.js';
 import { renderTable, type TableOptions } from '../../output/table.js';
@@ -17,8 +18,8 @@ export abstract class SnapshotsCommand<C extends typeof Command> extends Cluster
 
   /** Asks the given nodes in parallel, or all nodes if none is given. One failure does not hide the other results. */
   protected async onEachNode(given: readonly number[], ask: (id: number) => Promise<SnapshotInfo[]>): Promise<Output> {
-    const client = await this.ownCluster();
-    const nodes = given.length > 0 ? [] : (await client.view()).nodes;
+    const client = await this.nodes();
+    const nodes = given.length > 0 ? [] : (await viewCluster(client.context)).nodes;
     const ids = [...new Set(given), ...nodes.map(({ id }) => id)];
     const askIfRunning = (id: number) => {
       const error = nodes.find((node) => node.id === id && !node.isRunning)?.error;

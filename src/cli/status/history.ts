@@ -25,7 +25,7 @@ export abstract class HistoryCommand<C extends typeof Command> extends ClusterCo
   /** Fetches all events of these types, and selects among them. */
   protected async select(types: EventOptions['types'], flags: Selection) {
     const isWithin = withinPeriod(flags.since, flags.until);
-    const listed = await (await this.connect()).history({ types });
+    const listed = await (await this.nodes()).history({ types });
     const { events, oldest, forgotten = 0, completeSince } = listed;
     const found = events.filter(isWithin).filter((event) => matchesFilter(event, flags));
     const older = found.length - flags.limit;

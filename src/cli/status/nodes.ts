@@ -3,9 +3,9 @@ import { compareIds, type MemberId } from '../../base/member-id.js';
 import { describeLoss, lossHint } from '../../base/peer-facts.js';
 import { formatOffset, formatShare, orUnknown } from '../../base/units.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
-import type { GetLogInfoResponse, NodeStatus, SnapshotInfo } from '../../client/index.js';
+import type { Client, GetLogInfoResponse, NodeStatus, SnapshotInfo } from '../../client/index.js';
+import { getLogInfo } from '../../client/log.js';
 import { roleName } from '../../client/wire-names.js';
-import type { RaftctlAdapter } from '../../clusters/raftctl/adapter.js';
 import { type NodeData, serviceText, toLoadData, toLogData } from '../../clusters/raftctl/diagnosis/cluster-data.js';
 import { flapsText } from '../../clusters/raftctl/diagnosis/network-rules.js';
 import type { MemberRow } from '../../diagnosis/status-data.js';
@@ -17,9 +17,9 @@ import { type Columns, renderColumns, renderTable, type TableOptions } from '../
 import { closest } from '../command/errors.js';
 
 /** The output of `node show`: one node's own view. */
-export async function nodeOutput(status: NodeStatus, client: RaftctlAdapter, options: TableOptions): Promise<Output> {
+export async function nodeOutput(status: NodeStatus, client: Client, options: TableOptions): Promise<Output> {
   // A node that cannot describe its log is still worth showing.
-  const log = await client.logInfo(status.id).catch(() => undefined);
+  const log = await getLogInfo(client.context, status.id).catch(() => undefined);
   const data = toNodeDetailData(status, log);
   return { data, text: () => nodeDetailText(data, options), names: [`node/${data.id}`] };
 }

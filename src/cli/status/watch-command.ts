@@ -7,10 +7,10 @@ import { LineWriter } from '../../output/interrupted.js';
 import type { Warning } from '../../output/result.js';
 import { escapeControl } from '../../output/style.js';
 import { usualWidth } from '../../output/table.js';
-import { ClusterCommand } from '../command/cluster-command.js';
 import { documentText, originOf, toEnvelope } from '../command/documents.js';
 import { durationFlag } from '../command/flags.js';
 import { requireLines } from './events.js';
+import { FollowingCommand } from './following-command.js';
 import { statusScreen } from './screen.js';
 
 /** The flags of a `WatchCommand`. */
@@ -36,7 +36,7 @@ type Render<Seen> = (seen: Seen) => {
 const clearScreen = '\u001b[2J\u001b[H';
 
 /** Base class of commands that show the cluster once, or repeatedly with `--watch`. */
-export abstract class WatchCommand<C extends typeof Command> extends ClusterCommand<C> {
+export abstract class WatchCommand<C extends typeof Command> extends FollowingCommand<C> {
   /** oclif has no flags with an optional value, so `--watch=5s` becomes two flags. Errors name the typed one. */
   override async init(): Promise<void> {
     const isShort = this.argv.findLast((arg) => /^--(?:watch=|interval)/.test(arg))?.startsWith('--watch=');

@@ -79,8 +79,12 @@ export function createClient(options: ClientOptions): Client {
   if (options.token !== undefined && !/^[!-~]+$/.test(options.token)) {
     throw usageError('options.token must be ASCII text without spaces or line ends');
   }
-  const settings = toSettings(options, 'a new call is a new write: read before you repeat it');
-  return new Client(new ClientContext(settings));
+  return openClient(options, 'a new call is a new write: read before you repeat it');
+}
+
+/** Like `createClient`, for options that are checked already. @param unknownOutcomeHint as in `toSettings` */
+export function openClient(options: ClientOptions, unknownOutcomeHint?: string): Client {
+  return new Client(new ClientContext(toSettings(options, unknownOutcomeHint)));
 }
 
 /**
@@ -98,11 +102,14 @@ export class Client {
   readonly changes: Changes;
   /** If a later client has this id and sends the same writes, they count as retries. */
   readonly clientId: string;
+  /** For the functions of `src/client`, which return the messages of the protocol in full. @hidden */
+  readonly context: ClientContext;
   readonly #runner: Runner;
 
   /** Use `createClient`. @hidden */
   constructor(context: ClientContext) {
     const runner = new Runner(context);
+    this.context = context;
     this.#runner = runner;
     this.clientId = context.sessions.clientId;
     this.kv = new Kv(runner);

@@ -1,5 +1,6 @@
 /** The cluster that a command means, and its credentials. No file of credentials has been read yet. */
 import { normalizeAddress } from '../../base/address.js';
+import type { Client } from '../../client/index.js';
 import type { Cluster, Target } from '../model.js';
 
 /** A product whose clusters can be administered. Every command loads it, so it loads the rest of its folder on demand. */
@@ -11,7 +12,7 @@ export interface Kind {
   /** The alternative to a command that this kind has no ability for. @param command such as `kv get` */
   otherTool(command: string): string;
   /** The cluster connects on its first call. */
-  open(target: Target): Promise<Cluster>;
+  open(opening: Opening): Promise<Cluster>;
 }
 
 /** Another product than raftctl. It has a tool with variables of its own. */
@@ -22,9 +23,7 @@ export interface OtherKind extends Kind {
   readonly contextFields: readonly ProductField[];
   /** Whether the endpoints are servers of this product. It only reads, and sends no secret. */
   recognises(access: Access): Promise<boolean>;
-  /** Reads the credentials that may go to these endpoints. */
-  targetOf(access: Access): Promise<Target>;
-  /** Like `targetOf`, without a token or a password. */
+  /** The endpoints and the TLS files, without a token or a password. */
   withoutSecrets(access: Access): Promise<Target>;
 }
 
@@ -85,6 +84,13 @@ export interface Access {
   withhold(message: string, hint: string): void;
   /** Reads a secret from the terminal. Empty without a terminal. */
   askSecret(question: string): Promise<string>;
+}
+
+export interface Opening extends Access {
+  /** Overrides the flag. */
+  readonly timeoutMs: number | undefined;
+  /** The command's client of raftctl's own nodes. */
+  nodes(): Promise<Client>;
 }
 
 export const tlsFlags = ['cacert', 'cert', 'key', 'tls-server-name'] as const;

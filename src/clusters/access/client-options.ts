@@ -3,6 +3,7 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import type { ClientOptions } from '../../client/index.js';
 import { type ChosenCluster, type ConnectionFlags, tlsFlags } from './choice.js';
 import { readSecret, readTls, readToken } from './credential-files.js';
+import { judgeSecret } from './secrets.js';
 
 /**
  * Reads the credentials, and returns the options for a client of raftctl's own nodes.
@@ -28,11 +29,10 @@ export async function toClientOptions(
   const isPlainExported = asShared?.isPlain === true && tokenFile === undefined;
   const insecure = flags.insecure || isPlainExported || (context?.tls.mode === 'off' && !asksForTls);
   const tls = insecure ? undefined : await readTls(credentials, isTlsRequired, readKey, flags.ignoresDates);
-  if (tokenFile !== undefined && insecure && !flags.insecure) {
-    const message = `context ${context?.name} says tls: off, and no token is sent in plain text`;
-    throw new RaftctlError('E_TLS_REQUIRED', message, { hint: 'for a node on this machine: --insecure' });
-  }
-  const token = tokenFile === undefined ? asShared?.token : await readToken(tokenFile);
+  const secret = { type: 'token file', isExported: tokenFile !== cluster.given['token-file'] } as const;
+  const receiver = { family: 'nodes', endpoints, isPlain: insecure } as const;
+  const isSent = tokenFile !== undefined && judgeSecret(secret, receiver, { flags, chosen: cluster }).sends;
+  const token = isSent ? await readToken(tokenFile) : asShared?.token;
   return {
     endpoints,
     timeoutMs: flags.timeout,

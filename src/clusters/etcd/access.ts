@@ -5,6 +5,7 @@ import { decodeText } from '../../input/read-input.js';
 import { type Access, type ChosenCluster, type Context, firstOf, hasTlsSettings } from '../access/choice.js';
 import { commonOptions, refusePlainText } from '../access/client-options.js';
 import { readOpenSecret, readPassword, readSecret, tokenPattern } from '../access/credential-files.js';
+import { judgeSecret, type Secret } from '../access/secrets.js';
 import { type EtcdOptions, isEtcd, isRaftctl } from './channel.js';
 import { etcdctlFiles, etcdOnlyLimits, readEtcdctlLimits, refuseSkippedCheck } from './variables.js';
 
@@ -51,12 +52,18 @@ export async function settle(access: Access): Promise<ChosenCluster> {
 
 const jwtPattern = /^[\w-]+\.[\w-]+\.[\w-]+$/;
 
-/** As in etcdctl, a JWT replaces the login. Any other token may be for raftctl's own nodes, so etcd never gets it. */
+/** As in etcdctl, a JWT replaces the login. */
 async function withSecretsOf(context: Context, { chosen, flags }: Access): Promise<ChosenCluster> {
   const { tokenFile, user: name, passwordFile, tls } = context;
   const text = tokenFile && decodeText(await readSecret(tokenFile), tokenFile).trim();
-  const token = text && jwtPattern.test(text) ? text : undefined;
-  const login = name && !token ? { name, password: passwordFile && (await readPassword(passwordFile)) } : undefined;
+  const sends = (secret: Secret) =>
+    judgeSecret(secret, { family: 'etcd', endpoints: chosen.urls }, { flags, chosen }).sends;
+  const token =
+    text && sends({ type: 'token file', isExported: false, isJwt: jwtPattern.test(text) }) ? text : undefined;
+  const login =
+    name && !token && sends({ type: 'password' })
+      ? { name, password: passwordFile && (await readPassword(passwordFile)) }
+      : undefined;
   const skipVerify = tls.skipVerify === true && flags.cacert === undefined;
   return {
     ...chosen,

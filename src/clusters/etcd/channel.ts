@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { DetailedPeerCertificate, PeerCertificate, SecureContext } from 'node:tls';
+import type { DetailedPeerCertificate, PeerCertificate } from 'node:tls';
 import { type ChannelOptions, Client, type ClientReadableStream, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { hostOf, isSecureUrl, normalizeAddress, socketPathOf } from '../../base/address.js';
 import { claimsIdentity } from '../../base/certificate-identity.js';
@@ -12,7 +12,8 @@ import type { Certificate } from '../../model/observation.js';
 import { channelOptions, codecOf, type Method } from '../../rpc/channels.js';
 import { downloadOptions, whileServerAnswers } from '../../rpc/download.js';
 import { disconnectError } from '../../rpc/status-error.js';
-import { foreignContext, plainText, tlsSecurity } from '../../rpc/tls.js';
+import { plainText, tlsSecurity } from '../../rpc/tls.js';
+import { contextOf } from '../probing/http.js';
 import { chainOf } from '../probing/port-probe.js';
 import { fromEtcdStatus, isFromEtcd, otherMemberError } from './errors.js';
 import { toStatus } from './status.js';
@@ -44,13 +45,6 @@ export interface EtcdOptions {
   readonly needsStatus?: boolean | undefined;
   /** Refuse to talk to a cluster with another id. Hexadecimal. */
   readonly clusterId?: string | undefined;
-}
-
-const contexts = new WeakMap<EtcdOptions, SecureContext>();
-
-/** The context of all TLS connections with these options. It is shared, because the system's store is slow to load. */
-export function contextOf(options: EtcdOptions): SecureContext {
-  return contexts.getOrInsertComputed(options, ({ tls }) => foreignContext(tls));
 }
 
 /** The name that the server's certificate must have. For a socket, etcdctl expects the name of its file, without a port. */

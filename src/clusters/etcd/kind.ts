@@ -8,9 +8,11 @@ export const etcd: OtherKind = {
   exportedSettings: etcdctlSettings,
   contextFields: ['user', 'skipVerify'],
   recognises: async (access) => (await import('./access.js')).recognises(access),
-  targetOf: async (access) => (await import('./access.js')).targetOf(access),
   withoutSecrets: async (access) => (await import('./access.js')).withoutSecrets(access),
-  open: async (target) => (await import('./cluster.js')).openCluster(target),
+  async open(opening) {
+    const target = await (await import('./access.js')).targetOf(opening);
+    return (await import('./cluster.js')).openCluster({ ...target, timeoutMs: opening.timeoutMs ?? target.timeoutMs });
+  },
   otherTool: (command) => hintFor(command, otherTools) ?? 'etcdctl --help',
 };
 

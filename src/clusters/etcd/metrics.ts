@@ -1,57 +1,23 @@
-import { once } from 'node:events';
-import { type ClientRequest, get as getPlain, type IncomingMessage } from 'node:http';
-import { get as getSecure } from 'node:https';
-import { checkServerIdentity, type PeerCertificate, TLSSocket } from 'node:tls';
-import { isSecureUrl, normalizeAddress, parseAddress, serverNameFor, socketPathOf } from '../../base/address.js';
-import { codeOf, messageOf } from '../../base/errors.js';
+import { normalizeAddress } from '../../base/address.js';
+import { orError, RaftctlError } from '../../base/errors.js';
 import type { Certificate } from '../../model/observation.js';
-import { chainOf } from '../probing/port-probe.js';
-import { contextOf, type EtcdOptions, serverNameOf } from './channel.js';
+import { send } from '../probing/http.js';
+import { type EtcdOptions, serverNameOf } from './channel.js';
 
 /** Figures from the page `/metrics`. A value is undefined if the page lacks it. */
 export type Metrics = ReturnType<typeof parseMetrics> & { readonly chain?: readonly Certificate[] };
 
-const pageCharsMax = 8 * 1024 * 1024;
 /** With fewer samples, the 99th percentile is only the slowest one. */
 const samplesMin = 200;
 
 /** Reads the metrics at a client URL. etcd may serve them on another port only. @returns the reason if it fails */
 export async function fetchMetrics(url: string, options: EtcdOptions): Promise<Metrics | string> {
-  try {
-    const request = requestPage(url, options);
-    // A later error also ends the response.
-    const [response] = (await once(
-      request.on('error', () => {}),
-      'response',
-    )) as [IncomingMessage];
-    const { socket } = response;
-    const chain = socket instanceof TLSSocket ? chainOf(socket.getPeerCertificate(true), 'server') : [];
-    let page = '';
-    for await (const chunk of response) {
-      page += chunk;
-      if (page.length > pageCharsMax) return 'the page is too large';
-    }
-    const metrics = parseMetrics(page);
-    if (metrics.id !== undefined) return { ...metrics, chain };
-    return `it answers ${response.statusCode} "${page.slice(0, 100).replaceAll(/\s+/g, ' ').trim()}"`;
-  } catch (thrown) {
-    return codeOf(thrown) === 'ABORT_ERR' ? 'no answer in time' : messageOf(thrown);
-  }
-}
-
-function requestPage(url: string, options: EtcdOptions): ClientRequest {
-  const address = normalizeAddress(url);
-  const target = { ...parseAddress(address), socketPath: socketPathOf(address), path: '/metrics' };
-  const plain = { ...target, agent: false, signal: AbortSignal.timeout(options.dialTimeoutMs) };
-  if (!isSecureUrl(url)) return getPlain(plain);
-  const name = serverNameOf(address, options);
-  const security = {
-    secureContext: contextOf(options),
-    servername: serverNameFor(name),
-    checkServerIdentity: (_: string, certificate: PeerCertificate) => checkServerIdentity(name, certificate),
-    rejectUnauthorized: !options.skipVerify,
-  };
-  return getSecure({ ...plain, ...security });
+  const serverName = serverNameOf(normalizeAddress(url), options);
+  const answer = await orError(send(options, url, { path: '/metrics', serverName }));
+  if (answer instanceof RaftctlError) return answer.message.replace(url, 'it');
+  const metrics = parseMetrics(answer.text);
+  if (metrics.id !== undefined) return { ...metrics, chain: answer.certificates };
+  return `it answers ${answer.status} "${answer.text.slice(0, 100).replaceAll(/\s+/g, ' ').trim()}"`;
 }
 
 /** Parses a page in the text format of Prometheus. */

@@ -2,8 +2,9 @@
 
 import { isLocalAddress, isSecureUrl, parseAddress, withoutScheme } from '../../base/address.js';
 import { skippedLoopback } from '../probing/advertised.js';
+import { contextOf } from '../probing/http.js';
 import { type PortProbe, probePort } from '../probing/port-probe.js';
-import { contextOf, type EtcdOptions } from './channel.js';
+import type { EtcdOptions } from './channel.js';
 import type { Survey, SurveyedMember } from './survey.js';
 
 /** One peer URL. If it is `skipped`, `problem` says why. */

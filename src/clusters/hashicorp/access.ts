@@ -13,10 +13,11 @@ import { decodeText, inputName, readInputFile } from '../../input/read-input.js'
 import { type Access, type Credentials, hasTlsSettings } from '../access/choice.js';
 import { commonOptions, refusePlainText } from '../access/client-options.js';
 import { readAuthorities, readOpenSecret, readPassword, readSecret } from '../access/credential-files.js';
+import { type Home, judgeSecret, type Secret, type Verdict } from '../access/secrets.js';
 import { parseBoolean, parseLogin, parseToken, readVariable } from '../access/variables.js';
 import type { Target } from '../model.js';
+import { send } from '../probing/http.js';
 import { type Identity, marksAgree, type Product } from './api.js';
-import { send } from './http.js';
 import { exportedUrl, urlOf, type VariableNames } from './variables.js';
 
 interface Request extends Access {
@@ -43,7 +44,7 @@ export async function recognises(request: Request): Promise<boolean> {
 }
 
 export async function targetOf(request: Request): Promise<Target> {
-  const { env, names, chosen } = request;
+  const { env, names } = request;
   const refused = names.refused?.find((name) => env[name] && !/^(?:0|f|false)$/i.test(env[name]));
   if (refused !== undefined) throw usageError(`${refused} is not supported`, `unset ${refused}`);
   for (const name of names.ignored ?? [])
@@ -51,8 +52,7 @@ export async function targetOf(request: Request): Promise<Target> {
   if (names.namespace && env[names.namespace])
     request.warn('W_NAMESPACE', `${names.namespace} does not apply: Raft belongs to the root namespace`);
   const target = await bareTarget(request);
-  const file = chosen.given['token-file'];
-  const secrets = file === undefined ? await exportedToken(request, target) : await givenToken(request, target, file);
+  const secrets = (await filedToken(request, target)) ?? (await exportedToken(request, target));
   return { ...target, ...secrets, login: (await loginOfContext(request, target)) ?? exportedLogin(request, target) };
 }
 
@@ -174,79 +174,44 @@ async function firstServer({ product }: Request, target: Target, schemes: readon
   return first;
 }
 
-/** A token of `--token-file` may be meant for raftctl's own nodes. A server must not get it by posing as a product. */
-async function givenToken(request: Request, target: Target, file: string) {
-  refuseUnmeantPlainText(request, target, 'a token');
+/** Asks whether a secret may go to the endpoints, and tells the user if it is withheld. */
+function judge(secret: Secret, request: Request, { endpoints }: Target): Verdict {
+  const verdict = judgeSecret(secret, { family: 'http', endpoints }, request);
+  if (!verdict.sends && verdict.warning) request.withhold(...verdict.warning);
+  return verdict;
+}
+
+function homeOf({ names, env }: Request): Home {
+  return { variable: names.address, exported: exportedUrl(names, env), defaultUrl: names.defaultUrl };
+}
+
+async function filedToken(request: Request, target: Target) {
+  const { given, credentials } = request.chosen;
+  const file = given['token-file'] ?? credentials['token-file'];
+  const secret = { type: 'token file', isExported: given['token-file'] === undefined } as const;
+  if (file === undefined || !judge(secret, request, target).sends) return undefined;
   const text = decodeText(await readSecret(file), inputName(file));
   return { token: await naming(inputName(file), async () => parseToken(text)) };
 }
 
 async function loginOfContext(request: Request, target: Target): Promise<Target['login']> {
   const { user: name, passwordFile } = request.chosen.context ?? {};
-  if (name === undefined) return undefined;
-  refuseUnmeantPlainText(request, target, 'a password');
+  if (name === undefined || !judge({ type: 'password' }, request, target).sends) return undefined;
   return { name, password: passwordFile === undefined ? '' : await readPassword(passwordFile) };
 }
 
-function refuseUnmeantPlainText(request: Request, { endpoints }: Target, secret: string): void {
-  const { flags, chosen } = request;
-  const isMeant = (url: string) => flags.insecure || (chosen.kind !== undefined && allowsPlainText(request, url));
-  const plain = endpoints.find((url) => !isSecureUrl(url) && !isMeant(url));
-  if (plain !== undefined) {
-    const hint = 'to send it anyway, add --insecure';
-    throw new RaftctlError('E_TLS_REQUIRED', `${secret} is not sent to ${plain} in plain text`, { hint });
-  }
-}
-
-/** An attacker can make TLS fail. So beyond this machine, only the user can choose plain text for a secret. */
-function allowsPlainText({ flags, chosen, names, env }: Request, url: string): boolean {
-  return (
-    flags.insecure ||
-    chosen.context?.tls.mode === 'off' ||
-    chosen.urls.includes(url) ||
-    isLocalAddress(normalizeAddress(url)) ||
-    exportedUrl(names, env)?.startsWith('http://') === true
-  );
-}
-
-/** Why no secret of the environment may go to these endpoints, whichever cluster they are. */
-function objection(request: Request, { endpoints }: Target): [reason: string, hint: string] | undefined {
-  const { chosen, names, env } = request;
-  if (chosen.context !== undefined) {
-    return [`context ${chosen.context.name} does not ask for it`, 'give the context a tokenFile, or add --token-file'];
-  }
-  const plain = endpoints.filter((url) => !isSecureUrl(url));
-  if (isSecureUrl(exportedUrl(names, env) ?? '') && plain[0] !== undefined) {
-    return [`${names.address} has TLS, and ${plain[0]} has not`, `if it is meant for them: unset ${names.address}`];
-  }
-  const unchosen = plain.find((url) => !allowsPlainText(request, url));
-  return unchosen === undefined ? undefined : [`${unchosen} has no TLS`, 'to send it anyway, write http://'];
-}
-
-/**
- * The token applies to the cluster of the exported address. Without that address, a variable applies to the endpoints
- * of the command, and the token of a login only to the default address, which the login has used.
- */
 async function exportedToken(request: Request, target: Target): Promise<Pick<Target, 'token' | 'isTokenFor'>> {
-  const { names, env, withhold } = request;
+  const { names, withhold } = request;
   const found = await readExportedToken(request);
   if (found === undefined) return {};
   const { source, token, isSaved } = found;
-  const [reason, hint] = objection(request, target) ?? [];
-  if (reason !== undefined && hint !== undefined) {
-    withhold(`${source} is not sent, because ${reason}`, hint);
-    return {};
-  }
-  const exported = exportedUrl(names, env);
-  const home = exported ?? (isSaved ? names.defaultUrl : undefined);
-  if (exported === undefined && home !== undefined && !target.endpoints.includes(home)) {
-    withhold(`${source} is not sent, because it applies only to ${home}`, `name the server in ${names.address}`);
-    return {};
-  }
-  if (home === undefined || target.endpoints.every((url) => url === home)) return { token };
+  const verdict = judge({ type: isSaved ? 'saved token' : 'token', source, home: homeOf(request) }, request, target);
+  if (!verdict.sends) return {};
+  const home = verdict.sameClusterAs;
+  if (home === undefined) return { token };
 
   let last: { verdict: Promise<boolean>; expiresMs: number } | undefined;
-  const judge = async (marks: readonly string[]) => {
+  const compare = async (marks: readonly string[]) => {
     const doubt = await doubtAbout(marks, home, request, target);
     if (doubt === undefined) return true;
     withhold(`${source} is not sent, because ${doubt}`, `if it is meant for these endpoints: unset ${names.address}`);
@@ -254,7 +219,8 @@ async function exportedToken(request: Request, target: Target): Promise<Pick<Tar
     return false;
   };
   const isTokenFor = (marks: readonly string[]) => {
-    if (last === undefined || performance.now() > last.expiresMs) last = { verdict: judge(marks), expiresMs: Infinity };
+    if (last === undefined || performance.now() > last.expiresMs)
+      last = { verdict: compare(marks), expiresMs: Infinity };
     return last.verdict;
   };
   return { token, isTokenFor };
@@ -322,17 +288,10 @@ export async function savedTokenOf({ savedToken }: VariableNames, env: NodeJS.Pr
   return { name: savedToken.file, file, config, hasHelper: /^\s*"?token_helper\b/m.test(settings) };
 }
 
-/** A proxy wants the login before it shows which cluster it leads to. So only the exported address gets it. */
 function exportedLogin(request: Request, target: Target): Target['login'] {
-  const { names, env, chosen, withhold } = request;
-  const login = readVariable(names.login, env, parseLogin);
-  if (login === undefined) return undefined;
-  const home = exportedUrl(names, env);
-  const isHome = chosen.isDefault || target.endpoints.every((url) => url === home);
-  if (isHome && chosen.context === undefined) return { name: login.name, password: login.password ?? '' };
-  withhold(
-    `${names.login} is not sent, because it applies only to ${names.address}`,
-    `name the server in ${names.address}`,
-  );
-  return undefined;
+  const { login: source } = request.names;
+  const login = readVariable(source, request.env, parseLogin);
+  if (login === undefined || source === undefined) return undefined;
+  const { sends } = judge({ type: 'login', source, home: homeOf(request) }, request, target);
+  return sends ? { name: login.name, password: login.password ?? '' } : undefined;
 }

@@ -10,7 +10,7 @@ import type { Certificate } from '../../model/observation.js';
 import type { Target } from '../model.js';
 import { isLoopbackUrl, isOnThisMachine, skippedLoopback } from '../probing/advertised.js';
 import { FailedCalls } from '../probing/failed-calls.js';
-import { type Answer, type Download, open, portHint, type Request, readAnswer, send } from './http.js';
+import { type Answer, type Download, open, portHint, type Request, readAnswer, send } from '../probing/http.js';
 
 /** The differences between the APIs of the products. */
 export interface Product {

@@ -1,8 +1,10 @@
 import { type Access, hintFor, type OtherKind, type ProductField } from '../access/choice.js';
+import type { Cluster, Target } from '../model.js';
 import type { Product } from './api.js';
 import { type VariableNames, variablesOf } from './variables.js';
 
-interface Description extends Pick<OtherKind, 'name' | 'title' | 'open'> {
+interface Description extends Pick<OtherKind, 'name' | 'title'> {
+  open(target: Target): Promise<Cluster>;
   /** The product's own program. */
   readonly tool: string;
   variables(env: NodeJS.ProcessEnv): VariableNames;
@@ -17,13 +19,15 @@ export function hashicorpKind({ name, title, open, tool, variables, product, oth
   return {
     name,
     title,
-    open,
+    async open(opening) {
+      const target = await (await import('./access.js')).targetOf(await request(opening));
+      return open({ ...target, timeoutMs: opening.timeoutMs ?? target.timeoutMs });
+    },
     fromEnvironment: (env) => variablesOf(name, tool, variables(env), env),
     exportedSettings: async (env) =>
       (await import('./exported-settings.js')).exportedSettings(name, tool, variables(env), env),
     contextFields: contextFieldsOf(variables({})),
     recognises: async (access) => (await import('./access.js')).recognises(await request(access)),
-    targetOf: async (access) => (await import('./access.js')).targetOf(await request(access)),
     withoutSecrets: async (access) => (await import('./access.js')).bareTarget(await request(access)),
     otherTool: (command) => hintFor(command, { ...sharedTools, ...otherTools }) ?? `${tool} operator raft -help`,
   };

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import { listAt, serversMax, textAt } from '../../base/json-fields.js';
+import type { Answer } from '../probing/http.js';
 import type { Identity } from './api.js';
-import type { Answer } from './http.js';
 
 /**
  * Nomad and Consul tell no id of their cluster without a token. They do tell the Raft addresses of its voters.

@@ -5,8 +5,8 @@ import { poll } from '../../base/poll.js';
 import type { CommitMark, Latency } from '../../model/figures.js';
 import type { Automation, Certificate, Finding, NotChecked, Observation, Outage } from '../../model/observation.js';
 import type { Target } from '../model.js';
+import { contextOf } from '../probing/http.js';
 import { type PortProbe, probePort } from '../probing/port-probe.js';
-import { contextOf } from './http.js';
 
 export interface Survey {
   readonly cluster: Observation['cluster'];

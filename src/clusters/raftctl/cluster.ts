@@ -1,26 +1,31 @@
-import { assert } from '../../base/assert.js';
 import { nameOrDefault } from '../../base/words.js';
-import type { Cluster, Target } from '../model.js';
+import type { Client } from '../../client/index.js';
+import { stepDown, transferLeader } from '../../client/leadership.js';
+import { listMembers } from '../../client/member-changes.js';
+import type { Cluster } from '../model.js';
 import { ownClaims } from './claims.js';
+import { ownKeys } from './keys.js';
 import { observing } from './observing.js';
 import { ownSnapshots } from './snapshots.js';
 import { stateHashesOf } from './state-hashes.js';
 
-/** raftctl's own nodes. The owner of `target.nodes` closes that client. */
-export function openCluster({ nodes }: Target): Cluster {
-  assert(nodes !== undefined, 'the client of the nodes is missing');
+/** raftctl's own nodes. The owner of the client closes it. */
+export function openCluster(nodes: Client): Cluster {
   return {
     ...observing(nodes),
     async listNames() {
-      const { members, confState } = await nodes.listMembers();
+      const { members, confState } = await listMembers(nodes.context);
       const roleOf = (id: number) => (confState?.learners.includes(id) ? 'learner' : 'voter');
       return members.map(({ id, name }) => ({ id, name: nameOrDefault(id, name), role: roleOf(id) }));
     },
     leadership: {
-      transfer: (to, maxLag) => nodes.transferLeader(to === undefined ? to : Number(to), maxLag),
+      isManaged: true,
+      transfer: (to, maxLag, isOnce) =>
+        transferLeader(nodes.context, to === undefined ? to : Number(to), maxLag, isOnce),
+      stepDown: (cooldownMs, isOnce) => stepDown(nodes.context, cooldownMs, isOnce),
     },
-    membership: { engine: 'joint', nodes },
-    keys: nodes.keys,
+    membership: { engine: 'joint' },
+    keys: ownKeys(nodes),
     snapshots: ownSnapshots(nodes),
     claims: ownClaims(nodes.context),
     stateHashes: stateHashesOf(nodes),

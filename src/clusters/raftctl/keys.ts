@@ -1,10 +1,9 @@
 import type { Client } from '../../client/index.js';
-import type { ClientContext } from '../../client/routing/context.js';
 import { readRange } from '../../client/store/store-calls.js';
 import type { Keys } from '../keys/keys.js';
 
 /** The keys of raftctl's own nodes. The client's session makes each write safe to retry. */
-export function ownKeys({ kv, clientId }: Client, context: ClientContext): Keys {
+export function ownKeys({ kv, clientId, context }: Client): Keys {
   return {
     requestId: clientId,
     get unanswered() {

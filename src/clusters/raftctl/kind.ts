@@ -4,5 +4,5 @@ export const raftctl: Kind = {
   name: 'raftctl',
   title: "raftctl's own nodes",
   otherTool: () => 'raftctl --help',
-  open: async (target) => (await import('./cluster.js')).openCluster(target),
+  open: async ({ nodes }) => (await import('./cluster.js')).openCluster(await nodes()),
 };

@@ -1,12 +1,13 @@
+import type { Client } from '../../client/index.js';
+import { saveSnapshot } from '../../client/snapshot.js';
 import type { Snapshots } from '../snapshots.js';
-import type { RaftctlAdapter } from './adapter.js';
 
 /** A node sends the size of its snapshot first, and then the bytes. */
-export function ownSnapshots(nodes: RaftctlAdapter): Snapshots {
+export function ownSnapshots(nodes: Client): Snapshots {
   return {
     identify: async () => ({ product: 'raftctl', id: nodes.context.directory.clusterId }),
     async download({ from, stale, reason }) {
-      const messages = await nodes.saveSnapshot(stale, reason, from === undefined ? undefined : Number(from));
+      const messages = await saveSnapshot(nodes.context, stale, reason, from === undefined ? undefined : Number(from));
       const first = await messages.next();
       const part = first.done ? undefined : first.value.part;
       async function* chunks() {

@@ -4,8 +4,8 @@ import { withoutScheme } from '../../base/address.js';
 import { optional } from '../../base/errors.js';
 import { countAt, flagAt, textAt } from '../../base/json-fields.js';
 import type { Contact } from '../hashicorp/api.js';
-import type { Answer } from '../hashicorp/http.js';
 import { type OwnWord, type Peer, peerAt, uninitialized } from '../hashicorp/survey.js';
+import type { Answer } from '../probing/http.js';
 
 /** The three answers of `identify`. */
 export const sealOf = (contact: Contact | undefined) => contact?.identity?.answers[0]?.json;

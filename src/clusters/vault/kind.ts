@@ -1,6 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { OtherKind } from '../access/choice.js';
 import { hashicorpKind } from '../hashicorp/kind.js';
+import type { Target } from '../model.js';
 import { baoVariables, isOpenBaoOnly, vaultVariables } from './variables.js';
 
 const productOf = async (tool: string) => (await import('./product.js'))[tool === 'bao' ? 'openbao' : 'vault'];
@@ -8,8 +9,7 @@ const productOf = async (tool: string) => (await import('./product.js'))[tool ==
 const shared = (tool: string) => ({
   tool,
   product: () => productOf(tool),
-  open: (async (target) =>
-    (await import('./cluster.js')).openCluster(target, await productOf(tool))) satisfies OtherKind['open'],
+  open: async (target: Target) => (await import('./cluster.js')).openCluster(target, await productOf(tool)),
   otherTools: {
     auth: `${tool} token lookup`,
     kv: `${tool} kv -help`,

@@ -5,7 +5,15 @@
  */
 import { assert } from '../../base/assert.js';
 import { type KvChange, type KvPosition, type KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
-import { type Bytes, copyBytes, encode, Pieces, SHARED_BYTES_MIN, writeFieldHead } from '../../wire/index.js';
+import {
+  type Bytes,
+  copyBytes,
+  encode,
+  FieldReader,
+  Pieces,
+  SHARED_BYTES_MIN,
+  writeFieldHead,
+} from '../../wire/index.js';
 
 /** A stored change. */
 export type Change = KvChange & { readonly at: KvVersion };
@@ -150,11 +158,7 @@ class RecordWriter {
 
 const writer = new RecordWriter();
 
-class RecordReader {
-  offset = 0;
-
-  constructor(private readonly bytes: Uint8Array) {}
-
+class RecordReader extends FieldReader {
   /** Each field of a `KvVersion` is a varint. */
   version(end: number): KvVersion {
     const at = { revision: 0, sub: 0, createRevision: 0, version: 0, lease: '0', index: 0, valueBytes: 0 };
@@ -166,7 +170,7 @@ class RecordReader {
       else if (field === 2) at.sub = number;
       else if (field === 3) at.createRevision = number;
       else if (field === 4) at.version = number;
-      else if (field === 5) at.lease = this.#int64From(start);
+      else if (field === 5) at.lease = String(this.int64From(start));
       else if (field === 6) at.index = number;
       else if (field === 7) at.valueBytes = number;
     }
@@ -177,26 +181,5 @@ class RecordReader {
   position(end: number): KvPosition {
     const { revision, sub } = this.version(end);
     return { revision, sub };
-  }
-
-  /** Reads a varint. It is exact for a safe integer. */
-  number(): number {
-    let number = 0;
-    for (let scale = 1; ; scale *= 0x80) {
-      const byte = this.bytes[this.offset++] ?? 0;
-      number += (byte & 0x7f) * scale;
-      if (byte < 0x80) return number;
-    }
-  }
-
-  /** The varint that was just read, as a signed 64-bit integer in decimal. */
-  #int64From(start: number): string {
-    const groups = this.bytes.subarray(start, this.offset);
-    return String(
-      BigInt.asIntN(
-        64,
-        groups.reduceRight((bits, byte) => (bits << 7n) | BigInt(byte & 0x7f), 0n),
-      ),
-    );
   }
 }

@@ -3,6 +3,7 @@ import { messageOf, RaftctlError } from '../../base/errors.js';
 import { MESSAGE_PROPOSALS_MAX } from '../../base/limits.js';
 import { Command, CommandKind, type Session } from '../../gen/raftctl/v1/proposal.js';
 import type { Proposal } from '../../node/api.js';
+import { FieldReader } from '../../wire/index.js';
 import { badField, checkSession, decodeStrictly } from '../calls/request-checks.js';
 
 /** A decoded `ProposeStreamRequest`. An invalid command is replaced by its error. */
@@ -21,7 +22,7 @@ const Tag = { firstTag: 0x08, commands: 0x12, ordered: 0x18 } as const;
 /** @throws Error if the message is malformed or has too many commands */
 export function decodeProposalBatch(input: BinaryReader | Uint8Array): ProposalBatch {
   const reader = input instanceof Uint8Array ? new BinaryReader(input) : input;
-  const commandReader = new CommandReader();
+  const commandReader = new CommandReader(noBytes);
   const commands: (Proposal | RaftctlError)[] = [];
   let refused = 0;
   let firstTag = 0;
@@ -73,17 +74,15 @@ const noBytes = new Uint8Array();
  * Decodes the commands of one message. Nearly all have the canonical encoding and the same client id. A fast path for
  * them raises the rate of a proposal stream.
  */
-class CommandReader {
+class CommandReader extends FieldReader {
   /** The encoded client id of the previous command. */
   #client: Uint8Array = noBytes;
   #clientId = '';
-  #data: Uint8Array = noBytes;
-  #at = 0;
 
   /** @throws Error if the command is malformed */
   read(data: Uint8Array): Proposal {
-    this.#data = data;
-    this.#at = 0;
+    this.bytes = data;
+    this.offset = 0;
     const canonical = this.#readCanonical();
     if (canonical !== undefined) return canonical;
     const command = decodeStrictly(() => Command.decode(data));
@@ -94,52 +93,42 @@ class CommandReader {
 
   /** Returns undefined unless the command has only known fields, in order, each once. */
   #readCanonical(): Proposal | undefined {
-    const data = this.#data;
+    const data = this.bytes;
     const kind = data[1];
     if (data[0] !== CommandTag.kind || (kind !== CommandKind.RAW && kind !== CommandKind.MACHINE)) return undefined;
-    this.#at = 2;
+    this.offset = 2;
     let session: Session | undefined;
-    if (data[this.#at] === CommandTag.session) {
-      this.#at++;
-      session = this.#session(this.#varint());
+    if (data[this.offset] === CommandTag.session) {
+      this.offset++;
+      session = this.#session(this.number());
       if (session === undefined) return undefined;
     }
-    if (this.#at === data.length) return { kind, session, payload: noBytes };
-    if (data[this.#at++] !== CommandTag.payload) return undefined;
-    const bytes = this.#varint();
-    return this.#at + bytes === data.length ? { kind, session, payload: data.subarray(this.#at) } : undefined;
+    if (this.offset === data.length) return { kind, session, payload: noBytes };
+    if (data[this.offset++] !== CommandTag.payload) return undefined;
+    const bytes = this.number();
+    return this.offset + bytes === data.length ? { kind, session, payload: data.subarray(this.offset) } : undefined;
   }
 
   /** Returns undefined if the client differs from the previous one. */
   #session(bytes: number): Session | undefined {
-    const end = this.#at + bytes;
-    if (this.#data[this.#at++] !== SessionTag.clientId || !this.#isSameClient(this.#varint())) return undefined;
-    if (this.#data[this.#at++] !== SessionTag.sequence) return undefined;
-    const sequence = this.#varint();
+    const end = this.offset + bytes;
+    if (this.bytes[this.offset++] !== SessionTag.clientId || !this.#isSameClient(this.number())) return undefined;
+    if (this.bytes[this.offset++] !== SessionTag.sequence) return undefined;
+    const sequence = this.number();
     let lowestPending = 0;
-    if (this.#at < end) {
-      if (this.#data[this.#at++] !== SessionTag.lowestPending) return undefined;
-      lowestPending = this.#varint();
+    if (this.offset < end) {
+      if (this.bytes[this.offset++] !== SessionTag.lowestPending) return undefined;
+      lowestPending = this.number();
     }
-    const isWhole = this.#at === end && Number.isSafeInteger(sequence) && Number.isSafeInteger(lowestPending);
+    const isWhole = this.offset === end && Number.isSafeInteger(sequence) && Number.isSafeInteger(lowestPending);
     return isWhole ? { clientId: this.#clientId, sequence, lowestPending } : undefined;
   }
 
   #isSameClient(bytes: number): boolean {
     const client = this.#client;
     if (bytes !== client.length || bytes === 0) return false;
-    for (let at = 0; at < bytes; at++) if (this.#data[this.#at + at] !== client[at]) return false;
-    this.#at += bytes;
+    for (let at = 0; at < bytes; at++) if (this.bytes[this.offset + at] !== client[at]) return false;
+    this.offset += bytes;
     return true;
-  }
-
-  /** Bytes past the end read as 0, and the position moves past the end. */
-  #varint(): number {
-    let value = 0;
-    for (let factor = 1; ; factor *= 0x80) {
-      const byte = this.#data[this.#at++] ?? 0;
-      value += (byte & 0x7f) * factor;
-      if (byte < 0x80) return value;
-    }
   }
 }

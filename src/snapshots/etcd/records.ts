@@ -1,4 +1,5 @@
 /** Decodes the records of etcd's buckets. Each function throws at a record that etcd would not have written. */
+import { FieldReader } from '../../wire/index.js';
 import type { SnapshotMember, StoredLease, StoredVersion } from '../key-file.js';
 import type { BoltRecord, PlacedRecord } from './bolt-reader.js';
 
@@ -16,8 +17,8 @@ const WireType = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const;
  */
 function decode<const S extends Shape>(bytes: Buffer, shape: S): Decoded<S> {
   const fields = new Array<number | string | Buffer>(shape.length);
-  const reader = new FieldReader(bytes);
-  while (reader.at < bytes.length) {
+  const reader = new StrictReader(bytes);
+  while (reader.offset < bytes.length) {
     const tag = reader.int();
     check(tag >= 8 && tag < 2 ** 32, 'a field has no number');
     const place = (tag >>> 3) - 1;
@@ -36,34 +37,27 @@ function decode<const S extends Shape>(bytes: Buffer, shape: S): Decoded<S> {
   return fields as Decoded<S>;
 }
 
-/** The library's reader makes a `DataView` for each record and a `BigInt` for each number, which takes much longer. */
-class FieldReader {
-  at = 0;
-
-  constructor(private readonly bytes: Buffer) {}
+class StrictReader extends FieldReader {
+  declare protected bytes: Buffer;
 
   /** An int64. It is exact if it is a safe integer. */
   int(): number {
-    const start = this.at;
-    let number = 0;
-    for (let scale = 1; ; scale *= 0x80) {
-      const byte = this.bytes[this.at++];
-      check(byte !== undefined && this.at - start <= 10, 'a number does not end');
-      number += (byte & 0x7f) * scale;
-      if (byte < 0x80) return number < 2 ** 63 ? number : Number(this.#int64From(start));
-    }
+    const start = this.offset;
+    const number = this.number();
+    check(this.offset <= this.bytes.length && this.offset - start <= 10, 'a number does not end');
+    return number < 2 ** 63 ? number : Number(this.int64From(start));
   }
 
   id(): string {
-    const start = this.at;
+    const start = this.offset;
     this.int();
-    return String(this.#int64From(start));
+    return String(this.int64From(start));
   }
 
   take(length: number): Buffer {
-    check(length >= 0 && this.at + length <= this.bytes.length, 'a field is longer than its record');
-    this.at += length;
-    return this.bytes.subarray(this.at - length, this.at);
+    check(length >= 0 && this.offset + length <= this.bytes.length, 'a field is longer than its record');
+    this.offset += length;
+    return this.bytes.subarray(this.offset - length, this.offset);
   }
 
   skip(wireType: number): void {
@@ -73,12 +67,6 @@ class FieldReader {
       check(wireType === WireType.fixed64 || wireType === WireType.fixed32, 'a field has a wrong type');
       this.take(wireType === WireType.fixed64 ? 8 : 4);
     }
-  }
-
-  #int64From(start: number): bigint {
-    let bits = 0n;
-    for (let at = this.at - 1; at >= start; at--) bits = (bits << 7n) | BigInt(this.bytes[at]! & 0x7f);
-    return BigInt.asIntN(64, bits);
   }
 }
 

@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { expect, test } from 'vitest';
+import { viewCluster } from '../../../src/client/cluster-view.js';
+import { openClient } from '../../../src/client/library/client.js';
 import { createClient } from '../../../src/client/library/index.js';
-import { RaftctlAdapter } from '../../../src/clusters/raftctl/adapter.js';
 import { assessNodes } from '../../../src/clusters/raftctl/diagnosis/advice.js';
 import { ForwardChannels } from '../../../src/daemon/relay/forward-channels.js';
 import { ForwardStream } from '../../../src/daemon/relay/forward-stream.js';
@@ -65,10 +66,7 @@ test('a founder that has lost its directory makes another cluster, which the old
   const first = await startJournal(nodeOptions({ bootstrap: true }));
   await first.propose('old');
   const second = await startJournal(nodeOptions({ id: 2, join: [first.address] }));
-  const [client, wire] = [
-    createClient({ endpoints: [first.address] }),
-    new RaftctlAdapter({ endpoints: [second.address] }),
-  ];
+  const [client, wire] = [createClient({ endpoints: [first.address] }), openClient({ endpoints: [second.address] })];
   afterThisTest(() => Promise.all([client.close(), wire.close()]));
   await client.changeMembers({ voters: [2], learners: [1] });
   await first.stop();
@@ -76,7 +74,7 @@ test('a founder that has lost its directory makes another cluster, which the old
   const wiped = await startJournal(nodeOptions({ bootstrap: true, listen: first.address }));
   await wiped.propose('new');
   expect(await second.query()).toMatchObject([{ text: 'old' }]);
-  const { findings } = assessNodes(await wire.view());
+  const { findings } = assessNodes(await viewCluster(wire.context));
   expect(findings.find(({ id }) => id === 'other-cluster')?.next?.join()).toContain('raftctl member replace 1');
 });
 

@@ -2,8 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { optional, RaftctlError, rethrowAfterChanges } from '../../../base/errors.js';
 import { isLinkAlive } from '../../../base/limits.js';
 import { formatDuration, nameIn } from '../../../base/words.js';
-import type { ChangeRecord } from '../../../client/index.js';
-import type { RaftctlAdapter } from '../../../clusters/raftctl/adapter.js';
+import type { ChangeRecord, Client } from '../../../client/index.js';
+import { findLeader } from '../../../client/leadership.js';
+import { abortChange, getChange, getChangeFromLeader } from '../../../client/member-changes.js';
 import { escapeControl } from '../../../output/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../../../output/table.js';
 import { nodeName } from '../../../planning/members/words.js';
@@ -22,7 +23,7 @@ import { catchUpNumbers, quorumText, setsText } from './change-progress.js';
  * @returns the record, its status, and in `end` the error to exit with unless the change is done
  * @throws RaftctlError E_NOT_FOUND
  */
-export async function fetchChange(client: RaftctlAdapter, id: string) {
+export async function fetchChange(client: Client, id: string) {
   const answer = await askForChange(client, id);
   const record = answer.change;
   if (record === undefined) {
@@ -36,14 +37,14 @@ export async function fetchChange(client: RaftctlAdapter, id: string) {
 }
 
 /** Any node can show a change. Only the leader can say that it does not exist, or that no later one is running. */
-async function askForChange({ changes }: RaftctlAdapter, id: string) {
+async function askForChange({ context }: Client, id: string) {
   try {
-    const answer = await changes.get(id);
+    const answer = await getChange(context, id);
     if (id !== '' || answer.fromLeader || answer.change?.endedMs === 0) return answer;
   } catch (thrown) {
     if (!(thrown instanceof RaftctlError) || thrown.code !== 'E_NOT_FOUND') throw thrown;
   }
-  return changes.getFromLeader(id);
+  return getChangeFromLeader(context, id);
 }
 
 function stuckError(record: ChangeRecord, data: ChangeStatusData): RaftctlError {
@@ -64,8 +65,8 @@ function abortObstacleFacts({ abortRequested, abortObstacle }: ChangeStatusData)
 }
 
 /** Keeps a stuck change waiting, because a failed promotion would end it. @throws RaftctlError E_REFUSED */
-export async function refuseStuckPromotion(client: RaftctlAdapter, id: string): Promise<void> {
-  const { stuck, advice } = await client.changes.getFromLeader(id);
+export async function refuseStuckPromotion(client: Client, id: string): Promise<void> {
+  const { stuck, advice } = await getChangeFromLeader(client.context, id);
   if (!stuck) return;
   throw new RaftctlError('E_REFUSED', `change ${id} cannot promote its learners now, and keeps waiting`, {
     facts: advice,
@@ -74,8 +75,8 @@ export async function refuseStuckPromotion(client: RaftctlAdapter, id: string): 
 }
 
 /** A warning for each voter that does not answer the leader. Empty if no leader answers. */
-export async function silentVoterWarnings(client: RaftctlAdapter) {
-  const { links = [], members = [], confState } = (await optional(client.leader()))?.status ?? {};
+export async function silentVoterWarnings(client: Client) {
+  const { links = [], members = [], confState } = (await optional(findLeader(client.context)))?.status ?? {};
   const effect = 'so the cluster tolerates fewer failures; see raftctl status';
   return links
     .filter((link) => confState?.voters.includes(link.id) && !isLinkAlive(link))
@@ -151,7 +152,7 @@ function age(startedAt: string): string {
 const pollIntervalMs = 500;
 
 /** Polls a change until it ends, and skips retryable errors. Unlike the event stream, this works without a leader. */
-export async function* pollChange(client: RaftctlAdapter, id: string) {
+export async function* pollChange(client: Client, id: string) {
   for (;;) {
     try {
       const change = await fetchChange(client, id);
@@ -177,9 +178,13 @@ interface AbortFlags {
  * @returns the status, and an error unless the change was aborted
  * @throws RaftctlError E_NOT_FOUND, or E_CONFLICT if the change has ended
  */
-export async function abortChange(client: RaftctlAdapter, id: string, flags: AbortFlags, log: (line: string) => void) {
+export async function abortAndSettle(client: Client, id: string, flags: AbortFlags, log: (line: string) => void) {
   const { data: before } = await fetchChange(client, id);
-  const { change, notedBy } = await client.changes.abort({ id: before.id, reason: flags.reason, by: localUser() });
+  const { change, notedBy } = await abortChange(client.context, {
+    id: before.id,
+    reason: flags.reason,
+    by: localUser(),
+  });
   // A joint configuration without a change is already rolled back, and leaves no record.
   if (before.id === '' && notedBy.length === 0) {
     if (change !== undefined) return { data: { ...before, ...toRecordData(change), quorums: [], advice: [], notedBy } };
@@ -198,7 +203,7 @@ export async function abortChange(client: RaftctlAdapter, id: string, flags: Abo
 const stuckMs = 3000;
 
 /** Polls until the change ends, is stuck, or the timeout expires. */
-async function waitUntilSettled(client: RaftctlAdapter, id: string, flags: AbortFlags, log: (line: string) => void) {
+async function waitUntilSettled(client: Client, id: string, flags: AbortFlags, log: (line: string) => void) {
   const deadlineMs = performance.now() + (flags.wait ? flags['wait-timeout'] : 0);
   let lastText = '';
   let leaderSeenMs = performance.now();

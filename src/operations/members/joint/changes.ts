@@ -1,10 +1,12 @@
 /** Sends a change to the leader, and follows it. */
+
 import { RaftctlError, rethrowAfterChanges } from '../../../base/errors.js';
 import { formatIds } from '../../../base/units.js';
 import { nameIn } from '../../../base/words.js';
-import type { ChangeMembersRequest, ChangePlan, ChangeRecord } from '../../../client/index.js';
+import type { ChangeMembersRequest, ChangePlan, ChangeRecord, Client } from '../../../client/index.js';
+import { findLeader } from '../../../client/leadership.js';
+import { changeMembers, listMembers, watchChange } from '../../../client/member-changes.js';
 import { checkNames } from '../../../client/wire-names.js';
-import type { RaftctlAdapter } from '../../../clusters/raftctl/adapter.js';
 import type { Output } from '../../../output/result.js';
 import { escapeControl } from '../../../output/style.js';
 import { fitParts } from '../../../output/table.js';
@@ -30,7 +32,7 @@ type JointOutput = Awaited<ReturnType<JointChange['run']>>;
 /** The changes of one command. */
 export class JointChanges {
   constructor(
-    private readonly nodes: RaftctlAdapter,
+    private readonly nodes: Client,
     private readonly options: ChangeOptions,
     private readonly dialogue: Dialogue,
   ) {}
@@ -50,7 +52,7 @@ export class JointChanges {
   /** Follows a change that was started earlier. */
   async resume({ id, request, from, to }: ChangeRecord): Promise<JointOutput> {
     const asked = { requestId: id, explicitLeave: request?.explicitLeave ?? false };
-    const watch: Events = (...caller) => this.nodes.changes.watch(id, ...caller);
+    const watch: Events = (...caller) => watchChange(this.nodes.context, id, ...caller);
     const { plan, last, ...end } = await this.#follow(watch, asked, this.dialogue.caution);
     if (plan === undefined || last === undefined) return this.#fromRecord(id, end.detached);
     return this.#ended(toChangeData({ ...plan, from, to }, last, request ?? {}), end);
@@ -64,13 +66,13 @@ export class JointChanges {
   async #plan(request: ChangeMembersRequest, advice: readonly string[]): Promise<JointPlan> {
     const trial = { ...request, dryRun: true };
     const isResult = this.options['dry-run'] === true;
-    for await (const event of this.nodes.changeMembers(trial)) {
+    for await (const event of changeMembers(this.nodes.context, trial)) {
       if (isResult) for (const document of eventDocuments(event)) await this.dialogue.emit(document);
       if (event.plan === undefined) return recordedPlan((await fetchChange(this.nodes, request.requestId)).record);
       const data = toChangeData(event.plan, event, trial);
       const { hash } = event.plan;
       if (isResult && data.unchanged && request.leaderAfter) await this.#warnOfOtherLeader(request.leaderAfter);
-      const file = async () => toPlanFile(trial, data, hash, (await this.nodes.listMembers()).clusterId);
+      const file = async () => toPlanFile(trial, data, hash, (await listMembers(this.nodes.context)).clusterId);
       return { ...toPlan(data), data, advice, file };
     }
     throw noPlan();
@@ -81,7 +83,7 @@ export class JointChanges {
     requireReason(request.reason);
     const consent = given ?? (await confirm(() => this.#plan(request, advice)));
     const asked = { ...request, refuseWarnings: consent === 'none' };
-    const send: Events = (...caller) => this.nodes.changeMembers(asked, ...caller);
+    const send: Events = (signal, onOutage) => changeMembers(this.nodes.context, asked, { signal, onOutage });
     const following =
       consent === 'asked' ? this.#follow(send, request, note) : this.#follow(send, request, caution, advice);
     const { plan, last, ...end } = await following;
@@ -147,7 +149,7 @@ export class JointChanges {
 
   /** Only warns, so that a repeated command does not undo a later transfer. */
   async #warnOfOtherLeader(wanted: number): Promise<void> {
-    const { id, members, preferredZone, pinned } = (await this.nodes.leader()).status;
+    const { id, members, preferredZone, pinned } = (await findLeader(this.nodes.context)).status;
     const stays = !preferredZone || pinned || members.some((one) => one.id === id && one.zone === preferredZone);
     if (id === wanted && stays) return;
     const state = id === wanted ? `leads only until zone ${preferredZone} takes over` : 'still leads';

@@ -1,10 +1,13 @@
 /** Turns a member file into one change of the leader, and the new addresses of members that follow it. */
+
 import { RaftctlError, rethrowAfterChanges, usageError } from '../../../base/errors.js';
 import { isLinkAlive } from '../../../base/limits.js';
 import { shellWord } from '../../../base/shell-word.js';
 import { nameIn } from '../../../base/words.js';
-import type { ListMembersResponse, Member } from '../../../client/index.js';
-import type { RaftctlAdapter } from '../../../clusters/raftctl/adapter.js';
+import type { Client, ListMembersResponse, Member } from '../../../client/index.js';
+import { checkJoiners } from '../../../client/joiners.js';
+import { findLeader } from '../../../client/leadership.js';
+import { listMembersOfLeader, updateMember } from '../../../client/member-changes.js';
 import { escapeControl } from '../../../output/style.js';
 import { type Change, type Check, checkWarnings, type Dialogue, type Plan } from '../engine.js';
 import { localUser } from '../local-user.js';
@@ -46,12 +49,12 @@ export class DeclaredChange implements Change {
     private readonly change: JointChange,
     private readonly moves: readonly Move[],
     private readonly reason: string,
-    private readonly parts: { nodes: RaftctlAdapter; changes: JointChanges; dialogue: Dialogue },
+    private readonly parts: { nodes: Client; changes: JointChanges; dialogue: Dialogue },
   ) {}
 
   /** `own` is the leader's part of `data`. */
   async plan(): Promise<Plan & { own: ChangeData; data: { moves: readonly Move[] } }> {
-    const [plan, current] = [await this.change.plan(), await this.parts.nodes.listMembersOfLeader()];
+    const [plan, current] = [await this.change.plan(), await listMembersOfLeader(this.parts.nodes.context)];
     const moves = this.moves.filter(({ id, to }) => !current.members.some((it) => it.id === id && it.address === to));
     const checks: Check[] = [];
     for (const move of moves) checks.push(await this.#check(move, plan.data, current));
@@ -95,7 +98,7 @@ export class DeclaredChange implements Change {
     if (moves.length < data.moves.length) dialogue.progress('to set the addresses, run the same command again');
     for (const { id, to } of moves) {
       const update = { id, address: to, ifConfigIndex: 0, by: localUser(), reason: this.reason };
-      await nodes.updateMember(update).catch(rethrowAfterChanges);
+      await updateMember(nodes.context, update).catch(rethrowAfterChanges);
     }
     if (moves.length === 0) return { ...output, data: { ...output.data, moves } };
     const lines = moves.map(({ id, from, to }) => escapeControl(`node ${id}  address ${from} -> ${to}`));
@@ -105,7 +108,7 @@ export class DeclaredChange implements Change {
 
   /**
    * A node that restarts at a new address tells the cluster itself. So an outdated file would cut it off.
-   * @throws RaftctlError E_CONFLICT; as `RaftctlAdapter.checkJoiners` if another node answers there
+   * @throws RaftctlError E_CONFLICT; as `checkJoiners` if another node answers there
    */
   async #check({ id, from, to }: Move, plan: ChangeData, { members }: ListMembersResponse): Promise<Check> {
     const verdict = (status: string, message: string) => ({ id: 'address-answers', status, message });
@@ -119,9 +122,9 @@ export class DeclaredChange implements Change {
       const hint = `start node ${id} there, and it takes the address itself`;
       throw new RaftctlError('E_CONFLICT', `node ${holder.id} still has the address ${to}`, { hint });
     }
-    const silent = await this.parts.nodes.checkJoiners([{ id, address: to }]);
+    const silent = await checkJoiners(this.parts.nodes.context, [{ id, address: to }]);
     if (silent.length === 0) return verdict('ok', `node ${id} answers at ${to}`);
-    const { status: leader } = await this.parts.nodes.leader();
+    const { status: leader } = await findLeader(this.parts.nodes.context);
     const isLive = leader.id === id || leader.links.some((link) => link.id === id && isLinkAlive(link));
     if (isLive) return verdict('fail', `node ${id} runs at ${from}, and no node answers at ${to}`);
     return verdict('warn', `no node answers at ${to} yet: start node ${id} there`);

@@ -1,10 +1,11 @@
 /** The engine for raftctl's own nodes. It resolves a request into a target, which the leader plans and runs. */
+
 import { normalizeAddress } from '../../../base/address.js';
 import { RaftctlError, rethrowAfterChanges, usageError } from '../../../base/errors.js';
 import { isNodeName } from '../../../base/node-names.js';
 import { nodeList } from '../../../base/words.js';
-import type { ChangeRecord, ListMembersResponse, Member } from '../../../client/index.js';
-import type { RaftctlAdapter } from '../../../clusters/raftctl/adapter.js';
+import type { ChangeRecord, Client, ListMembersResponse, Member } from '../../../client/index.js';
+import { listChanges, listMembers, listMembersOfLeader, promoteChange } from '../../../client/member-changes.js';
 import { eachOnce, resolveNode } from '../../../input/member-names.js';
 import { findDuplicate, parseId } from '../../../input/values.js';
 import type { Output } from '../../../output/result.js';
@@ -22,7 +23,7 @@ import { earlierResult, isJointPlanFile, type Move, plannedRequest } from './pla
 import { type ChangeTarget, type JointOptions, toRequest } from './request.js';
 import { begunReversal, refuseRevert, reversal, reversalLine } from './reversal.js';
 import * as targets from './target.js';
-import { updateMember, zoneWarnings } from './update.js';
+import { applyUpdate, zoneWarnings } from './update.js';
 
 type TargetOf = (members: ListMembersResponse) => ChangeTarget;
 
@@ -32,7 +33,7 @@ export class JointEngine implements Engine {
   #members: Promise<ListMembersResponse> | undefined;
 
   constructor(
-    private readonly nodes: RaftctlAdapter,
+    private readonly nodes: Client,
     private readonly options: ChangeOptions,
     private readonly dialogue: Dialogue,
   ) {
@@ -49,20 +50,20 @@ export class JointEngine implements Engine {
     }
     const make = await this.#targetOf(request);
     const current = await this.#current();
-    const [newest] = isForFile ? [] : await this.nodes.changes.list(1);
+    const [newest] = isForFile ? [] : await listChanges(this.nodes.context, 1);
     return begin(targets.targetFrom(current, newest, make));
   }
 
   async declare(declaration: Declaration): Promise<Change> {
     const current = await this.#current();
     const cluster = { ...toMemberListData(current, []), clusterId: current.clusterId };
-    const { target, moves } = declaredTarget(declaration(cluster, { engine: 'joint', nodes: this.nodes }), current);
+    const { target, moves } = declaredTarget(declaration(cluster, { engine: 'joint' }), current);
     const request = toRequest(await withOwnNames(this.nodes, target), await this.#resolvedOptions());
     return this.#declared(await this.#changes.of(request), moves, request.reason);
   }
 
   async load(file: PlanFile, path: string): Promise<Change> {
-    const { clusterId } = await this.nodes.listMembers();
+    const { clusterId } = await listMembers(this.nodes.context);
     if (clusterId !== file.clusterId || !isJointPlanFile(file)) throw wrongCluster(file, path, clusterId);
     const request = plannedRequest(file, localUser());
     const before = this.options['dry-run'] ? undefined : await earlierResult(this.nodes, request);
@@ -81,7 +82,7 @@ export class JointEngine implements Engine {
     requireReason(reason);
     const warnings = fields.zone === undefined ? [] : await zoneWarnings(this.nodes, id, fields.zone);
     const request = { id, address: address && normalizeAddress(address), ...fields, ifConfigIndex, reason };
-    const output = await updateMember(this.nodes, { ...request, by: localUser() }, (warning) => {
+    const output = await applyUpdate(this.nodes, { ...request, by: localUser() }, (warning) => {
       caution(warning);
       return ask('Nodes that start later would not find it. Change it anyway?');
     });
@@ -100,7 +101,7 @@ export class JointEngine implements Engine {
       return this.#changes.begun(begun, () => this.#changes.resume(begun).catch(retry));
     }
     const { record } = await fetchChange(this.nodes, id ?? '');
-    const [current, changes] = [await this.#current(), await this.nodes.changes.list()];
+    const [current, changes] = [await this.#current(), await listChanges(this.nodes.context)];
     let target: ChangeTarget;
     try {
       target = reversal(record, current, changes);
@@ -127,7 +128,7 @@ export class JointEngine implements Engine {
     if (!waiting.promotionRequested && !when) await refuseStuckPromotion(this.nodes, waiting.id);
     return this.#changes.begun(waiting, async () => {
       this.dialogue.requireReason(reason);
-      await this.nodes.changes.promote({ id: waiting.id, by: localUser(), reason });
+      await promoteChange(this.nodes.context, { id: waiting.id, by: localUser(), reason });
       const command = `raftctl member change ${targets.asFlags(recordedChange(waiting).to)}`;
       const retry = retriedWith(command, { ...waiting.request, promotion: undefined });
       return this.#changes.resume(waiting).catch(retry).catch(rethrowAfterChanges);
@@ -205,7 +206,7 @@ export class JointEngine implements Engine {
 
   /** Fetched once, so that names, a new id and the target are based on the same configuration. */
   #current(): Promise<ListMembersResponse> {
-    this.#members ??= this.nodes.listMembersOfLeader();
+    this.#members ??= listMembersOfLeader(this.nodes.context);
     return this.#members;
   }
 }

@@ -2,13 +2,14 @@ import { RaftctlError, usageError } from '../../../base/errors.js';
 import { replaceCommand } from '../../../base/peer-facts.js';
 import {
   type ChangeMembersRequest,
+  type Client,
   isJoining,
   isTokenWithheld,
   type ListMembersResponse,
   type Member,
 } from '../../../client/index.js';
-import { freshId } from '../../../client/joiners.js';
-import type { RaftctlAdapter } from '../../../clusters/raftctl/adapter.js';
+import { checkJoiners, freshId, statusIfUp } from '../../../client/joiners.js';
+import { listMembers, listMembersOfLeader } from '../../../client/member-changes.js';
 import { memberIds, settledSets, wantedSets } from '../../../planning/members/index.js';
 import type { ChangeTarget } from './request.js';
 
@@ -26,17 +27,13 @@ interface Joiner {
  * Completes a new member. A missing id comes from the node itself, or else from the member or announced node at
  * its address. Otherwise the node gets an unused id.
  * A replacement at the same address inherits the zone and the priority.
- * @throws RaftctlError E_CONFLICT if the node is a member that has lost its data; as `RaftctlAdapter.checkJoiners` if it only
+ * @throws RaftctlError E_CONFLICT if the node is a member that has lost its data; as `checkJoiners` if it only
  * has the id of a member
  */
-export async function resolveJoiner(
-  cluster: RaftctlAdapter,
-  given: Joiner,
-  current: ListMembersResponse,
-): Promise<Member> {
+export async function resolveJoiner(cluster: Client, given: Joiner, current: ListMembersResponse): Promise<Member> {
   const { address } = given;
   const old = current.members.find((member) => member.id === given.replaces && member.address === address);
-  const status = await cluster.statusIfUp(address, given.id).catch((thrown: unknown) => {
+  const status = await statusIfUp(cluster.context, address, given.id).catch((thrown: unknown) => {
     // At the address of a member, the client sends its token only to a node that it expects there.
     if (!old || given.id !== undefined || !isTokenWithheld(thrown)) throw thrown;
     throw thrown.with({ hint: `give the id of the new node: ${replaceCommand(old.id, `ID=${address}`)}` });
@@ -44,7 +41,7 @@ export async function resolveJoiner(
   const resident = current.members.find((member) => member.id !== given.replaces && member.address === address);
   const id = given.id ?? status?.id ?? resident?.id ?? announcedId(address, current) ?? freshId(current);
   const known = current.members.find((member) => member.id === id);
-  if (status && known && known.address !== address) await cluster.checkJoiners([{ id, address }]);
+  if (status && known && known.address !== address) await checkJoiners(cluster.context, [{ id, address }]);
   if (
     status?.id === id &&
     !status.isHidden &&
@@ -71,13 +68,15 @@ export async function resolveJoiner(
  * Asks the unnamed new nodes of a target for their names. The leader knows a name only if the node was started with
  * `--join`. A name that is taken is ignored, because `--peer` cannot set another one.
  */
-export async function withOwnNames(cluster: RaftctlAdapter, target: ChangeTarget): Promise<ChangeTarget> {
+export async function withOwnNames(cluster: Client, target: ChangeTarget): Promise<ChangeTarget> {
   if (!target.peers?.length) return target;
-  const { members, confState } = await cluster.listMembersOfLeader();
+  const { members, confState } = await listMembersOfLeader(cluster.context);
   const staying = memberIds(wantedSets(settledSets(confState), target));
   const taken = new Set([...members, ...target.peers].filter(({ id }) => staying.includes(id)).map(({ name }) => name));
   const ownName = async ({ id, name, address }: Member) =>
-    name || members.some((member) => member.id === id) ? undefined : (await cluster.statusIfUp(address, id))?.name;
+    name || members.some((member) => member.id === id)
+      ? undefined
+      : (await statusIfUp(cluster.context, address, id))?.name;
   const names = await Promise.all(target.peers.map(ownName));
   const peers = target.peers.map((peer, at) => {
     const name = names[at];
@@ -91,15 +90,15 @@ const seedsMax = 3;
 
 /**
  * Checks the new nodes of a request, and returns lines that say how to start those that do not answer.
- * @throws RaftctlError as `RaftctlAdapter.checkJoiners`
+ * @throws RaftctlError as `checkJoiners`
  */
-export async function checkNewNodes(cluster: RaftctlAdapter, request: ChangeMembersRequest): Promise<string[]> {
+export async function checkNewNodes(cluster: Client, request: ChangeMembersRequest): Promise<string[]> {
   const { peers, voters, acceptRisks } = request;
-  const silent = await cluster.checkJoiners(peers, acceptRisks);
+  const silent = await checkJoiners(cluster.context, peers, acceptRisks);
   if (silent.length === 0) return [];
   const [{ members, announced, removed }, { clusterId }] = await Promise.all([
-    cluster.listMembers(),
-    cluster.client.whoAmI(),
+    listMembers(cluster.context),
+    cluster.whoAmI(),
   ]);
   const known = [...members, ...removed.flatMap(({ member }) => member ?? [])];
   const others = members.filter((member) => !silent.some(({ address }) => address === member.address));

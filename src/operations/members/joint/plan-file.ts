@@ -1,6 +1,6 @@
 import { RaftctlError } from '../../../base/errors.js';
-import type { ChangeMembersRequest, ChangeRecord } from '../../../client/index.js';
-import type { RaftctlAdapter } from '../../../clusters/raftctl/adapter.js';
+import type { ChangeMembersRequest, ChangeRecord, Client } from '../../../client/index.js';
+import { listMembersOfLeader } from '../../../client/member-changes.js';
 import { isMapping } from '../../../input/yaml-file.js';
 import { sameSets, settledSets, wantedSets } from '../../../planning/members/index.js';
 import { type ChangeData, endOf } from './change-data.js';
@@ -107,10 +107,7 @@ function isCount(value: unknown): value is number {
  * The record of a plan that was already applied. Undefined if it is new or still running.
  * @throws RaftctlError E_ABORTED, E_CHANGE_FAILED; E_CONFLICT if its id is taken, or the members have changed again
  */
-export async function earlierResult(
-  client: RaftctlAdapter,
-  request: ChangeMembersRequest,
-): Promise<ChangeRecord | undefined> {
+export async function earlierResult(client: Client, request: ChangeMembersRequest): Promise<ChangeRecord | undefined> {
   try {
     const { record } = await fetchChange(client, request.requestId);
     if (record.endedMs === 0) return undefined;
@@ -121,7 +118,7 @@ export async function earlierResult(
     }
     const end = endOf(record);
     if (end !== undefined) throw end;
-    const { configIndex } = await client.listMembersOfLeader();
+    const { configIndex } = await listMembersOfLeader(client.context);
     if (configIndex <= (record.configIndex || record.fromIndex)) return record;
     const message = `the plan is stale: it was applied as change ${record.id}, and the members have changed since`;
     throw new RaftctlError('E_CONFLICT', message, { hint: 'make a new plan: raftctl member plan --help' });

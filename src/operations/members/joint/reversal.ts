@@ -1,9 +1,9 @@
 import { RaftctlError } from '../../../base/errors.js';
 import { shellWord } from '../../../base/shell-word.js';
 import { nodeList } from '../../../base/words.js';
-import type { ChangeRecord, ListMembersResponse } from '../../../client/index.js';
+import type { ChangeRecord, Client, ListMembersResponse } from '../../../client/index.js';
+import { listChanges } from '../../../client/member-changes.js';
 import { resultNames } from '../../../client/wire-names.js';
-import type { RaftctlAdapter } from '../../../clusters/raftctl/adapter.js';
 import { memberIds, sameSets, settledSets, type TargetSets } from '../../../planning/members/index.js';
 import { setsText } from './change-progress.js';
 import type { ChangeTarget } from './request.js';
@@ -124,8 +124,8 @@ function refuseLostVoters(change: string, wanted: readonly number[], { members, 
 }
 
 /** The revert that has this request id, and the change that it undoes. A retry must follow that revert, not undo it. */
-export async function begunReversal(client: RaftctlAdapter, requestId: string | undefined, id: string | undefined) {
-  const [last, ...earlier] = requestId === undefined ? [] : await client.changes.list(0);
+export async function begunReversal(client: Client, requestId: string | undefined, id: string | undefined) {
+  const [last, ...earlier] = requestId === undefined ? [] : await listChanges(client.context, 0);
   const undone = id === undefined ? earlier[0] : earlier.find((record) => record.id === id);
   if (last === undefined || last.id !== requestId || undone === undefined) return undefined;
   return sameSets(settledSets(last.to), settledSets(undone.from)) ? { begun: last, undone } : undefined;

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../../base/errors.js';
-import type { ChangeRecord, ListMembersResponse, Member } from '../../../client/index.js';
+import type { ChangeRecord, Client, ListMembersResponse, Member } from '../../../client/index.js';
+import { listChanges, listMembers } from '../../../client/member-changes.js';
 import { phaseNames, resultNames } from '../../../client/wire-names.js';
-import type { RaftctlAdapter } from '../../../clusters/raftctl/adapter.js';
 import {
   addressConflict,
   differingOptions,
@@ -152,10 +152,10 @@ export function asFlags({ voters, learners }: TargetSets, peers: readonly Member
  * The waiting change that `member promote` releases, if there is one.
  * @throws RaftctlError E_CONFLICT if it promotes a different set, or if it contradicts the flags
  */
-export async function waitingChange(client: RaftctlAdapter, ids: readonly number[], flags: JointOptions) {
+export async function waitingChange(client: Client, ids: readonly number[], flags: JointOptions) {
   // A command that asks to wait may be a repeat of the one that began the change.
   if ((flags['promote-when']?.when ?? 'ready') !== 'ready') return undefined;
-  const [newest] = await client.changes.list(1);
+  const [newest] = await listChanges(client.context, 1);
   if (newest === undefined || resultNames[newest.result] !== 'running') return undefined;
   if (phaseNames[newest.phase] !== 'ready' && newest.promotionRequested !== true) return undefined;
   const { voters } = settledSets(newest.from);
@@ -168,7 +168,7 @@ export async function waitingChange(client: RaftctlAdapter, ids: readonly number
   requireSameOptions(newest, flags);
   const wantedIndex = flags['if-config-index'];
   if (wantedIndex === undefined) return newest;
-  const { configIndex } = await client.listMembers();
+  const { configIndex } = await listMembers(client.context);
   if (wantedIndex !== configIndex) {
     const message = `the configuration is that of index ${configIndex}, not ${wantedIndex}`;
     throw new RaftctlError('E_CONFLICT', message, { hint: 'raftctl member list' });

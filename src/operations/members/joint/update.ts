@@ -1,7 +1,9 @@
 import { RaftctlError, usageError } from '../../../base/errors.js';
 import { nameOrDefault } from '../../../base/words.js';
-import type { UpdateMemberRequest } from '../../../client/index.js';
-import type { RaftctlAdapter } from '../../../clusters/raftctl/adapter.js';
+import type { Client, UpdateMemberRequest } from '../../../client/index.js';
+import { checkJoiners } from '../../../client/joiners.js';
+import { findLeader } from '../../../client/leadership.js';
+import { updateMember } from '../../../client/member-changes.js';
 import type { Output, Warning } from '../../../output/result.js';
 import { escapeControl } from '../../../output/style.js';
 import { fatalZone, idsIn } from '../../../planning/members/placement/distances.js';
@@ -12,8 +14,8 @@ import { braces, nounWithIds } from '../../../planning/members/words.js';
  * @param accept called if the new address is unreachable; throws to cancel
  * @throws RaftctlError E_USAGE, E_NOT_FOUND, E_WRONG_NODE
  */
-export async function updateMember(
-  client: RaftctlAdapter,
+export async function applyUpdate(
+  client: Client,
   request: UpdateMemberRequest,
   accept: (warning: Warning) => Promise<void>,
 ): Promise<Output> {
@@ -22,13 +24,13 @@ export async function updateMember(
     throw usageError('nothing to change: give --address, --name, --zone or --priority', 'raftctl member update --help');
   }
   if (address !== undefined) {
-    const silent = await client.checkJoiners([{ id, address }]);
+    const silent = await checkJoiners(client.context, [{ id, address }]);
     if (silent.length > 0) {
       const message = `no node answers at ${address} yet: while node ${id} leads, writes through other nodes would fail`;
       await accept({ code: 'W_NOT_UP_YET', message, nodes: [id] });
     }
   }
-  const { member, changed } = await client.updateMember(request);
+  const { member, changed } = await updateMember(client.context, request);
   if (member === undefined) throw new RaftctlError('E_NOT_FOUND', `node ${id} is not a member`);
   const named = { id, name: nameOrDefault(id, member.name), address: member.address };
   const data = { ...named, zone: member.zone ?? null, priority: member.priority ?? null, changed };
@@ -43,8 +45,8 @@ export async function updateMember(
  * Warns if a new zone for node `id` makes one zone a single point of failure, or takes the last voter from the
  * preferred zone. This needs no confirmation, because a zone only records where the node already is.
  */
-export async function zoneWarnings(client: RaftctlAdapter, id: number, zone: string): Promise<Warning[]> {
-  const { status: before } = await client.leader();
+export async function zoneWarnings(client: Client, id: number, zone: string): Promise<Warning[]> {
+  const { status: before } = await findLeader(client.context);
   const after = { members: before.members.map((member) => (member.id === id ? { ...member, zone } : member)) };
   const voters = before.confState?.voters ?? [];
   const warnings: Warning[] = [];

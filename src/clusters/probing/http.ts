@@ -10,7 +10,7 @@ import type { Certificate } from '../../model/observation.js';
 import { connectError, disconnectError, startHint, timeoutError } from '../../rpc/status-error.js';
 import { expectedName, foreignContext } from '../../rpc/tls.js';
 import type { Target } from '../model.js';
-import { chainOf } from '../probing/port-probe.js';
+import { chainOf } from './port-probe.js';
 
 export interface Request {
   /** Default: `GET`. Every other method is taken for a write. */
@@ -23,6 +23,8 @@ export interface Request {
   /** For the whole answer. In a download, for each pause. Default: the target's `dialTimeoutMs`. */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** The name that the server's certificate must have. Default: that of the target, or else the host. */
+  readonly serverName?: string;
 }
 
 /** An answer whose body is still to come. Read the body to its end, or break out of it. */
@@ -36,7 +38,7 @@ export interface Download {
   readonly body: AsyncIterable<Buffer>;
 }
 
-/** A whole answer. Nothing in it is trusted: read `json` with the functions of `fields.ts`. */
+/** A whole answer. Nothing in it is trusted: read `json` with the functions of `json-fields.ts`. */
 export interface Answer extends Omit<Download, 'body'> {
   readonly text: string;
   /** Undefined if the text is not JSON. */
@@ -92,7 +94,11 @@ export function open(target: Target, url: string, request: Request, isDownload: 
   const signal = AbortSignal.any([stalled.signal, ...(request.signal ? [request.signal] : [])]);
   const options = { ...parseAddress(address), socketPath: socketPathOf(address), method, path, headers, signal };
   const outgoing = isSecure
-    ? requestSecure({ ...options, agent: false, ...securityOf(target, address) })
+    ? requestSecure({
+        ...options,
+        agent: false,
+        ...securityOf(target, request.serverName ?? expectedName(address, target.tls)),
+      })
     : requestPlain({ ...options, agent: false });
 
   let isSent = false;
@@ -139,8 +145,7 @@ export function open(target: Target, url: string, request: Request, isDownload: 
 /** The advice for an address at which something else answers. */
 export const portHint = 'give the address of the HTTP API, not that of Raft or gossip';
 
-function securityOf(target: Target, address: string) {
-  const name = expectedName(address, target.tls);
+function securityOf(target: Target, name: string) {
   return {
     secureContext: contextOf(target),
     servername: serverNameFor(name),
