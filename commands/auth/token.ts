@@ -20,6 +20,7 @@ export default class AuthToken extends BaseCommand<typeof AuthToken> {
     out: fileFlag({ description: 'new file for the token', required: true }),
   };
   static override kind = 'Token';
+  static override writesFiles = true;
 
   async execute() {
     const data = makeToken(this.args.name, this.flags.role, this.flags.out);

@@ -33,6 +33,7 @@ export default class CertsCreate extends BaseCommand<typeof CertsCreate> {
     days: numberFlag({ description: 'how long the certificates are valid', min: 1, max: 3650, default: 365 }),
   };
   static override kind = 'Certificates';
+  static override writesFiles = true;
 
   async execute() {
     const { dir, node = [], client = [], days, 'cluster-id': clusterId } = this.flags;

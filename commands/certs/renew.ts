@@ -33,6 +33,7 @@ export default class CertsRenew extends ClusterCommand<typeof CertsRenew> {
     'dry-run': Flags.boolean({ description: 'show what would be renewed, and write nothing', default: false }),
   };
   static override kind = 'CertificateRenewal';
+  static override writesFiles = true;
 
   async execute() {
     const { dir, only, days, authority: withAuthority, 'dry-run': dryRun } = this.flags;

@@ -11,8 +11,7 @@ import {
   servingMembers,
 } from '../../src/operations/maintenance/plan.js';
 import { runMaintenance } from '../../src/operations/maintenance/run.js';
-import { planText, resultText, toSizes } from '../../src/operations/maintenance/text.js';
-import { confirm } from '../../src/output/confirm.js';
+import { changeText, planText, resultText, toSizes } from '../../src/operations/maintenance/text.js';
 
 export default class ClusterMaintain extends ClusterCommand<typeof ClusterMaintain> {
   static override summary = 'compact and defragment etcd, and clear NOSPACE';
@@ -58,7 +57,7 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     }
     if (yes) this.progress(`${text}\n`);
     else this.showAlways(`${text}\n`);
-    if (!yes) await confirm('Run these steps?');
+    if (!yes) await this.confirm(changeText(steps));
     await using claim = await takeClaim(cluster.claims, (message) => this.caution({ code: 'W_NO_CLAIM', message }));
     const run = await runMaintenance(plan, { cluster, space, claim, force, timeoutMs, progress: this.progress });
     const members = toSizes(seen, { ...run, after: await this.observe().catch(rethrowAfterChanges) });

@@ -1,5 +1,6 @@
 import { Flags } from '@oclif/core';
 import { orError, RaftctlError, usageError } from '../../src/base/errors.js';
+import { listed } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { ofFlag } from '../../src/cli/command/errors.js';
 import {
@@ -18,7 +19,6 @@ import type { Member, Observation } from '../../src/model/observation.js';
 import { parseExec, type Step, stepsOf } from '../../src/operations/restart/exec.js';
 import { OUTAGE, planRestart, restartText } from '../../src/operations/restart/plan.js';
 import { RestartRun } from '../../src/operations/restart/run.js';
-import { confirm } from '../../src/output/confirm.js';
 import { beforeFatalSignal } from '../../src/output/interrupted.js';
 import { escapeControl } from '../../src/output/style.js';
 
@@ -70,7 +70,7 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
     this.requireReason(reason);
     // The operator's command may run raftctl, and `progress` would add the flags of the connection to that.
     if (!(yes && this.quiet)) process.stderr.write(`${text}\n\n`);
-    if (!yes) await confirm('Run these steps?');
+    if (!yes) await this.confirm(`Restart ${listed(plan.steps.map(({ name }) => name))}`);
 
     await using claim = await takeClaim(rules.cluster.claims, (message) =>
       this.caution({ code: 'W_NO_CLAIM', message }),

@@ -35,6 +35,7 @@ export default class ContextAdd extends ContextCommand<typeof ContextAdd> {
     insecure,
   });
   static override kind = 'Context';
+  static override writesFiles = true;
 
   async execute() {
     const { name } = this.args;

@@ -13,6 +13,7 @@ export default class ContextRemove extends ContextCommand<typeof ContextRemove> 
   static override examples = ['raftctl context remove lab'];
   static override args = { name: contextArg({ description: 'name of the context', required: true }) };
   static override kind = 'Context';
+  static override writesFiles = true;
 
   async execute() {
     const { name } = this.args;

@@ -11,6 +11,7 @@ export default class ContextUse extends ContextCommand<typeof ContextUse> {
   static override examples = ['raftctl context use lab'];
   static override args = { name: contextArg({ description: 'name of the context', required: true }) };
   static override kind = 'CurrentContext';
+  static override writesFiles = true;
 
   async execute() {
     const { name } = this.args;
@@ -23,6 +24,7 @@ export default class ContextUse extends ContextCommand<typeof ContextUse> {
     });
     return {
       data: { name, previous, file: this.file },
+      changed: previous !== name,
       text: escapeControl(`the current context is ${name}`),
       names: [`context/${name}`],
     };

@@ -6,13 +6,12 @@ import { proposalIdFlag } from '../../src/cli/command/flags.js';
 import { KeysCommand } from '../../src/cli/kv/keys-command.js';
 import { kvWriteOutput, noSuchKey, prefixDeletedOutput } from '../../src/cli/kv/kv.js';
 import type { Keys } from '../../src/clusters/keys/keys.js';
-import { confirm } from '../../src/output/confirm.js';
 import { escapeControl } from '../../src/output/style.js';
 
 export default class KvDelete extends KeysCommand<typeof KvDelete> {
   static override summary = 'delete a key, or all keys with a prefix';
   static override description =
-    'Exits with 1 if the key does not exist. --prefix asks first, deletes up to 1,000,000 keys in one revision, and succeeds even if no key matches.';
+    'Exits with 1 if the key does not exist, unless you add --ignore-missing. --prefix asks first, deletes up to 1,000,000 keys in one revision, and succeeds even if no key matches.';
   static override examples = [
     'raftctl kv delete greeting',
     'raftctl kv delete --prefix ships/ --yes',
@@ -21,6 +20,7 @@ export default class KvDelete extends KeysCommand<typeof KvDelete> {
   static override args = { key: Args.string({ description: 'the key', required: true }) };
   static override flags = {
     prefix: Flags.boolean({ description: 'delete all keys that begin with KEY' }),
+    'ignore-missing': Flags.boolean({ description: 'succeed if the key does not exist' }),
     yes: Flags.boolean({ char: 'y', description: 'do not ask for confirmation' }),
     'request-id': proposalIdFlag,
   };
@@ -38,7 +38,7 @@ export default class KvDelete extends KeysCommand<typeof KvDelete> {
 
   async #deleteKey(keys: Keys, key: string) {
     const response = await keys.delete(key);
-    if (!response.deleted) this.fail(noSuchKey(key));
+    if (!response.deleted && !this.flags['ignore-missing']) this.fail(noSuchKey(key));
     return { ...kvWriteOutput(key, { ...response, version: 0 }, keys.requestId, response.deleted), names: [] };
   }
 
@@ -52,8 +52,7 @@ export default class KvDelete extends KeysCommand<typeof KvDelete> {
     }
     const id = await keys.clusterId?.();
     if (id !== undefined) this.progress(`${await this.clusterLine(id)} has ${escapeControl(doomed)}`);
-    const cluster = this.context?.name ?? (id === undefined ? 'this cluster' : `cluster ${id}`);
-    if (!this.flags.yes) await confirm(escapeControl(`Delete ${doomed} from ${cluster}?`));
+    if (!this.flags.yes) await this.confirm(`Delete ${doomed}`, id);
     return prefixDeletedOutput(prefix, await keys.deletePrefix(prefix), keys.requestId);
   }
 }

@@ -1,14 +1,20 @@
 import { Flags } from '@oclif/core';
+import { isDocument } from '../../src/cli/command/documents.js';
 import { consistencyFlag, numberFlag } from '../../src/cli/command/flags.js';
+import { LongList } from '../../src/cli/command/long-list.js';
 import { KeysCommand } from '../../src/cli/kv/keys-command.js';
 import { toKvValueData } from '../../src/cli/kv/kv.js';
-import { afterFlagFor, hexFlag, keyNames, pairsTable, snapshotFlag } from '../../src/cli/kv/values.js';
+import { PairLines, pagesOf } from '../../src/cli/kv/listing.js';
+import { afterFlagFor, hexFlag, keyText, pairsTable, snapshotFlag } from '../../src/cli/kv/values.js';
+import type { KvPage, KvPair } from '../../src/client/index.js';
 import type { KeyReader } from '../../src/clusters/keys/keys.js';
+import { LineWriter } from '../../src/output/interrupted.js';
+import type { Output } from '../../src/output/result.js';
 
 export default class KvList extends KeysCommand<typeof KvList> {
   static override summary = 'list keys in order';
   static override description =
-    'On a terminal, long values are cut unless you give -o wide. A list ends after 1 MiB of values, and says how to continue. -q prints all keys, as they were at one revision. --json also shows the revision of the list.';
+    'On a terminal, a list stops after 1000 keys or 1 MiB of values, and says how to continue. Long values are cut there, unless you give -o wide. In a pipe, with -q and with --json, a list is whole unless you give --limit. All its keys are read at one revision, which --json shows.';
   static override examples = [
     'raftctl kv list',
     'raftctl kv list --prefix ships/',
@@ -17,7 +23,7 @@ export default class KvList extends KeysCommand<typeof KvList> {
   ];
   static override flags = {
     prefix: Flags.string({ description: 'only keys with this prefix', default: '', helpValue: 'TEXT' }),
-    limit: numberFlag({ description: 'show at most N keys [default: 1000, or all with -q]', min: 1, max: 1000 }),
+    limit: numberFlag({ description: 'show at most N keys [default: all; on a terminal, 1000]', min: 1 }),
     after: Flags.string({ description: 'start after this key', helpValue: 'KEY' }),
     'after-hex': hexFlag({ description: 'start after this binary key', exclusive: ['after'] }),
     rev: numberFlag({ description: 'list the keys as they were at this revision', min: 1 }),
@@ -29,19 +35,52 @@ export default class KvList extends KeysCommand<typeof KvList> {
   async execute() {
     const { prefix, limit, 'after-hex': rawAfter, after = rawAfter ?? '', rev, consistency } = this.flags;
     const query = { prefix, after, revision: rev, consistency };
-    if (this.format === 'quiet' || this.format === 'name') {
-      const names = await this.#read((keys) => keyNames(keys, query, limit));
+    const isOnePage = limit === undefined && process.stdout.isTTY && (this.format === 'table' || this.wide);
+    return this.#read(async (keys) => {
+      const pages = pagesOf(keys, query, limit);
+      const { value: first } = await pages.next();
       this.warnOfOldData();
-      return { data: null, text: '', names };
-    }
-    const { pairs, more, revision } = await this.#read((keys) => keys.list({ ...query, limit }));
-    this.warnOfOldData();
-    const last = pairs.at(-1);
-    if (more && last) this.caution({ code: 'W_MORE', message: `there are more keys: ${afterFlagFor(last)}` });
-    const data = { pairs: pairs.map((pair) => toKvValueData(pair.key, pair)), more, revision };
-    const width = this.format === 'wide' ? undefined : this.tableOptions.width;
+      const isAll = isOnePage || !first.more || first.pairs.length === limit;
+      return isAll ? this.#short(first) : this.#long(first, pages);
+    });
+  }
+
+  #short({ pairs, more, revision }: KvPage): Output {
+    this.#warnOfMore(more, pairs.at(-1));
+    const width = this.wide ? undefined : this.tableOptions.width;
     const text = () => pairsTable(pairs, { ...this.tableOptions, width });
-    return { data, text };
+    return {
+      data: { pairs: pairs.map(toData), more, revision },
+      text,
+      names: pairs.map((pair) => `key/${keyText(pair)}`),
+    };
+  }
+
+  /** Holds one page in memory at a time. */
+  async #long(first: KvPage, rest: AsyncIterable<KvPage>): Promise<Output | undefined> {
+    const { format } = this;
+    if (isDocument(format)) this.longList = new LongList(format === 'ndjson' ? '' : '\n      ');
+    const [lines, table] = [new LineWriter(), new PairLines(this.tableOptions.headers)];
+    const namesOf = (pairs: readonly KvPair[]) =>
+      pairs.map((pair) => (format === 'name' ? 'key/' : '') + keyText(pair)).join('\n');
+    const textOf = format === 'quiet' || format === 'name' ? namesOf : (pairs: readonly KvPair[]) => table.of(pairs);
+    let [more, last] = [false, first.pairs.at(-1)];
+    const add = async (page: KvPage) => {
+      [more, last] = [page.more, page.pairs.at(-1) ?? last];
+      if (this.longList !== undefined) await this.longList.add(page.pairs.map(toData));
+      else if (page.pairs.length > 0) await lines.write(textOf(page.pairs));
+    };
+    await add(first);
+    for await (const page of rest) {
+      if (lines.gone.aborted) return undefined;
+      await add(page);
+    }
+    this.#warnOfMore(more, last);
+    return this.longList && { data: { pairs: this.longList.placeholder, more, revision: first.revision }, text: '' };
+  }
+
+  #warnOfMore(more: boolean, last: KvPair | undefined): void {
+    if (more && last) this.caution({ code: 'W_MORE', message: `there are more keys: ${afterFlagFor(last)}` });
   }
 
   async #read<Result>(work: (keys: KeyReader) => Promise<Result>): Promise<Result> {
@@ -50,3 +89,5 @@ export default class KvList extends KeysCommand<typeof KvList> {
     return (await import('../../src/cli/kv/snapshot-file.js')).withFileReader(snapshot, work);
   }
 }
+
+const toData = (pair: KvPair) => toKvValueData(pair.key, pair);

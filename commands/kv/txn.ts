@@ -6,8 +6,6 @@ import { comparisonFailed, txnOutput } from '../../src/cli/kv/kv.js';
 import { readTxn } from '../../src/cli/kv/txn-input.js';
 import type { KvTxn as Txn } from '../../src/client/index.js';
 import type { Keys } from '../../src/clusters/keys/keys.js';
-import { confirm } from '../../src/output/confirm.js';
-import { escapeControl } from '../../src/output/style.js';
 
 export default class KvTxn extends KeysCommand<typeof KvTxn> {
   static override summary = 'compare and change several keys at once';
@@ -51,7 +49,6 @@ export default class KvTxn extends KeysCommand<typeof KvTxn> {
     for (const range of ranges) count += await keys.count(range);
     const doomed = `up to ${counted(count, 'key')}`;
     this.progress(`the ranges delete ${doomed} of ${await this.clusterLine(id)}`);
-    if (!this.flags.yes)
-      await confirm(escapeControl(`Delete ${doomed} from ${this.context?.name ?? `cluster ${id}`}?`));
+    if (!this.flags.yes) await this.confirm(`Delete ${doomed}`, id);
   }
 }

@@ -36,6 +36,6 @@ export default class LeaderPrefer extends ClusterCommand<typeof LeaderPrefer> {
       leaderZone: leaderZone || null,
     };
     const text = `${none ? 'no zone' : `zone ${escapeControl(zone)}`} is preferred`;
-    return { data, text: leader === 0 ? text : `${text}; node ${leader} leads` };
+    return { data, changed: zone !== previous, text: leader === 0 ? text : `${text}; node ${leader} leads` };
   }
 }

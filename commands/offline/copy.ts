@@ -17,6 +17,7 @@ export default class OfflineCopy extends BaseCommand<typeof OfflineCopy> {
     compact: Flags.boolean({ description: 'omit free pages', default: false }),
   };
   static override kind = 'OfflineCopy';
+  static override writesFiles = true;
 
   async execute() {
     const { offlineCopy } = await import('../../src/offline/index.js');

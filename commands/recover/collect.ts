@@ -18,6 +18,7 @@ export default class RecoverCollect extends BaseCommand<typeof RecoverCollect> {
     overwrite: overwriteFlag,
   };
   static override kind = 'RecoveryFacts';
+  static override writesFiles = true;
 
   async execute() {
     const { collectNode } = await import('../../src/offline/index.js');

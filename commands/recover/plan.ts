@@ -55,6 +55,7 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
     }),
   };
   static override kind = 'RecoveryPlan';
+  static override writesFiles = true;
 
   async execute() {
     const { files = [] } = this.args;

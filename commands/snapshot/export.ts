@@ -22,6 +22,7 @@ export default class SnapshotExport extends BaseCommand<typeof SnapshotExport> {
   };
   static override flags = { overwrite: overwriteFlag };
   static override kind = 'SnapshotFile';
+  static override writesFiles = true;
 
   async execute() {
     const { snapshot, file } = this.args;

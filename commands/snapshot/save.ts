@@ -53,6 +53,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     reason: reasonFlag,
   };
   static override kind = 'SnapshotFile';
+  static override writesFiles = true;
 
   async execute() {
     const { file } = this.args;

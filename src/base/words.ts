@@ -59,3 +59,14 @@ export function nameOrDefault(id: number, name?: string): string {
 export function nameIn(nodes: readonly { readonly id: number; readonly name: string }[], id: number): string {
   return nameOrDefault(id, nodes.find((node) => node.id === id)?.name);
 }
+
+/** `a, b and c`. */
+export function listed(words: readonly string[]): string {
+  return words.length < 2 ? words.join() : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
+}
+
+/** Joins clauses to the beginning of a sentence: `Remove n2, and add the voter n4`. */
+export function sentenceOf(clauses: readonly string[]): string {
+  const text = clauses.length < 2 ? clauses.join() : `${clauses.slice(0, -1).join(', ')}, and ${clauses.at(-1)}`;
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}

@@ -120,8 +120,11 @@ export interface StateMachine {
   problemOf?(kind: 'machine' | 'raw', payload: Uint8Array): string | undefined;
   /** Whether a command only removes data. The leader accepts such a command although its disk is low. */
   freesSpace?(payload: Uint8Array): boolean;
-  /** Whether the result of a command may be large. It then gets its own entry, because a batch shares one limit. */
-  mayReturnMuch?(payload: Uint8Array): boolean;
+  /**
+   * Whether a command may return a value of over `bytesMax`. It then gets its own entry, because a batch shares one limit.
+   * @param view the applied state; undefined if a command before this one may still store such a value
+   */
+  mayReturnMuch?(payload: Uint8Array, view: StateView | undefined, bytesMax: number): boolean;
   /** Moves the revisions of the machine's own records on, if they are below this one. */
   jumpTo?(txn: StateTxn, revision: number): void;
   /** Begins an estimate from the applied state. @param putsAhead of the commands that are appended, but not applied */

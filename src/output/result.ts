@@ -6,6 +6,8 @@ import type { MemberId } from '../model/observation.js';
 export interface Output {
   /** `data` of the JSON or YAML document. */
   readonly data: unknown;
+  /** Whether the command has changed something, if `data` does not say so. */
+  readonly changed?: boolean;
   /** Text for people, without the final newline. A function is called only if the text is printed. */
   readonly text: string | (() => string | Promise<string>);
   /** Lines of `-o name`, such as `member/3`. `-q` prints the part after the slash. */

@@ -3,6 +3,8 @@ import { isUtf8 } from 'node:buffer';
 /** Keys with further prefixes are counted in one group. */
 const PREFIXES_MAX = 1000;
 const SLASH = 0x2f;
+/** These do not count as a part, because all keys of a store may begin with them, as under Kubernetes. */
+const ROOTS = ['/registry/', '/'].map((root) => Buffer.from(root));
 
 export interface KeyGroup {
   readonly type: string;
@@ -55,7 +57,9 @@ function count<Name>(groups: Map<Name, Totals>, name: Name, keys: number, bytes:
  */
 function prefixOf(key: Uint8Array, depth: number): string {
   let end = 0;
-  for (let at = 0, parts = 0; at < key.length && parts < depth; at++) {
+  const root = ROOTS.find((one) => one.every((byte, at) => key[at] === byte))?.length ?? 0;
+  if (depth > 0) end = root;
+  for (let at = root, parts = 0; at < key.length && parts < depth; at++) {
     if (key[at] === SLASH) [end, parts] = [at + 1, parts + 1];
   }
   return end > 0 && isUtf8(key) ? Buffer.from(key.buffer, key.byteOffset, end).toString() : '';

@@ -1,8 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { parse } from 'yaml';
+import { pagesOf } from '../../src/cli/kv/listing.js';
 import { parseTxn } from '../../src/cli/kv/txn-input.js';
-import { keyNames, pairsTable } from '../../src/cli/kv/values.js';
+import { pairsTable } from '../../src/cli/kv/values.js';
 import { createClient } from '../../src/client/index.js';
 import { Kv } from '../../src/client/library/kv.js';
 import type { Daemon } from '../../src/daemon/index.js';
@@ -142,7 +144,34 @@ test('a list of names shows one revision, although a key moves between its pages
     await client.kv.delete('moving/c');
     return page;
   });
-  expect(await keyNames(client.kv, { prefix: 'moving/' })).toEqual(['key/moving/a', 'key/moving/b', 'key/moving/c']);
+  const pages = await Array.fromAsync(pagesOf(client.kv, { prefix: 'moving/' }));
+  expect(pages.flatMap(({ pairs }) => pairs.map(({ key }) => key))).toEqual(['moving/a', 'moving/b', 'moving/c']);
+});
+
+test('a list of several pages is whole in every format, unless it has a limit', async () => {
+  const client = createClient({ endpoints: [node.address] });
+  onTestFinished(() => client.close());
+  const keys = Array.from({ length: 2100 }, (_, at) => `many/${String(at).padStart(4, '0')}`);
+  await Promise.all(keys.map((key) => client.kv.put(key, '{"a": "\\u202e\\n"}')));
+  const list = async (...flags: string[]) => (await kv('list', '--prefix', 'many/', ...flags)).stdout;
+  for (const format of ['json', 'ndjson', 'yaml']) {
+    const text = await list('-o', format);
+    const { data } = format === 'yaml' ? parse(text) : JSON.parse(text);
+    expect([data.more, data.pairs.map(({ key }: { key: string }) => key)]).toEqual([false, keys]);
+    expect(data.pairs.at(-1).value).toEqual({ a: '\u202e\n' });
+  }
+  expect(await list('-q')).toBe(`${keys.join('\n')}\n`);
+  expect(
+    (await list())
+      .trimEnd()
+      .split('\n')
+      .map((line) => line.split(' ')[0]),
+  ).toEqual(['KEY', ...keys]);
+  expect(JSON.parse(await list('--json', '--limit', '1500'))).toMatchObject({
+    data: { more: true, pairs: { length: 1500 } },
+    warnings: [{ message: 'there are more keys: --after many/1499' }],
+  });
+  await client.kv.deletePrefix('many/');
 });
 
 test('a key whose invalid bytes Node has replaced is refused', async () => {

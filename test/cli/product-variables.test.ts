@@ -122,7 +122,7 @@ describe('the cluster', () => {
     const [plain, secure] = await Promise.all([serve(product), serve(product, { tls: certified() })]);
     for (const endpoint of [plain.address, plain.url, secure.address, secure.url]) {
       const { stderr } = await runCommand(KvGet, 'kv:get', ['k', '-e', endpoint]);
-      expect(stderr.toLowerCase()).toContain(`kv get has no meaning for a ${product} cluster`);
+      expect(stderr.toLowerCase()).toContain(`kv get is not supported on a ${product} cluster`);
       expect((await status('-e', endpoint, '-v')).stderr).toContain(`${product} endpoints from --endpoints`);
     }
   });
@@ -152,12 +152,12 @@ describe('the cluster', () => {
 
   test('of another product refuses --node by name', async () => {
     const { stderr } = await status('-e', (await serve('nomad')).url, '--node', 'n1');
-    expect(stderr).toContain('status --node has no meaning for a Nomad cluster');
+    expect(stderr).toContain('status --node is not supported on a Nomad cluster');
   });
 
   test('of Vault takes no successor', async () => {
     const { stderr } = await runCommand(LeaderTransfer, 'leader:transfer', ['v2', '-e', (await serve('vault')).url]);
-    expect(stderr).toMatch(/leader transfer ID has no meaning for a Vault cluster.*raftctl leader step-down/s);
+    expect(stderr).toMatch(/leader transfer ID is not supported on a Vault cluster.*raftctl leader step-down/s);
   });
 });
 

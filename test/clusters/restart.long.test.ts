@@ -226,7 +226,8 @@ function story(open: () => Promise<Subject>): void {
     const { child, output, ended } = shell(`${restart} ${exec}`);
     await waitUntil(() => output.stderr.includes('has not restarted'));
     child.kill('SIGINT');
-    const hint = /\nhint: to continue: raftctl cluster restart .*--exec '.*' --only \w+,\w+,\w+ --yes --json/;
+    const hint =
+      /\nhint: to continue: raftctl cluster restart .*--exec '.*' --only \w+,\w+,\w+ --stay-up 500ms --yes --json/;
     expect(await ended).toMatchObject({ signal: 'SIGINT', stderr: expect.stringMatching(hint) });
   });
 }

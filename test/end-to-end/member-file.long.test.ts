@@ -39,10 +39,11 @@ describe('a member file on our own nodes', () => {
     expect((await apply('--dry-run', '--detailed-exitcode')).exitCode).toBe(13);
     expect(await listed()).toEqual(before);
 
-    const first = await apply('--yes', '--no-wait');
+    expect((await apply('--yes')).json.errors).toMatchObject([{ code: 'E_REFUSED', facts: ['it would remove n3'] }]);
+    const first = await apply('--yes', '--prune', '--no-wait');
     expect(first.exitCode).toBe(8);
     await cluster.startNode(4);
-    expect(await apply('--yes')).toMatchObject({ exitCode: 0, json: { data: { id: first.json.data?.id } } });
+    expect(await apply('--yes', '--prune')).toMatchObject({ exitCode: 0, json: { data: { id: first.json.data?.id } } });
     expect(await listed()).toMatchObject({
       voters: [
         { id: 1, name: 'n2', zone: 'a' },

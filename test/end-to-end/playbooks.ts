@@ -108,6 +108,7 @@ export const playbooks: readonly Playbook[] = [
       ['kv txn put.txt', 'again', String.raw`printf '\nput a 1\n' >put.txt`],
       ['kv cas colour blue --expect-value green', 'refuses'],
       ['kv delete colour', 'refuses'],
+      ['kv delete session --ignore-missing', 'same'],
       ['kv delete a --prefix', 'same'],
     ],
   },

@@ -93,7 +93,7 @@ test('running nodes take up new certificates and a renewed authority, and no wri
   const renewal = (async () => {
     await certs('renew', '--days', '90');
     await untilLasting(90);
-    await certs('renew', '--authority');
+    await certs('renew', '--authority', '--days', '365');
     await untilLasting(365);
   })().finally(() => (isDone = true));
   try {
@@ -136,8 +136,8 @@ test('after all certificates and the authority have expired, a renewal brings th
     5,
     [...ids.map(() => 'server expired'), 'client expired', 'authority expired'],
   ]);
-  await certs('renew', '--authority');
-  await certs('renew', '--only', 'ops');
+  await certs('renew', '--authority', '--days', '365');
+  await certs('renew', '--only', 'ops', '--days', '365');
   await untilLasting(365);
   expect(await exitOf('wait', 'healthy', '--timeout', '30s')).toBe(0);
   expect(await exitOf('kv', 'put', 'colour', 'green')).toBe(0);

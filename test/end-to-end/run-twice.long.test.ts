@@ -41,11 +41,18 @@ async function runTwice(run: Run, stateScript: string, [line, second, before]: R
   };
   const script = `raftctl ${line}`;
   const start = await stateAfter(before ?? ':');
-  const once = await stateAfter(script, [0], runFirst);
+  /** Runs the row, and compares `changed` in its document. Some rows are no plain command with one document. */
+  const stateAfterRow = async (changed: boolean, wanted = [0], runner = run) => {
+    const hasDocument = second !== 'no-trace' && !/[|>]|^(node start|playground|bench)/.test(line);
+    const stdout = await expectExit(hasDocument ? `${script} --json` : script, wanted, runner);
+    if (hasDocument && !line.endsWith('--overwrite')) expect(JSON.parse(stdout).changed ?? false, script).toBe(changed);
+    return expectExit(stateScript);
+  };
+  const once = await stateAfterRow(true, [0], runFirst);
   if (second === 'no-trace') expect(once, script).toBe(start);
   else expect(once, `the state must show the effect of ${script}`).not.toBe(start);
 
-  const twice = await stateAfter(script, second === 'refuses' ? refusals : [0]);
+  const twice = await stateAfterRow(second === 'again', second === 'refuses' ? refusals : [0]);
   if (second !== 'again') return expect(twice, script).toBe(once);
   expect(twice, script).not.toBe(once);
   const withId = await stateAfter(`${script} --request-id job-42`);

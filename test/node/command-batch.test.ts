@@ -237,9 +237,7 @@ describe('a cluster', () => {
 
   const put = (sequence: number, lowestPending: number): Proposal => ({
     kind: CommandKind.MACHINE,
-    payload: KvCommand.encode({
-      op: { $case: 'put', value: { key: `k${sequence}`, value: '1', omitPrev: true } },
-    }).finish(),
+    payload: KvCommand.encode({ op: { $case: 'put', value: { key: `k${sequence}`, value: '1' } } }).finish(),
     session: { clientId: 'a', sequence, lowestPending },
   });
   /** The number of each key's last write, ascending. If each key was written once, they are 1, 2, 3 and so on. */
@@ -289,7 +287,7 @@ describe('a cluster', () => {
     const { node } = await cluster.leader();
     const keys = ['a', 'b', 'a', 'c'];
     const puts = keys.map((key) => {
-      const payload = KvCommand.encode({ op: { $case: 'put', value: { key, value: '1', omitPrev: true } } }).finish();
+      const payload = KvCommand.encode({ op: { $case: 'put', value: { key, value: '1' } } }).finish();
       return node.propose({ kind: CommandKind.MACHINE, payload });
     });
     const answers = await Promise.all(puts);

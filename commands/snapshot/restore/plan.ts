@@ -59,6 +59,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
     }),
   };
   static override kind = 'RestorePlan';
+  static override writesFiles = true;
 
   async execute() {
     // The parsed addresses have lost their schemes.

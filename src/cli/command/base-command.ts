@@ -7,6 +7,7 @@ import type { Output, Warning } from '../../output/result.js';
 import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../../output/style.js';
 import { fitMessage, type TableOptions } from '../../output/table.js';
 import { writtenFiles } from '../../output/write-file.js';
+import { showsChange } from './changed.js';
 import {
   type ClusterIdentity,
   colorChoiceOf,
@@ -22,6 +23,7 @@ import {
 import { errorText, toRaftctlError } from './errors.js';
 import { type OutputFormat, outputFlags, outputVariable } from './flags.js';
 import { lacksConnection, withConnection } from './hints.js';
+import type { LongList } from './long-list.js';
 
 /**
  * Base class of all commands. It parses the arguments, calls `execute()` and prints the output or the error.
@@ -34,6 +36,8 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   static kind = 'Object';
   /** Whether the command may change the cluster. If so, its errors say what was changed. */
   static mutating = false;
+  /** Whether its job is to write files. Its document then has `changed` too. */
+  static writesFiles = false;
 
   protected flags!: Interfaces.InferredFlags<Omit<C['baseFlags'], keyof C['flags']> & C['flags']>;
   protected args!: Interfaces.InferredArgs<C['args']>;
@@ -48,6 +52,8 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   protected readonly mutating = (this.ctor as typeof BaseCommand).mutating;
   /** A command that streams a file to stdout sets this to stderr. */
   protected resultStream: NodeJS.WritableStream = process.stdout;
+  /** Set by a command whose `data` has the placeholder of this list. */
+  protected longList: LongList | undefined;
   protected source: Source | undefined;
   protected identity: ClusterIdentity | undefined;
   /** Whether the output suggested commands that do not name their cluster. */
@@ -136,7 +142,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     if (thrown.oclif?.exit === 0) return;
     const error = toRaftctlError(thrown, this.ctor, this.argv);
     process.exitCode = error.exitCode;
-    await this.#writeDocument(null, error);
+    await this.#writeDocument(undefined, error);
     const cause = error.cause instanceof Error ? error.cause : error;
     await this.reportThrown(error, cause.stack ?? cause.message);
   }
@@ -178,7 +184,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     const failure = this.#failure;
     if (failure !== undefined) process.exitCode = failure.exitCode;
     if (isDocument(this.format)) {
-      await this.#writeDocument(output.data, failure);
+      await this.#writeDocument(output, failure);
     } else if (output.content !== undefined && this.format !== 'name') {
       this.resultStream.write(output.content);
     } else {
@@ -200,12 +206,29 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     return error.with({ hint: error.hint && this.suggest(error.hint) });
   }
 
-  async #writeDocument(data: unknown, failure: RaftctlError | undefined): Promise<void> {
+  async #writeDocument(output: Output | undefined, failure: RaftctlError | undefined): Promise<void> {
     if (!isDocument(this.format)) return;
     const { kind, source, identity: cluster } = this;
     const error = failure && this.#withFullHint(failure);
-    const envelope = toEnvelope({ kind, data, error, source, cluster, warnings: this.#warnings }, new Date());
-    this.resultStream.write(await documentText(envelope, this.format));
+    const [data, changed] = [output?.data, this.#hasChanged(output, failure)];
+    const envelope = toEnvelope({ kind, data, error, changed, source, cluster, warnings: this.#warnings }, new Date());
+    const text = await documentText(envelope, this.format);
+    if (output === undefined || this.longList === undefined) this.resultStream.write(text);
+    else await this.longList.write(text, this.resultStream);
+  }
+
+  /** A change that may have happened counts. Undefined for a command that changes nothing. */
+  #hasChanged(output: Output | undefined, failure: RaftctlError | undefined): boolean | undefined {
+    if (output?.changed !== undefined) return output.changed;
+    if (writtenFiles.length > 0) return true;
+    if (!this.mutating && !(this.ctor as typeof BaseCommand).writesFiles) return undefined;
+    if (this.values['dry-run']) return false;
+    return failure === undefined || failure.code === 'E_DIFFERS' ? showsChange(output?.data) : failure.changed !== 'no';
+  }
+
+  protected override async finally(error: Error | undefined): Promise<void> {
+    await this.longList?.[Symbol.asyncDispose]();
+    await super.finally(error);
   }
 
   /** Prints an error on stderr. If a document has the details, the first line is enough. */

@@ -16,6 +16,7 @@ import type { Ability, Cluster, LookOptions } from '../../clusters/model.js';
 import { type KnownNodes, resolveNode } from '../../input/member-names.js';
 import type { Observation } from '../../model/observation.js';
 import { localUser } from '../../operations/members/local-user.js';
+import { confirm } from '../../output/confirm.js';
 import { beforeFatalSignal } from '../../output/interrupted.js';
 import { escapeControl } from '../../output/style.js';
 import { fitMessage } from '../../output/table.js';
@@ -170,7 +171,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   #refusalBy(kind: Kind, flag?: string, hint?: string): RaftctlError {
     const what = flag === undefined ? this.#name : `${this.#name} ${flag}`;
-    return usageError(`${what} has no meaning for ${kind.title}`, hint ?? kind.otherTool(what));
+    return usageError(`${what} is not supported on ${kind.title}`, hint ?? kind.otherTool(what));
   }
 
   get #name(): string {
@@ -261,6 +262,18 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     }
   }
 
+  /**
+   * Asks before a change, and names the cluster.
+   * @param change such as `Remove n2`
+   * @param clusterId for a cluster that has not been observed
+   * @throws RaftctlError E_NOT_CONFIRMED
+   */
+  protected async confirm(change: string, clusterId?: string): Promise<void> {
+    const id = clusterId ?? (this.identity?.id || this.identity?.name);
+    const name = this.context?.name ?? (this.#nodes?.context.directory.clusterName || `cluster ${id}`);
+    await confirm(fitMessage(escapeControl(`${change}${change.includes(',') ? ',' : ''} on ${name}?`), 0));
+  }
+
   /** Names the cluster before a change, and says where its endpoints came from. */
   protected async clusterLine(clusterId: string): Promise<string> {
     return escapeControl(`cluster ${clusterId} (from ${(await this.chosenCluster()).source})`);
@@ -293,7 +306,12 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const error = mayBePort ? await withPortAdvice(thrown, chosen) : thrown;
     if (!credentialErrors.has(error.code)) return error;
     const withheld = error.code === 'E_PERMISSION' ? this.#withheld : new Map<string, string>();
-    const facts = [...error.facts, ...withheld.keys(), ...(await this.#credentialFacts())];
+    const { withIssuer } = await import('../../clusters/probing/port-advice.js');
+    const facts = [
+      ...(await withIssuer(error, chosen.endpoints)).facts,
+      ...withheld.keys(),
+      ...(await this.#credentialFacts()),
+    ];
     const ofContext = error.code === 'E_PERMISSION' && this.#kind ? contextLoginHint(chosen, this.#kind) : undefined;
     return error.with({ facts, hint: [...withheld.values()].at(-1) ?? ofContext ?? error.hint });
   }

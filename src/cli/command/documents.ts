@@ -29,6 +29,8 @@ interface Outcome {
   /** Null if the command failed before it had a result. */
   readonly data: unknown;
   readonly error: RaftctlError | undefined;
+  /** Only a command that can change something has it. */
+  readonly changed?: boolean | undefined;
   readonly source?: Source | undefined;
   readonly cluster?: ClusterIdentity | undefined;
   readonly warnings: readonly Warning[];
@@ -41,6 +43,7 @@ export function toEnvelope(outcome: Outcome, observedAt: Date) {
     apiVersion: 'raftctl/v1',
     kind: outcome.kind,
     ok: exitCode === 0,
+    ...(outcome.changed !== undefined && { changed: outcome.changed }),
     exitCode,
     observedAt: observedAt.toISOString(),
     source: outcome.source ?? null,

@@ -19,6 +19,7 @@ Set up    context add | use | list   completion
 
 New here:          raftctl playground
 Choose a cluster:  -e HOST:PORT, --context NAME, or its own tool's variables
+Your product:      raftctl help etcd | kubernetes | vault | nomad | consul
 All your clusters: raftctl status --all-contexts
 Quorum lost:       raftctl recover -h
 One command:       raftctl COMMAND -h

@@ -1,4 +1,5 @@
 import { ExitCode } from '../../base/error-codes.js';
+import { productPages } from '../../clusters/help-pages.js';
 import { connectionFlags, outputFlags } from '../command/flags.js';
 import { aligned, flagName, type Row } from './layout.js';
 
@@ -10,6 +11,9 @@ export const helpTopics: Readonly<Record<string, { readonly summary: string; tex
   'config-file': { summary: 'the file of contexts, and its fields', text: () => configFile },
   environment: { summary: 'environment variables, and which setting wins', text: environmentText },
   products: { summary: 'the variables of etcd, Vault, Nomad and Consul', text: () => products },
+  ...Object.fromEntries(
+    Object.entries(productPages).map(([name, { summary, page }]) => [name, { summary, text: () => page }]),
+  ),
   output: { summary: 'output formats, and which of them are stable', text: () => output },
   errors: { summary: 'how to read an error', text: () => errors },
   scripting: { summary: 'recipes for scripts', text: () => scripting },
@@ -101,13 +105,14 @@ Credentials are --cacert, --tls-server-name, and either --cert with --key or
 The token of RAFTCTL_TOKEN_FILE goes only to raftctl's own nodes. A token of
 line 6 goes only to its own product, and only if one of these holds:
 
-  - Its address, such as NOMAD_ADDR, is the endpoint, or is not set.
+  - Its address, such as NOMAD_ADDR, is the endpoint, or is not set. Then
+    ~/.vault-token goes only to the default address.
   - The server at that address and the endpoints show the same cluster, before
     they get the token. If that server is down, the endpoints must include it,
     and be on the hosts of all voters. Only Nomad and Consul can show that.
 
-It is never sent in plain text if its address has https://, nor to a context
-that .raftctl.yaml chose. A warning tells you if it is withheld.
+It is never sent in plain text if its address has https://, nor to a context.
+A warning tells you if it is withheld.
 
 With -v, a command prints the endpoints it uses and the variables it ignores.
 The variables of other products: raftctl help products
@@ -202,7 +207,8 @@ const output = `The result goes to stdout. Progress, prompts, warnings and error
   -q          only the value or the ids; checks answer with their exit code
 
 A document has apiVersion, kind, ok, exitCode, observedAt, source, cluster,
-data, warnings and errors. Within raftctl/v1 fields are only added. Unknown
+data, warnings and errors. If the command can change something, changed says
+whether it has, or may have. Within raftctl/v1 fields are only added. Unknown
 values are null, times are UTC, durations are milliseconds. Stored JSON values
 keep every digit.`;
 

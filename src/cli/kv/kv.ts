@@ -46,7 +46,12 @@ export function prefixDeletedOutput(
   requestId: RequestId,
 ): Output {
   const text = `${counted(result.deleted, 'key')} deleted, revision ${result.revision}${result.duplicate ? APPLIED_BEFORE : ''}`;
-  return { data: { prefix, ...result, requestId }, text, value: String(result.deleted) };
+  return {
+    data: { prefix, ...result, requestId },
+    changed: result.deleted > 0 && !result.duplicate,
+    text,
+    value: String(result.deleted),
+  };
 }
 
 /** Output of `kv txn`. The text is laid out like that of etcdctl. */
@@ -56,7 +61,12 @@ export function txnOutput(txn: KvTxnResult, requestId: RequestId): Output {
   );
   const verdict = `${txn.succeeded ? 'SUCCESS' : 'FAILURE'}${txn.duplicate ? APPLIED_BEFORE : ''}`;
   const text = [verdict, ...txn.results.flatMap((result) => ['', ...resultLines(result)])].join('\n');
-  return { data: { ...txn, results, requestId }, text, value: String(txn.revision) };
+  return {
+    data: { ...txn, results, requestId },
+    changed: hasWritten(txn) && !txn.duplicate,
+    text,
+    value: String(txn.revision),
+  };
 }
 
 function resultLines(result: KvOperationResult): string[] {
@@ -65,9 +75,12 @@ function resultLines(result: KvOperationResult): string[] {
 }
 
 /** The error of a transaction whose operations for failure have run. */
-export function comparisonFailed({ results }: KvTxnResult): RaftctlError {
-  const hasWritten = results.some((result) => result.op === 'put' || (result.op === 'delete' && result.deleted > 0));
-  return new RaftctlError('E_CONFLICT', 'a comparison failed', { changed: hasWritten ? 'yes' : 'no' });
+export function comparisonFailed(txn: KvTxnResult): RaftctlError {
+  return new RaftctlError('E_CONFLICT', 'a comparison failed', { changed: hasWritten(txn) ? 'yes' : 'no' });
+}
+
+function hasWritten({ results }: KvTxnResult): boolean {
+  return results.some((result) => result.op === 'put' || (result.op === 'delete' && result.deleted > 0));
 }
 
 /** A line of `kv watch`: `7 put ships/1 Kon-Tiki`. */

@@ -1,4 +1,5 @@
 /** The output of `kv usage`. */
+
 import { formatShare } from '../../base/units.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
 import { type Figures, figuresOf, totalBytes } from '../../clusters/keys/usage/figures.js';
@@ -10,7 +11,7 @@ import type { Output } from '../../output/result.js';
 import { factsText } from '../../output/style.js';
 import { fitSentence, type TableOptions, usualWidth } from '../../output/table.js';
 import { encodeBytes } from './payload.js';
-import { storedText } from './values.js';
+import { leaseText, storedText } from './values.js';
 
 /** The file that holds the keys. A figure that is not known is null. */
 export interface Database {
@@ -83,9 +84,8 @@ function storedReport(usage: StoredUsage, origin: Origin, layout: Layout): strin
   const { full, shaded } = barMarks(layout.isUtf8);
   const bar = ({ liveBytes, historyBytes }: Figures) => barOf([liveBytes, historyBytes], totalBytes(total), layout);
   const legend = `${full} live ${shaded} history`;
+  // A long report scrolls away from its top, so the totals and the main table come last.
   return paragraphs([
-    factsText(summary(usage, origin)),
-    treeTable({ KEYS: keys, LIVE: live, HISTORY: history, [legend]: bar }, usage.prefixes, layout),
     table(
       { 'OLD REVISIONS': ({ oldRevisions }) => digits(oldRevisions), HISTORY: history },
       ['MOST REWRITTEN', (key) => `${nameText(key.name)}${key.keys === 0 ? ' (deleted)' : ''}`],
@@ -100,7 +100,9 @@ function storedReport(usage: StoredUsage, origin: Origin, layout: Layout): strin
       layout,
     ),
     sentences([...(isLive ? liveLimits : []), ...partialNote(usage)], layout),
+    factsText(summary(usage, origin)),
     sentences(verdict(usage, origin), layout),
+    treeTable({ KEYS: keys, LIVE: live, HISTORY: history, [legend]: bar }, usage.prefixes, layout),
   ]);
 }
 
@@ -218,11 +220,6 @@ const sentences = (lines: readonly string[], { width = usualWidth }: Layout) =>
   lines.map((line) => fitSentence(line, width, '  ')).join('\n');
 const digits = (count: number) => count.toLocaleString('en');
 const amount = (count: number, noun: string) => `${digits(count)} ${noun}${count === 1 ? '' : 's'}`;
-
-/** Hexadecimal, as in `kv txn` and etcdctl. */
-function leaseText(id: string): string {
-  return BigInt.asUintN(64, BigInt(id)).toString(16).padStart(16, '0');
-}
 
 function nameText(name: string): string {
   const bytes = Buffer.from(name, 'latin1');

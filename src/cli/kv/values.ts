@@ -3,10 +3,8 @@ import * as Args from '@oclif/core/args';
 import * as Flags from '@oclif/core/flags';
 import { parseDuration } from '../../base/amounts.js';
 import { usageError } from '../../base/errors.js';
-import { KV_LIST_LIMIT_MAX } from '../../base/kv-limits.js';
 import { shellWord } from '../../base/shell-word.js';
-import type { KvListOptions, KvPair } from '../../client/index.js';
-import type { KeyReader } from '../../clusters/keys/keys.js';
+import type { KvPair } from '../../client/index.js';
 import { isJson } from '../../input/read-file.js';
 import { inputName } from '../../input/read-input.js';
 import { isDeeperThan } from '../../input/yaml-file.js';
@@ -77,25 +75,6 @@ export function keyText({ key, rawKey }: KvPair): string {
   return storedText(rawKey ?? key);
 }
 
-/** The names of the keys of all pages, at one revision. With `-q`, a script would not notice that a list is cut. */
-export async function keyNames(kv: KeyReader, query: KvListOptions, limit = Infinity): Promise<string[]> {
-  const names: string[] = [];
-  for await (const pairs of kv.listAll?.(query) ?? pagesOf(kv, query, limit)) {
-    for (const pair of pairs) if (names.push(`key/${keyText(pair)}`) === limit) return names;
-  }
-  return names;
-}
-
-async function* pagesOf(kv: KeyReader, query: KvListOptions, limit: number): AsyncGenerator<KvPair[]> {
-  for (let page = query; ;) {
-    const { pairs, more, revision } = await kv.list({ ...page, limit: Math.min(limit, KV_LIST_LIMIT_MAX) });
-    yield pairs;
-    const last = pairs.at(-1);
-    if (!more || last === undefined) return;
-    page = { ...query, after: last.rawKey ?? last.key, revision };
-  }
-}
-
 /** The value of a pair, on one line that is safe to show. */
 export function valueText({ value, rawValue }: KvPair): string {
   return storedText(rawValue ?? value);
@@ -130,4 +109,9 @@ export function printable(value: string | Uint8Array, isTerminal = process.stdou
   if (typeof value !== 'string') return isTerminal ? `${escapeBytes(value)}\n` : value;
   const shown = isTerminal ? value.replace(/[^\n\t]+/g, escapeControl) : value;
   return shown.endsWith('\n') ? shown : `${shown}\n`;
+}
+
+/** Hexadecimal, as in `kv txn` and etcdctl. */
+export function leaseText(id: string): string {
+  return BigInt.asUintN(64, BigInt(id)).toString(16).padStart(16, '0');
 }

@@ -27,6 +27,10 @@ const fuseWarning = {
   advice: 'use a local disk in production',
 };
 
+/** The limit that etcd's manual gives, and that `doctor` applies to its members. */
+const strictFlushMsMax = 10;
+const strictWarning = { warning: 'etcd needs less than 10ms', advice: 'for etcd, use a faster disk' };
+
 /** `data` of `check disk`. Votes are flushed before they are sent, so flushes must be far faster than an election. */
 export function toCheckDiskData({ dir, electionTimeoutMs, writeBytes, fileSystem, freeBytes, flushes }: DiskFacts) {
   const results: CheckResult[] = [
@@ -38,9 +42,10 @@ export function toCheckDiskData({ dir, electionTimeoutMs, writeBytes, fileSystem
   ];
   if (flushes !== undefined) {
     const advice = 'give the node a dedicated SSD, or start all nodes with a longer --tick';
+    const p99 = judge('fsync-p99', flushes.p99, 'ms', { most: electionTimeoutMs / 10, advice });
     results.push(
       judge('fsync-p50', flushes.p50, 'ms'),
-      judge('fsync-p99', flushes.p99, 'ms', { most: electionTimeoutMs / 10, advice }),
+      p99.advice === null && flushes.p99 > strictFlushMsMax ? { ...p99, ...strictWarning } : p99,
       judge('fsync-p999', flushes.p999, 'ms', { most: electionTimeoutMs / 2, advice }),
       judge('fsync-max', flushes.max, 'ms', { most: electionTimeoutMs, advice }),
     );

@@ -12,11 +12,11 @@ import {
 import { JointEngine } from '../../operations/members/joint/engine.js';
 import type { ChangeOptions } from '../../operations/members/options.js';
 import { StepEngine } from '../../operations/members/single-steps/engine.js';
-import { canAsk, confirm } from '../../output/confirm.js';
+import { canAsk } from '../../output/confirm.js';
 import type { Output } from '../../output/result.js';
 import type { MemberRequest } from '../../planning/members/request.js';
 import { ClusterCommand } from '../command/cluster-command.js';
-import { planText } from './plan-text.js';
+import { changeText, planText, toFitScreen } from './plan-text.js';
 
 /** Base class of the commands that plan or change the members. It chooses the engine, and talks to the operator. */
 export abstract class MemberCommand<C extends typeof Command> extends ClusterCommand<C> {
@@ -69,14 +69,14 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
     const plan = await makePlan();
     if (plan.unchanged || plan.refusal || (!always && checkWarnings(plan.checks).length === 0)) return 'none';
     const text = [await this.textOf(plan), ...plan.advice].join('\n');
-    await this.#ask(`Apply to ${plan.cluster ?? this.context?.name ?? 'this cluster'}?`, `${text}\n`);
+    await this.#ask(changeText(plan), plan.clusterId, toFitScreen(`${text}\n`));
     return yes ? 'given' : 'asked';
   }
 
-  async #ask(question: string, text?: string): Promise<void> {
+  async #ask(change: string, clusterId: string | undefined, text: string): Promise<void> {
     const { yes } = this.#options;
-    if (text !== undefined && !(yes && this.quiet)) this.showAlways(text);
-    if (!yes) await confirm(question);
+    if (!(yes && this.quiet)) this.showAlways(text);
+    if (!yes) await this.confirm(change, clusterId);
   }
 
   get #options(): ChangeOptions {

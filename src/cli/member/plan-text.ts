@@ -1,4 +1,4 @@
-import { counted } from '../../base/words.js';
+import { counted, listed, sentenceOf } from '../../base/words.js';
 import type { Check, Plan } from '../../operations/members/engine.js';
 import { escapeControl, type Style } from '../../output/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../../output/table.js';
@@ -71,4 +71,27 @@ function checksText(checks: readonly Check[], style: Style, terminalWidth: numbe
     return fitted(`  ${word}  ${id.padEnd(width)}  ${escapeControl(message)}`, 10 + width, terminalWidth);
   });
   return [`  CHECKS ${checks.length}: ${summary.filter(Boolean).join(', ')}`, ...lines].join('\n');
+}
+
+/** The change as the beginning of a question: `Remove n2, and add the learners n4 and n5`. */
+export function changeText({ members }: Pick<Plan, 'members'>): string {
+  const clause = (verb: string, role: string, test: (member: Plan['members'][number]) => boolean) => {
+    const names = members.filter(test).map(({ name }) => name);
+    const noun = role && `the ${role}${names.length > 1 ? 's' : ''} `;
+    return names.length === 0 ? [] : `${verb} ${noun}${listed(names)}`;
+  };
+  const clauses = [
+    clause('remove', '', ({ now, after }) => now !== null && after === null),
+    clause('demote', '', ({ now, after }) => now === 'voter' && after === 'learner'),
+    clause('promote', '', ({ now, after }) => now === 'learner' && after === 'voter'),
+    clause('add', 'voter', ({ now, after }) => now === null && after === 'voter'),
+    clause('add', 'learner', ({ now, after }) => now === null && after === 'learner'),
+  ].flat();
+  return sentenceOf(clauses.length > 0 ? clauses : ['run these steps']);
+}
+
+/** Leaves out the empty lines of a plan, if its beginning would otherwise have scrolled away at the question. */
+export function toFitScreen(text: string, rows = process.stderr.isTTY ? process.stderr.rows : 0): string {
+  // The command line and the question take a row each.
+  return rows > 0 && text.split('\n').length + 2 > rows ? text.replaceAll(/\n+/g, '\n').trimEnd() : text;
 }

@@ -3,7 +3,6 @@ import { memberWord } from '../../base/member-id.js';
 import type { Client, ClientOptions } from '../../client/index.js';
 import type { Transfer } from '../../clusters/model.js';
 import type { Member } from '../../model/observation.js';
-import { confirm } from '../../output/confirm.js';
 import type { Output } from '../../output/result.js';
 import { escapeControl } from '../../output/style.js';
 import { ClusterCommand } from '../command/cluster-command.js';
@@ -26,7 +25,7 @@ export abstract class LeadershipCommand<C extends typeof Command> extends Cluste
   }
 
   protected async confirmMove(successor = 'another voter'): Promise<void> {
-    if (this.values['yes'] !== true) await confirm(`Move the leadership to ${escapeControl(successor)}?`);
+    if (this.values['yes'] !== true) await this.confirm(`Move the leadership to ${successor}`);
   }
 }
 

@@ -31,7 +31,7 @@ export async function recoveryOf(
   if (kind === undefined || kind === ownKind) return undefined;
   const { recovery } = await connector.open(kind, {});
   if (recovery !== undefined || (typed === undefined && first !== undefined)) return recovery;
-  throw usageError(`${command} has no meaning for ${kind.title}`, kind.otherTool(command));
+  throw usageError(`${command} is not supported on ${kind.title}`, kind.otherTool(command));
 }
 
 /** Whether a path is a folder, or another product's snapshot. A pipe is left unread. */

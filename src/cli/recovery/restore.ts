@@ -178,10 +178,10 @@ interface RestoreFiles {
 }
 
 /** The command to run on each of these nodes. */
-export function applySteps(ids: readonly number[], files: RestoreFiles): string[] {
+export function applySteps(ids: readonly number[], files: RestoreFiles, condition = ''): string[] {
   const command = `raftctl snapshot restore apply ${shellWord(files.plan)} --snapshot ${shellWord(files.snapshot)}`;
   // With --id, the command accepts an empty directory and refuses that of another node.
-  return ids.map((id) => `next: on node ${id}:\n  ${command} --id ${id} --data-dir DIR`);
+  return ids.map((id) => `next: on node ${id}${condition}:\n  ${command} --id ${id} --data-dir DIR`);
 }
 
 /** The result of `snapshot restore apply`, and the next steps. */
@@ -192,7 +192,7 @@ export function restoredText(data: RestoredData, files: RestoreFiles): string {
   return [
     `node ${id}: ${what}; a ${role} of incarnation ${incarnation},\n  from index ${index}, term ${term}`,
     ...copy,
-    ...applySteps(others, files),
+    ...applySteps(others, files, ', unless it is done there'),
     `next: when all are done, start them all, this one at ${address}, and run:\n  raftctl status -e ${shellWord(address)}`,
   ].join('\n');
 }

@@ -4,7 +4,7 @@ import { unequalLeases, unequalPairs } from '../../snapshots/key-differences.js'
 import type { KeyFile, KeyPair, OnProgress } from '../../snapshots/key-file.js';
 import { recordName } from '../../snapshots/key-groups.js';
 import type { diffSnapshots, KeyDifference } from '../../snapshots/raftctl/contents.js';
-import { storedText } from '../kv/values.js';
+import { leaseText, storedText } from '../kv/values.js';
 
 /** A document lists this many differences, and only counts the rest. */
 const LISTED_MAX = 1000;
@@ -71,7 +71,8 @@ export async function collectDifferences(
 }
 
 /** The name of a record, as `kv list` shows a key. */
-export function nameText({ name, nameEncoding }: KeyDifference): string {
+export function nameText({ type, name, nameEncoding }: KeyDifference): string {
+  if (type === 'kv-lease') return leaseText(name);
   return storedText(nameEncoding === 'hex' ? Buffer.from(name.slice(2), 'hex') : name);
 }
 

@@ -29,7 +29,9 @@ export function statusScreen(cluster: Assessment, options: ScreenOptions) {
   const { seen, data, causes } = cluster;
   return {
     ...statusData(cluster),
-    names: data.nodes.map(({ id }) => `node/${id}`),
+    names: data.nodes.flatMap(({ id }) =>
+      seen.members.some((one) => one.id === id && one.role === 'none') ? [] : `node/${id}`,
+    ),
     text: async () => {
       const hasTrackers = seen.members.some(({ figures }) => figures?.progress !== undefined);
       const table = await (hasTrackers ? trackerTable : memberTable)(cluster, options);
@@ -114,8 +116,12 @@ function trackerTable({ data: { nodes, config, log, preferredZone } }: Assessmen
     ...(config.joint && { SET: ({ set }) => set }),
     ...(isTracked && { STATE: ({ progress }) => progress?.state ?? '-' }),
     ADDRESS: ({ address }) => address,
+    // After a restore an index has 14 digits, which would crowd out the other columns. The lag says the same.
+    ...(isTracked &&
+      (options.wide || (log?.last ?? 0) < 1e9) && {
+        MATCH: (node) => (leads(node) ? log?.last : node.progress?.match),
+      }),
     ...(isTracked && {
-      MATCH: (node) => (leads(node) ? log?.last : node.progress?.match),
       LAG: (node) => (leads(node) ? 0 : node.progress?.lag),
       'LAST-SEEN': (node) => (leads(node) ? '-' : orUnknown(node.lastSeenMs, formatDuration)),
       RTT: (node) => (leads(node) || !node.reachable ? '-' : orUnknown(node.rttMs, formatDuration)),

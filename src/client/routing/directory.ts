@@ -37,6 +37,8 @@ export class Directory {
   nearest: NearestNode | undefined;
   /** The name of the cluster's state machine; empty until a member has answered. */
   stateMachine = '';
+  /** Empty until a member has answered. */
+  clusterName = '';
   /** The recent local read with the longest download. `endedMs` is on the clock of `performance.now()`. */
   slowestRead = { downloadMs: 0, endedMs: 0 };
   /** When the members were first learned or last refreshed, on the clock of `performance.now()`. */
@@ -251,6 +253,7 @@ export class Directory {
     this.#confirmed.add(address);
     if (status.clusterId === '') return true;
     this.stateMachine = status.stateMachine;
+    this.clusterName = status.clusterName;
     this.#emptyNodes.delete(status.id);
     this.#heard = heardBy(status);
     // The address may be that of a load balancer, which led to another node before.

@@ -130,7 +130,9 @@ export class Connector {
   }
 
   #nodes(options: Options): Promise<Client> {
-    return this.host.nodes?.(options) ?? (this.#ownClient ??= this.client(options));
+    if (this.host.nodes) return this.host.nodes(options);
+    this.#ownClient ??= this.client(options);
+    return this.#ownClient;
   }
 
   /** Only typed flags override them. */

@@ -3,6 +3,7 @@
 import { optional, orError, RaftctlError } from '../../base/errors.js';
 import { countAt, durationMsAt, flagAt, listAt, textAt } from '../../base/json-fields.js';
 import type { Automation, Finding, NotChecked } from '../../model/observation.js';
+import { seemsDown } from '../../rpc/status-error.js';
 import type { LookOptions } from '../model.js';
 import { timed } from '../probing/timed.js';
 import type { Api } from './api.js';
@@ -79,6 +80,10 @@ export async function surveyAgents(api: Api, dialect: Dialect, options: LookOpti
   const awaited = silent.flatMap(({ id }) => (id === claimed?.id || isHopeless(id) ? [] : id));
   const heard = await heardAgain(awaited, stampsOf(health), async () => stampsOf(await readHealth()), autopilotRoundMs);
 
+  // Autopilot also calls a slow server unhealthy. One that runs and refuses to tell its id may be any of them.
+  const mayBeAmongMute = failures.some(
+    ({ url, error }) => !seemsDown(error) && contacts.some((one) => one.url === url && one.isOwn),
+  );
   // Autopilot keeps one voter in each redundancy zone.
   const hasZones = textAt(settings, 'RedundancyZoneTag') !== undefined || flagAt(settings, 'EnableRedundancyZones');
   const leading = witnessOf(claimed?.id);
@@ -102,7 +107,7 @@ export async function surveyAgents(api: Api, dialect: Dialect, options: LookOpti
       port: ports.get(id),
       isHeard: heard.has(id),
       reportedIndex: countAt(judged, 'LastIndex'),
-      missedBy: isGivenUp ? 'peers' : flagAt(judged, 'Healthy') === false ? 'leader' : undefined,
+      missedBy: isGivenUp ? 'peers' : flagAt(judged, 'Healthy') === false && !mayBeAmongMute ? 'leader' : undefined,
     };
   });
 

@@ -35,3 +35,12 @@ export async function withSilenceAdvice(error: RaftctlError, endpoints: readonly
   const fact = 'the port is open; if it is etcd, it may be waiting for a quorum: add --kind etcd for advice';
   return error.with({ facts: [...error.facts, fact] });
 }
+
+/** Names the CA that the server expects to be trusted, if its certificate could not be verified. */
+export async function withIssuer(error: RaftctlError, endpoints: readonly string[]): Promise<RaftctlError> {
+  const endpoint = endpoints.find((one) => error.message.includes(`${one} cannot be secured`));
+  const address = /issuer|self.signed|unable to verify/.test(error.message) && parseAddress(endpoint ?? '');
+  const [shown] = address ? (await probePort(address, { timeoutMs: 1000, tls: {} })).certificates : [];
+  const issuer = shown?.x509?.issuer?.replaceAll('\n', ', ');
+  return issuer ? error.with({ facts: [...error.facts, `its certificate is issued by ${issuer}`] }) : error;
+}

@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.js';
-import { KV_COMMAND_KEYS_BASIC_MAX, KV_COMMAND_KEYS_MAX, keyProblem } from '../../base/kv-limits.js';
+import { KV_COMMAND_KEYS_BASIC_MAX, KV_COMMAND_KEYS_MAX, KV_KEY_BYTES_MAX, keyProblem } from '../../base/kv-limits.js';
 import { type RequestOp, TxnRequest } from '../../gen/etcdserverpb/etcd.js';
 import {
   KvAnswer,
@@ -73,10 +73,15 @@ export class KvMachine implements StateMachine {
     return new KeyEstimate(view, putsAhead);
   }
 
-  mayReturnMuch(payload: Uint8Array): boolean {
+  mayReturnMuch(payload: Uint8Array, view: StateView | undefined, bytesMax: number): boolean {
     if (payload[0] === TXN_TAG) return false;
     const op = tryDecode(KvCommand, new SharingReader(payload))?.op;
-    return op?.$case === 'put' ? !op.value.omitPrev : op?.$case === 'delete' || op?.$case === 'compareAndSet';
+    if (op?.$case !== 'put' && op?.$case !== 'delete' && op?.$case !== 'compareAndSet') return false;
+    if (op.$case === 'put' && op.value.omitPrev) return false;
+    const key = Buffer.from(op.value.key);
+    return (
+      view === undefined || (key.length <= KV_KEY_BYTES_MAX && (readVersion(view, key)?.valueBytes ?? 0) > bytesMax)
+    );
   }
 
   jumpTo(txn: StateTxn, revision: number): void {

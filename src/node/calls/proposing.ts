@@ -13,6 +13,7 @@ import type { LinkStatus } from '../ports.js';
 import { controlProposal } from '../state/control-commands.js';
 import type { Control } from '../state/keyspace.js';
 import { isJumpPending } from '../state/pending-jump.js';
+import { SHORT_RESULT_BYTES } from '../state/replicated-state.js';
 import { sessionProblem } from '../state/sessions.js';
 
 /** Admits proposals on the leader, turns them into entries, and returns their outcomes. */
@@ -20,6 +21,8 @@ export class Proposing {
   readonly pending: PendingProposals;
   /** Only an offline command makes a jump pending, so one look without it is enough. */
   private mayNeedJump = true;
+  /** The last entry of this leader that may store a value too long for the result of a batch. */
+  private longValuesUntil = 0;
 
   constructor(
     private readonly context: NodeContext,
@@ -94,8 +97,12 @@ export class Proposing {
     const { config, stateMachine, store } = context.options;
     const timeMs = stateMachine.isStamped ? context.clusterTimeMs() : undefined;
     const estimate = context.state.estimate(store.view(), pending.puts);
+    const hasLongValue = proposals.some(({ payload }) => payload.length > SHORT_RESULT_BYTES);
+    const { applied, core } = context;
+    const isSettled = !hasLongValue && context.hasAppliedOwnTerm && applied.index >= this.longValuesUntil;
+    const view = isSettled ? store.view() : undefined;
     const isLone = ({ kind, payload }: Proposal) =>
-      kind === CommandKind.MACHINE && stateMachine.mayReturnMuch?.(payload) === true;
+      kind === CommandKind.MACHINE && context.state.needsOwnEntry(payload, view);
     const entries = this.jumpEntry();
     for (let start = 0; start < proposals.length;) {
       const count = batchLength(proposals, start, config.proposalBytesMax, isLone);
@@ -107,6 +114,7 @@ export class Proposing {
       entries.push({ context: pending.add(together, estimate ? estimate.puts - pending.puts : 0), data });
       start += count;
     }
+    if (hasLongValue) this.longValuesUntil = core.raft.raftLog.lastIndex() + entries.length;
     return entries;
   }
 

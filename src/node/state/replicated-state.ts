@@ -29,7 +29,7 @@ export interface AppliedEntry {
 
 const NO_RESULT = new Uint8Array();
 /** Results up to this size are never shortened. This and the next limits must be the same on all nodes. */
-const SHORT_RESULT_BYTES = 1024;
+export const SHORT_RESULT_BYTES = 1024;
 /** Total size of the results of a batch, apart from short ones. */
 const ENTRY_RESULTS_BYTES_MAX = 1024 * 1024;
 /** Limit for a proposal that has its own entry; larger than any value. */
@@ -88,6 +88,12 @@ export class ReplicatedState {
   /** Undefined if the state machine has no higher limits. See `StateMachine.estimate`. */
   estimate(view: StateView, putsAhead: number): SizeEstimate | undefined {
     return this.#machine.estimate?.(scopedView(view, KeyspacePrefix.machine), putsAhead);
+  }
+
+  /** Whether a batch could cut the result of a command. @param view as in `StateMachine.mayReturnMuch` */
+  needsOwnEntry(payload: Uint8Array, view: StateView | undefined): boolean {
+    const own = view && scopedView(view, KeyspacePrefix.machine);
+    return this.#machine.mayReturnMuch?.(payload, own, SHORT_RESULT_BYTES) === true;
   }
 
   /** The commands for the state machine in the data of a normal entry. */

@@ -1,6 +1,7 @@
 /** The output of `cluster maintain`. */
+
 import { orUnknown } from '../../base/units.js';
-import { formatBytes } from '../../base/words.js';
+import { formatBytes, listed, sentenceOf } from '../../base/words.js';
 import { freeBytesOf } from '../../clusters/upkeep.js';
 import type { Member, MemberId, Observation } from '../../model/observation.js';
 import { escapeControl } from '../../output/style.js';
@@ -81,4 +82,14 @@ export function resultText(sizes: Sizes, options: TableOptions): Promise<string>
     row.defragmented ? size(row.gainBytes) : 'skipped',
   ]);
   return renderTable(['NAME', 'BEFORE', 'AFTER', 'QUOTA', 'EXPECTED', 'GAIN'], rows, options);
+}
+
+/** The steps as the beginning of a question: `Compact the history, and defragment m1 and m2`. */
+export function changeText(steps: readonly Step[]): string {
+  const names = steps.flatMap((step) => (step.action === 'defragment' ? step.name : []));
+  return sentenceOf([
+    ...(steps.some(({ action }) => action === 'compact') ? ['compact the history'] : []),
+    ...(names.length > 0 ? [`defragment ${listed(names)}`] : []),
+    ...(steps.some(({ action }) => action !== 'compact' && action !== 'defragment') ? ['clear NOSPACE'] : []),
+  ]);
 }

@@ -45,8 +45,8 @@ export interface PlanFile {
 export interface Plan {
   /** The subject of the plan: a configuration, or a cluster. */
   readonly heading: string;
-  /** The cluster and the source of its endpoints, if the question must name them. */
-  readonly cluster?: string | undefined;
+  /** For the question, if the cluster has no name. */
+  readonly clusterId?: string | undefined;
   readonly members: readonly PlannedMember[];
   readonly steps: readonly { readonly actor: Actor; readonly text: string }[];
   /** The rows of the table of write latencies, if they matter. */
@@ -120,7 +120,7 @@ export interface Dialogue {
   /** Shows the plan and asks, if that is needed. @throws RaftctlError E_NOT_CONFIRMED */
   confirm(plan: () => Promise<Plan>, always?: 'always'): Promise<Consent>;
   /** Shows a text, and asks unless `--yes` is given. @throws RaftctlError E_NOT_CONFIRMED */
-  ask(question: string, text?: string): Promise<void>;
+  ask(change: string, clusterId: string | undefined, text: string): Promise<void>;
 }
 
 /** The error for a plan file that another cluster has made. */

@@ -104,9 +104,9 @@ const stopAtSteps = `--import=data:text/javascript,${encodeURIComponent(`
  * Types a command until it succeeds. At each step the command is killed first. When it gets there again, one of the
  * victims is killed and restarted: the leader, if possible. Returns the steps that have had both faults.
  */
-async function runWithFaults(etcd: EtcdCluster, line: string, victims: readonly string[]): Promise<string[]> {
+async function runWithFaults(etcd: EtcdCluster, first: string, victims: readonly string[]): Promise<string[]> {
   const [reached, survived] = [new Set<string>(), new Set<string>()];
-  for (;;) {
+  for (let line = first; ;) {
     const child = etcd.startRaftctl(['member', ...line.split(' '), '--yes'], { NODE_OPTIONS: stopAtSteps });
     const ended = once(child, 'close');
     let stderr = '';
@@ -129,6 +129,12 @@ async function runWithFaults(etcd: EtcdCluster, line: string, victims: readonly 
     }
     const [exitCode] = await ended;
     if (exitCode === 0) return [...survived];
+    // The cluster cannot tell a removed member from a typing error, so the hint says how to go on.
+    const [, instead, flag] = /if it is removed already(?:: raftctl member (.*)|, add (--\S+))/.exec(stderr) ?? [];
+    if (instead ?? flag) {
+      line = instead ?? `${line} ${flag}`;
+      continue;
+    }
     // If a restart is slow, the command must refuse to go on.
     if (exitCode !== null) expect(stderr).toMatch(/less safe than planned|failed: (quorum-live|voters-connected)/);
   }
@@ -334,7 +340,7 @@ describeWith('etcd', 'changes with faults at every step', () => {
     const kept = readFileSync(join(etcd.home, 'old.yaml'), 'utf8').replace(/.*\n.*name: infra[23]\n.*\n/g, '');
     writeFileSync(join(etcd.home, 'members.yaml'), kept.replace('learners:', `${added}learners:`));
     expect(await etcd.shell('raftctl member apply -f - <members.yaml')).toMatchObject({ exitCode: 11 });
-    const line = 'apply -f members.yaml --yes';
+    const line = 'apply -f members.yaml --yes --prune';
     (await untilWaiting(etcd, line)).child.kill('SIGKILL');
     await Promise.all([member(line), etcd.join('new').then(() => etcd.join('next'))]);
     await expectMembers(etcd, ['infra1', 'new', 'next']);

@@ -12,7 +12,7 @@ async function expectRecognised(servers: Servers, name: string, product: string)
   const nothing = Object.fromEntries(Object.keys(servers.env).map((variable) => [variable, undefined]));
   const { ports, raftAddress } = servers.member(name);
   const refused = await servers.raftctl(['kv', 'get', 'k', '-e', `127.0.0.1:${ports.http}`], nothing);
-  expect(refused.stderr).toContain(`kv get has no meaning for a ${product} cluster`);
+  expect(refused.stderr).toContain(`kv get is not supported on a ${product} cluster`);
   const maintained = await servers.raftctl(['cluster', 'maintain', '-e', servers.endpoints]);
   expect(maintained).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('nothing to do') });
   const { stderr } = await servers.raftctl(['status', '-e', raftAddress], nothing);

@@ -43,18 +43,16 @@ describeWith('nomad', 'a Nomad cluster', () => {
     await untilHealthy(nomad);
   });
 
-  test('after a member change, the hint of a refused backup works, and keeps the settings', async () => {
+  test('after a member change, a backup writes the settings back unchanged', async () => {
     await nomad.reserve('n4');
     await nomad.join('n4');
     await nomad.voters(4);
     await nomad.forget('n4');
     expect((await nomad.raftctl(['member', 'remove', 'n4', '--yes', '-e', nomad.endpoints])).exitCode).toBe(0);
-    const save = () => nomad.raftctl(['snapshot', 'save', 'after.snap', '--json']);
-    const hint = (await save()).json.errors[0]?.hint ?? '';
     const stale = await nomad.raftctl(['snapshot', 'save', 'after.snap', '--stale', '--json', '-e', nomad.endpoints]);
     expect(stale.json.errors).toMatchObject([{ code: 'E_REFUSED', hint: expect.stringContaining('set-config') }]);
-    expect(await nomad.shell(hint.replace(/^.*: /, ''))).toMatchObject({ exitCode: 0 });
-    expect((await save()).exitCode).toBe(0);
+    const saved = await nomad.raftctl(['snapshot', 'save', 'after.snap', '--json']);
+    expect(saved.json).toMatchObject({ exitCode: 0, warnings: [{ code: 'W_SETTINGS_REWRITTEN' }] });
     expect(await nomad.api('GET', 'operator/autopilot/configuration')).toMatchObject({ CleanupDeadServers: false });
   });
 

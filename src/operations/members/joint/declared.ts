@@ -59,12 +59,10 @@ export class DeclaredChange implements Change {
     const checks: Check[] = [];
     for (const move of moves) checks.push(await this.#check(move, plan.data, current));
     const unchanged = plan.unchanged && moves.length === 0;
-    const cluster = await this.parts.dialogue.clusterLine(current.clusterId);
     const stepOf = ({ id, to }: Move) => `set the address of ${nameIn(current.members, id)} to ${to}`;
     const data = { ...plan.data, unchanged, checks: [...plan.data.checks, ...checks], moves };
     return {
       ...plan,
-      cluster,
       steps: [...plan.steps, ...moves.map((move) => ({ actor: 'command' as const, text: stepOf(move) }))],
       checks: [...plan.checks, ...checks],
       unchanged,

@@ -84,7 +84,7 @@ export class JointEngine implements Engine {
     const request = { id, address: address && normalizeAddress(address), ...fields, ifConfigIndex, reason };
     const output = await applyUpdate(this.nodes, { ...request, by: localUser() }, (warning) => {
       caution(warning);
-      return ask('Nodes that start later would not find it. Change it anyway?');
+      return ask(`Set this address of node ${id} anyway`, undefined, 'Nodes that start later would not find it.');
     });
     for (const warning of warnings) caution(warning);
     return output;

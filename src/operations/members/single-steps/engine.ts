@@ -94,7 +94,11 @@ export class StepEngine implements Engine {
       const message = `${name} is running, and must listen at the new URL`;
       if (follows) this.dialogue.caution({ code: 'W_LIVE', message });
       this.dialogue.requireReason(this.options.reason ?? '');
-      await this.dialogue.ask(`Apply to ${cluster}?`, lines.map(escapeControl).join('\n'));
+      await this.dialogue.ask(
+        `Set the peer URL of ${name || id} to ${address}`,
+        roster.clusterId,
+        lines.map(escapeControl).join('\n'),
+      );
       await addresses.set(id, address);
     }
     const text = escapeControl(`member ${id}  ${name || '-'}  ${address}${changed ? '' : '  (unchanged)'}`);
@@ -107,7 +111,7 @@ export class StepEngine implements Engine {
     const dryRun = this.options['dry-run'] ?? false;
     const plan: Plan = {
       heading: `for ${cluster}`,
-      cluster,
+      clusterId: steps.clusterId,
       ...outlineOf(steps),
       advice: [],
       unchanged,
