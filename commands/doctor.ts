@@ -11,7 +11,7 @@ import { refuseToOverwrite } from '../src/output/write-file.js';
 export default class Doctor extends ClusterCommand<typeof Doctor> {
   static override summary = 'find what is wrong, why, and what to do next';
   static override description =
-    'Checks leader, quorum, membership changes, node identities, links, replication, disks, clocks, and certificates that end within 14 days. Needs no leader, and changes nothing. Exits with 5 if a finding is critical ("acts-now" in JSON), and with 0 if there are only warnings. Checks that could not run are listed, and do not change the exit code. -o wide also lists all clocks. A support bundle has the findings, status, history, audit trail, and the settings and last log lines of each node. It has no secrets and no values. Settings and logs need the role operator. For other products it has only findings and status. For --all-contexts and its exit code: raftctl help contexts.';
+    'Checks leader, quorum, membership changes, node identities, links, replication, disks, clocks, and certificates that expire within 14 days. Needs no leader, and changes nothing. Exits with 5 if a finding is critical ("acts-now" in JSON), and with 0 if there are only warnings. Checks that could not run are listed, and do not change the exit code. -o wide also lists all clocks. A support bundle has the findings, status, history, audit trail, and the settings and last log lines of each node. It has no secrets and no values. Settings and logs need the role operator. For other products it has only findings and status. For --all-contexts and its exit code: raftctl help contexts.';
   static override examples = [
     'raftctl doctor',
     'raftctl doctor --all-contexts',

@@ -10,9 +10,9 @@ import { ofOneCluster } from '../../src/diagnosis/members.js';
 const spanFlag = flagType('DURATION', (text) => durationMsOf(text) ?? parseDuration(text));
 
 export default class CertsCheck extends ClusterCommand<typeof CertsCheck> {
-  static override summary = 'list the certificates of a cluster, and when they end';
+  static override summary = 'list the certificates of a cluster, and when they expire';
   static override description =
-    'Lists those of servers, peers, authorities and this client, even if they have expired. Exits with 5 if one ends within --within, and otherwise with 12 if one could not be read. If no member answers, it reads the endpoints only, and never exits with 0. A cluster without TLS passes. -o wide shows whole subjects, and the time of day in UTC.';
+    'Lists those of servers, peers, CAs and this client, even if they have expired. Exits with 5 if one expires within --within, and otherwise with 12 if one could not be read. If no member answers, it reads the endpoints only, and never exits with 0. A cluster without TLS passes. -o wide shows whole subjects, and the time of day in UTC.';
   static override examples = [
     'raftctl certs check',
     'raftctl certs check --within 90d',
@@ -21,7 +21,7 @@ export default class CertsCheck extends ClusterCommand<typeof CertsCheck> {
   static override baseFlags = wholeClusterFlags;
   static override flags = {
     within: spanFlag({
-      description: 'fail if a certificate ends within this time',
+      description: 'fail if a certificate expires within this time',
       default: 30 * 86_400_000,
       defaultHelp: async () => '30d',
     }),

@@ -21,7 +21,6 @@ export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBoots
   static override baseFlags = wholeClusterFlags;
   static override flags = {
     peer: zonedAddressFlag({
-      aliases: ['node'],
       description: 'a voter and its address; @ZONE may follow',
       required: true,
     }),

@@ -16,7 +16,7 @@ import { changeText, planText, resultText, toSizes } from '../../src/operations/
 export default class ClusterMaintain extends ClusterCommand<typeof ClusterMaintain> {
   static override summary = 'compact and defragment etcd, and clear NOSPACE';
   static override description =
-    'Deletes old revisions, but leaves those of Kubernetes to it. Then defragments one voter at a time, the leader last, if that pays: the file is mostly free space, or close to its quota. Under NOSPACE it skips neither. It is safe to stop and to repeat, and suits cron with --yes -q. Other kinds of cluster have nothing to do, and exit with 0. Mostly free is half of the file, and 100 MiB or a quarter of the quota. Above 80% of the quota, a gain of 1% of it pays. Watchers that still need a deleted revision must start again. A member answers no requests while it is defragmented, and all must serve reads before the next one begins. Learners and members that are down are skipped. NOSPACE is cleared only if every member is known to have room. A second maintenance or restart of the same cluster is refused.';
+    'Deletes old revisions, but leaves those of Kubernetes to it. Then defragments one voter at a time, the leader last, if that is worth it: the file is mostly free space, or close to its quota. Under NOSPACE it skips neither. It is safe to stop and to repeat, and suits cron with --yes -q. Other kinds of cluster have nothing to do, and exit with 0. Mostly free is half of the file, and 100 MiB or a quarter of the quota. Above 80% of the quota, a gain of 1% of it pays. Watchers that still need a deleted revision must start again. A member answers no requests while it is defragmented, and all must serve reads before the next one begins. Learners and members that are down are skipped. NOSPACE is cleared only if every member is known to have room. A second maintenance or restart of the same cluster is refused.';
   static override examples = [
     'raftctl cluster maintain --dry-run',
     'raftctl cluster maintain --yes -q',
@@ -29,7 +29,7 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     yes: Flags.boolean({ char: 'y', description: 'do not ask' }),
     'keep-revisions': numberFlag({ description: 'old revisions to keep [default: 0; Kubernetes: all]' }),
     'no-compact': Flags.boolean({ description: 'keep all revisions', exclusive: ['keep-revisions'] }),
-    'defragment-all': Flags.boolean({ description: 'defragment even if it would not pay' }),
+    'defragment-all': Flags.boolean({ description: 'defragment even if it is not worth it' }),
     force: Flags.boolean({ description: 'run even if no more voters may fail, or a quota is unknown' }),
     'wait-timeout': durationFlag({ description: 'time to wait for each member', default: 600_000 }),
   };

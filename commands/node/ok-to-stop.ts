@@ -11,7 +11,7 @@ import { usualWidth } from '../../src/output/table.js';
 export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
   static override summary = 'check that writes would continue without these nodes';
   static override description =
-    'Exits with 0 if all of the nodes may stop at the same time, and with 5 if not, or if that cannot be told. Also shows how many further failures the cluster would tolerate. Other drained voters count as stopped. A node is refused if a fault in its certificate, authority or tokens might keep it from coming back. A node checks those files every ten seconds, and on SIGHUP.';
+    'Exits with 0 if all of the nodes may stop at the same time, and with 5 if not, or if that cannot be told. Also shows how many further failures the cluster would tolerate. Other drained voters count as stopped. A node is refused if a fault in its certificate, CA or tokens might keep it from coming back. A node checks those files every ten seconds, and on SIGHUP.';
   static override examples = [
     'raftctl node ok-to-stop 2 -q && systemctl stop raftnode',
     'raftctl node ok-to-stop 2 --require-tolerance 1',

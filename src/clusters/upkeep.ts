@@ -53,7 +53,7 @@ export interface SpaceFacts {
 /** A database above this share of its quota is close to it. */
 export const quotaShareMax = 0.8;
 const freeBytesMin = 100 * 1024 ** 2;
-/** Close to the quota, a gain of this share of it pays. */
+/** Close to the quota, a gain of this share of it is worth a defragmentation. */
 const smallGainShare = 0.01;
 /** etcd's default. */
 const assumedQuotaBytes = 2 * 1024 ** 3;

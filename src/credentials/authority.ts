@@ -75,7 +75,7 @@ export class CertificateAuthority {
     if (!certificate.ca) throw new Error('the certificate is not a CA certificate');
     if (privateKey.asymmetricKeyType !== 'ec') throw new Error('its key is not an elliptic curve key');
     const name = /^CN=(.*)$/.exec(certificate.subject)?.[1];
-    if (name === undefined) throw new Error('the authority was not made by raftctl certs create');
+    if (name === undefined) throw new Error('the CA was not made by raftctl certs create');
     return new CertificateAuthority(name, cert, privateKey);
   }
 

@@ -173,7 +173,7 @@ class RunningDaemon implements Daemon {
       dispatcher.endRevoked();
     };
     // The listener checks only the connections that it has accepted.
-    const onAuthorityRemoved = () => this.#transport.reconnect('an authority is no longer trusted');
+    const onAuthorityRemoved = () => this.#transport.reconnect('a CA is no longer trusted');
     const onTls = (tls: TlsMaterial) => listener.secureWith(tls);
     // Callers dial the address in the member list, which may differ from the advertised one.
     const address = () => node.status().address;

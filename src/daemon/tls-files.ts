@@ -63,8 +63,8 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
   const chain = certificatesIn({ name: files.cert, bytes: cert });
   const issuers = authorities.filter((authority) => chain.some((link) => isCertifiedBy([authority], link)));
   if (issuers.length === 0) {
-    throw new RaftctlError('E_TLS', `no authority in ${files.ca} has signed the certificate ${files.cert}`, {
-      hint: 'give the CA file of the cluster; if an intermediate authority has signed it, append that to the certificate',
+    throw new RaftctlError('E_TLS', `no CA in ${files.ca} has signed the certificate ${files.cert}`, {
+      hint: 'give the CA file of the cluster; if an intermediate CA has signed it, append that to the certificate',
     });
   }
   const problem = await handshakeProblem({ ca, cert, key, dialContext });

@@ -31,7 +31,7 @@ export const certificateRules: Rules = {
     for (const [key, authority] of new Map(authorities.map((one) => [keyOf(one), one]))) {
       const users = facts.members.filter(({ certificates }) => certificates.some((one) => keyOf(one) === key));
       const subject = authority.subject ? ` ${authority.subject}` : '';
-      yield* judge(`the certificate of the authority${subject}`, authority, users, facts);
+      yield* judge(`the certificate of the CA${subject}`, authority, users, facts);
     }
   },
 };

@@ -39,7 +39,7 @@ export class KvSweeper {
   readonly #quiet: QuietLog;
   #isRunning = false;
 
-  /** @param keepsHistory the operator has chosen its length, so it does not give way to writes */
+  /** @param keepsHistory the operator has chosen its length, so it is never compacted early */
   constructor(
     private readonly node: Node & { shortages(): Shortage[] },
     private readonly logger: Logger,

@@ -24,12 +24,12 @@ export function toConfigData(index: number, confState: ConfState | undefined, ch
   };
 }
 
-/** `stable @118`. The index is 0 if the cluster does not tell it. */
+/** `stable since index 118`. The index is 0 if the cluster does not tell it. */
 export function phaseText({ phase, index }: ConfigData<MemberId>): string {
-  return index === 0 ? phase : `${phase} @${index}`;
+  return index === 0 ? phase : `${phase} since index ${index}`;
 }
 
-/** `stable @118   voters 1,2,3   learners 4`. */
+/** `stable since index 118   voters 1,2,3   learners 4`. */
 export function configText(config: ConfigData<MemberId>, wordOf: (id: MemberId) => string = String): string {
   const { joint, voters, votersOutgoing, learners, learnersNext, autoLeave } = config;
   const list = (ids: readonly MemberId[]) => ids.map(wordOf).join(',');

@@ -122,7 +122,7 @@ export function connectError(details: string, address: string, secured: boolean)
     return new RaftctlError('E_TLS', `cannot talk TLS to ${address}: the server answers in plain text`, { hint });
   }
   if (/certificate required|alert (?:bad certificate|unknown ca)|alert number (?:42|48|116)/.test(details)) {
-    const hint = "show one that the cluster's authority has signed: --cert FILE --key FILE";
+    const hint = "show one that the cluster's CA has signed: --cert FILE --key FILE";
     return new RaftctlError('E_TLS', `${address} wants a client certificate that it trusts`, { hint });
   }
   if (details.includes(tokenWithheld)) {
@@ -158,10 +158,10 @@ export function connectError(details: string, address: string, secured: boolean)
 
 function certificateHint(details: string): string {
   if (details.includes(expired))
-    return 'renew the certificate of that node or its authority, or check the clock of this machine: raftctl certs check';
+    return 'renew the certificate of that node or its CA, or check the clock of this machine: raftctl certs check';
   if (details.includes('not yet valid'))
     return 'check the clock of this machine, and of the one that made the certificate';
-  if (!/altnames/i.test(details)) return 'name the authority with --cacert FILE';
+  if (!/altnames/i.test(details)) return 'name the CA with --cacert FILE';
   return 'if the node has just moved, wait for DNS; otherwise give a name of its certificate with --tls-server-name';
 }
 

@@ -67,7 +67,7 @@ describe('snapshot restore', () => {
   test('shows the plan before confirmation, and applies it', async () => {
     const { snapshot } = await node();
     const plan = (...more: string[]) =>
-      runCommand(SnapshotRestorePlan, 'snapshot restore plan', [snapshot, '--node', '7=127.0.0.7:1', ...more]);
+      runCommand(SnapshotRestorePlan, 'snapshot restore plan', [snapshot, '--peer', '7=127.0.0.7:1', ...more]);
     const dry = await plan('--dry-run');
     expect(dry.stdout).toMatch(/^RESTORE PLAN {3}new cluster prod (?!0123456789abcdef)[0-9a-f]{32}\n/);
     expect((await plan('--dry-run', '--same-cluster')).stdout).toMatch(
@@ -75,7 +75,7 @@ describe('snapshot restore', () => {
     );
     expect(dry.stdout).toMatch(/^ {2}dropped {6}n1, n2, n3, n4, n5$/m);
     expect(dry.stdout).toMatch(/a single voter tolerates no failure\nNothing was written\.\n$/);
-    const zoned = await plan('--dry-run', '--node', '8=127.0.0.8:1@x', '--node', '9=127.0.0.9:1@x');
+    const zoned = await plan('--dry-run', '--peer', '8=127.0.0.8:1@x', '--peer', '9=127.0.0.9:1@x');
     expect(zoned.stdout).toContain('! the loss of zone x stops writes');
 
     const out = join(temporaryFolder(), 'restore.json');

@@ -13,7 +13,7 @@ describe('a new cluster', () => {
   });
   afterAll(() => cluster.close());
 
-  const nodes = (...ids: number[]) => ids.flatMap((id) => ['--node', `${id}=${cluster.address(id)}`]);
+  const nodes = (...ids: number[]) => ids.flatMap((id) => ['--peer', `${id}=${cluster.address(id)}`]);
 
   test('nothing works before it is bootstrapped, and the error says what to do', async () => {
     const put = await cluster.run(['kv', 'put', 'colour', '"green"'], [1]);

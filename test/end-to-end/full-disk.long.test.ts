@@ -71,7 +71,7 @@ test('a node whose disk write fails reports it and stops cleanly', async () => {
     stderr += text;
   });
   await new Promise((resolve) => node.stdout?.once('data', resolve));
-  await raftctl(['cluster', 'bootstrap', '--node', `1=${address}`, '-e', address], path);
+  await raftctl(['cluster', 'bootstrap', '--peer', `1=${address}`, '-e', address], path);
   await raftctl(['wait', 'leader', '-e', address], path);
   const value = JSON.stringify('x'.repeat(700_000));
   for (let place = 0; node.exitCode === null && node.signalCode === null; place++) {
@@ -100,7 +100,7 @@ test('a node with a full disk refuses writes, loses nothing, and resumes without
   await new Promise((resolve) => node.stdout?.once('data', resolve));
   const ask = <Data>(args: readonly string[], input?: string) =>
     raftctl<Data>([...args, '-e', address, '--json'], folder.path, input);
-  await ask(['cluster', 'bootstrap', '--node', `1=${address}`]);
+  await ask(['cluster', 'bootstrap', '--peer', `1=${address}`]);
   await ask(['wait', 'leader']);
   expect((await ask(['status'])).data).toMatchObject({ nodes: [{ space: 'ample' }] });
 

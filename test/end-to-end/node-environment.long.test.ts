@@ -33,7 +33,7 @@ function accepts(address: string): Promise<boolean> {
 /** Bootstraps the node and writes a key. */
 async function expectToServe(address: string): Promise<void> {
   await expect.poll(() => accepts(address), pollOptions).toBe(true);
-  for (const line of [`cluster bootstrap --node 1=${address}`, 'wait leader', 'kv put key 1']) {
+  for (const line of [`cluster bootstrap --peer 1=${address}`, 'wait leader', 'kv put key 1']) {
     const { exitCode, stderr } = await raftctl([...line.split(' '), '-e', address], folder.path);
     expect(exitCode, stderr).toBe(0);
   }

@@ -53,7 +53,7 @@ test('a restored cluster runs next to the original without affecting it', async 
   await drill.kill(3);
   drill.wipe(3);
 
-  const nodes = ids.flatMap((id) => ['--node', `${id}=${drill.address(id)}`]);
+  const nodes = ids.flatMap((id) => ['--peer', `${id}=${drill.address(id)}`]);
   const { data, warnings } = await plan('drill.json', '--name', 'drill', '--confirm', 'drill', ...nodes);
   expect([data?.snapshot.clusterId, warnings]).toEqual([clusterId, []]);
   expect(data?.clusterId).not.toBe(clusterId);

@@ -36,7 +36,7 @@ describe('a cluster with mutual TLS', () => {
     const certs = ['certs', 'create', '--dir', 'certs', ...nodes, ...clients, '--json'];
     ({ clusterId } = (await raftctl<{ clusterId: string }>(certs, cluster.folder)).data);
     await Promise.all(ids.map((id) => cluster.startNode(id, asNode(id))));
-    const members = ids.flatMap((id) => ['--node', `${id}=${cluster.address(id)}`]);
+    const members = ids.flatMap((id) => ['--peer', `${id}=${cluster.address(id)}`]);
     const bootstrap = ['cluster', 'bootstrap', ...members, ...asClient('ops'), '--json'];
     expect((await raftctl(bootstrap, cluster.folder)).exitCode).toBe(0);
     expect((await run('grafana', 'wait', 'leader', '--timeout', '30s')).exitCode).toBe(0);

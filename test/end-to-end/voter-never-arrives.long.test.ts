@@ -71,7 +71,7 @@ describe('a new voter that never arrives', () => {
 
   test('with the disk of another cluster is refused if it is running, and stays a learner if it starts later', async () => {
     await cluster.startNode(foreign);
-    await cluster.succeed(['cluster', 'bootstrap', '--node', `${foreign}=${cluster.address(foreign)}`], [foreign]);
+    await cluster.succeed(['cluster', 'bootstrap', '--peer', `${foreign}=${cluster.address(foreign)}`], [foreign]);
     const before = await config();
     const refused = await add(foreign);
     expect([refused.exitCode, refused.json.errors[0]]).toMatchObject([3, { code: 'E_WRONG_CLUSTER', changed: 'no' }]);

@@ -48,7 +48,7 @@ export abstract class TestCluster {
 
   /** Bootstraps the voters, and waits until they have a leader and have caught up with it. */
   async bootstrap(voters: readonly number[]): Promise<void> {
-    const nodes = voters.flatMap((id) => ['--node', `${id}=${this.address(id)}`]);
+    const nodes = voters.flatMap((id) => ['--peer', `${id}=${this.address(id)}`]);
     await this.succeed(['cluster', 'bootstrap', ...nodes]);
     await this.succeed(['wait', 'leader', ...voters.map((id) => `node=${id}:caught-up`), '--timeout', '30s'], voters);
   }

@@ -27,7 +27,7 @@ describe("raftctl's own nodes", () => {
     const cluster = new InProcessCluster();
     afterThisTest(() => cluster.close());
     const node = await cluster.startNode(1);
-    await cluster.execute(['cluster', 'bootstrap', '--node', `1=${node.address}`, '--cluster-id', clusterId]);
+    await cluster.execute(['cluster', 'bootstrap', '--peer', `1=${node.address}`, '--cluster-id', clusterId]);
     await connect([node.address]).kv.put('a', value);
     const save = async (name: string) => {
       expect(await cluster.execute(['snapshot', 'save', name, '-e', node.address])).toMatchObject({ exitCode: 0 });

@@ -40,7 +40,6 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
   static override args = { snapshot: fileArg({ description: 'snapshot file', required: true }) };
   static override flags = {
     peer: zonedAddressFlag({
-      aliases: ['node'],
       description: 'a new voter and its address, with an optional @ZONE; replaces the snapshot’s members',
     }),
     'same-cluster': Flags.boolean({ description: 'replace the lost cluster, and keep its id' }),

@@ -16,9 +16,9 @@ const subjectCharsMin = 12;
 export type CheckData = ReturnType<typeof toCheckData>;
 type Row = CheckData['certificates'][number];
 
-const stateWords = { ok: 'ok', ending: 'ends soon', expired: 'EXPIRED', early: 'NOT VALID YET' } as const;
+const stateWords = { ok: 'ok', ending: 'expires soon', expired: 'EXPIRED', early: 'NOT VALID YET' } as const;
 
-/** One row for each certificate of a holder. An authority has one row for all that depend on it. */
+/** One row for each certificate of a holder. A CA has one row for all that depend on it. */
 export function toCheckData({ certificates, notChecked }: Inventory, withinMs: number, nowMs: number) {
   const keyOf = ({ use, holder, subject, startsMs, endsMs }: HeldCertificate) =>
     JSON.stringify([use === 'authority' || holder, subject, startsMs, endsMs]);
@@ -56,12 +56,12 @@ export function checkError(
   const due = data.certificates.filter(({ state }) => state !== 'ok');
   if (due.length > 0) return new RaftctlError('E_UNHEALTHY', dueText(due, data.withinMs), { hint });
   if (failure !== undefined || data.notChecked.length === 0) return failure;
-  return new RaftctlError('E_PARTIAL', 'some certificates could not be read, and may end soon', {
+  return new RaftctlError('E_PARTIAL', 'some certificates could not be read, and may expire soon', {
     hint: 'all members must be up, and this machine must know and reach their ports',
   });
 }
 
-/** The advice for the certificate that ends first. @param cluster undefined if no member has answered */
+/** The advice for the certificate that expires first. @param cluster undefined if no member has answered */
 export function renewalHint(
   { certificates }: CheckData,
   cluster: { readonly advice: Advice; readonly members: readonly Member[] } | undefined,
@@ -79,7 +79,7 @@ export function renewalHint(
   const owner = cluster?.members.find(({ id }) => memberName(id, cluster.members) === holder);
   if (cluster && (owner || use !== 'server'))
     return cluster.advice.renew({ use, endsMs: Date.parse(first.endsAt) }, owner).join('; ');
-  return use === 'authority' ? 'renew the authority' : `renew the certificate of ${holder}`;
+  return use === 'authority' ? 'renew the CA' : `renew the certificate of ${holder}`;
 }
 
 function dueText(due: readonly Row[], withinMs: number): string {
@@ -90,7 +90,7 @@ function dueText(due: readonly Row[], withinMs: number): string {
   return [
     part('expired', 'has', 'have', 'expired'),
     part('early', 'is', 'are', 'not valid yet'),
-    part('ending', 'ends', 'end', `within ${spanText(withinMs)}`),
+    part('ending', 'expires', 'expire', `within ${spanText(withinMs)}`),
   ]
     .flat()
     .join(', and ');
@@ -111,10 +111,10 @@ export async function checkText(data: CheckData, isWide: boolean, options: Table
     if (isWide || holders.length === 1) return holders.join(', ');
     return holders.length === everyone.size ? 'all' : `${holders[0]} +${holders.length - 1}`;
   };
-  const heads = ['HOLDER', 'USE', 'ENDS', 'LEFT', 'STATE'];
+  const heads = ['HOLDER', 'USE', 'EXPIRES', 'LEFT', 'STATE'];
   const cells = certificates.map((row) => [
     holdersText(row),
-    row.uses.join(),
+    row.uses.map((use) => (use === 'authority' ? 'CA' : use)).join(),
     isWide ? formatTime(row.endsAt) : row.endsAt.slice(0, 10),
     row.leftMs > 0 ? spanText(row.leftMs) : '-',
     stateWords[row.state],
@@ -130,6 +130,6 @@ export async function checkText(data: CheckData, isWide: boolean, options: Table
   });
   const table = rows.length > 0 && (await renderTable([...heads, 'SUBJECT'], rows, options, isWide ? [] : ['SUBJECT']));
   const isFine = notChecked.length === 0 && certificates.every(({ state }) => state === 'ok');
-  const verdict = isFine && fitSentence(`no certificate ends within ${spanText(withinMs)}`, width, '');
+  const verdict = isFine && fitSentence(`no certificate expires within ${spanText(withinMs)}`, width, '');
   return [table, notCheckedText(notChecked, width), options.headers && verdict].filter(Boolean).join('\n\n');
 }

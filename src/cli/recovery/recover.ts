@@ -18,7 +18,7 @@ export function collectedText({ nodeId, log, hardState, incarnation, configurati
   const newest = configurations.at(-1);
   const voters = formatIds(newest?.confState.voters ?? []);
   const summary = escapeControl(
-    `${file}: node ${nodeId}, last ${log.last} of term ${log.lastTerm}, term ${term}, commit ${commit}, incarnation ${incarnation}, voters ${voters} @${newest?.index ?? 0}`,
+    `${file}: node ${nodeId}, last ${log.last} of term ${log.lastTerm}, term ${term}, commit ${commit}, incarnation ${incarnation}, voters ${voters} at index ${newest?.index ?? 0}`,
   );
   return `${fitSentence(summary, usualWidth, '  ')}
 next: collect every other survivor, copy the files to one machine, and there:
@@ -49,7 +49,7 @@ function planFacts(plan: RecoveryPlan): [string, string][] {
   const learning = learners.length === 0 ? '' : `, learners ${learners.join(',')}`;
   const agreed = plan.agreed ? 'all collected files agree' : 'the collected files differ: this is the newest';
   const facts: [string, string][] = [
-    ['last config seen', `voters ${voters.join(',')}${outgoing}${learning} @${lastConfiguration.index}   (${agreed})`],
+    ['last config seen', `voters ${voters.join(',')}${outgoing}${learning} at index ${lastConfiguration.index}   (${agreed})`],
     ...survivors.map((node, place): [string, string] => [place === 0 ? 'survivors' : '', survivorText(node)]),
     ['lost', `${lost.map(nodeText).join(', ') || 'none'}   ${quorumText(plan)}`],
     ['base', `node ${base}: ${baseText(plan)}`],
@@ -211,8 +211,8 @@ function configuration({ start }: RecoveryPlan, { confState, configIndex }: Clus
   const same = (a: readonly number[], b: readonly number[]) => a.length === b.length && a.every((id) => b.includes(id));
   const ok =
     same(voters, confState.voters) && same(learners, confState.learners) && confState.votersOutgoing.length === 0;
-  const is = `voters ${formatIds(confState.voters)}, learners ${formatIds(confState.learners)} @${configIndex}`;
-  const planned = `voters ${formatIds(voters)}, learners ${formatIds(learners)} @${start.index}`;
+  const is = `voters ${formatIds(confState.voters)}, learners ${formatIds(confState.learners)} at index ${configIndex}`;
+  const planned = `voters ${formatIds(voters)}, learners ${formatIds(learners)} at index ${start.index}`;
   return { id: 'configuration', ok, message: ok ? is : `${is}; the plan has ${planned}` };
 }
 

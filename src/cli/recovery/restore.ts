@@ -99,7 +99,7 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
   const oldCluster = isReplaced
     ? `is replaced: nodes of incarnation ${incarnation.before} and before are refused by every node of incarnation ${incarnation.after}`
     : `is not touched: ${imported ? 'its clients can still write to it' : 'nodes of the two clusters refuse each other'}`;
-  const configThen = `voters ${formatIds(voters)}   learners ${formatIds(learners)} @${lastConfiguration.index}`;
+  const configThen = `voters ${formatIds(voters)}   learners ${formatIds(learners)} at index ${lastConfiguration.index}`;
   const facts = factsText([
     ['  snapshot', imported ? importText(imported) : `index ${index}, term ${term}, taken ${createdAt}`],
     ['  sha256', sha256],

@@ -7,7 +7,7 @@ import { isUncertain } from '../../diagnosis/cluster-rules.js';
 import { termText } from '../../diagnosis/members.js';
 import type { MemberRow } from '../../diagnosis/status-data.js';
 import { toWhatIfData, verdictText } from '../../diagnosis/what-if.js';
-import { configText, phaseText } from '../../model/configuration.js';
+import { configText } from '../../model/configuration.js';
 import { identityColumns } from '../../operations/members/member-columns.js';
 import { escapeControl } from '../../output/style.js';
 import { type Columns, fitParts, fitSentence } from '../../output/table.js';
@@ -97,7 +97,7 @@ function* headerLines(state: TopState, nowMs: number, width: number): Iterable<L
     leader &&
     `${termText(leader.term, '')}  leader ${memberName(leader.id, seen.members)} ${leader.forMs === null ? '' : formatDuration(leader.forMs)}`.trim();
   const color = ({ healthy: 'bold', degraded: 'yellow', unavailable: 'red' } as const)[health];
-  const facts = `${name}  ${isUncertain(seen) ? 'unknown' : health}  ${leads ?? 'no leader'}  ${phaseText(config)}`;
+  const facts = `${name}  ${isUncertain(seen) ? 'unknown' : health}  ${leads ?? 'no leader'}  ${config.phase}`;
   yield line(`${facts.slice(0, width - clock.length - 2)}  ${clock}`, color);
 
   const elections = events.filter(({ type, ts }) => type === 'leader' && ts && nowMs - Date.parse(ts) < dayMs);

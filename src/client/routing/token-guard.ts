@@ -14,7 +14,7 @@ import type { Settings } from './options.js';
 /** A server that was asked for the members, as its certificate names it. */
 export interface Witness extends NodeCertificateIdentity {
   readonly address: string;
-  /** Undefined if it has not answered. A node of an older release does not. */
+  /** Undefined if it has not answered. */
   readonly report: GetMemberIdsResponse | undefined;
 }
 

@@ -35,7 +35,7 @@ export const advice: Advice = {
   renew({ use }, owner) {
     const kubeadm = 'under kubeadm: kubeadm certs check-expiration';
     if (use === 'authority') {
-      return ['add a new authority to the CA files, and restart one member at a time; then replace the certificates'];
+      return ['add a new CA to the CA files, and restart one member at a time; then replace the certificates'];
     }
     if (owner === undefined) return [`renew it; ${kubeadm}`];
     const flag = use === 'peer' ? '--peer-cert-file' : '--cert-file';

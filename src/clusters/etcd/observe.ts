@@ -109,7 +109,7 @@ function restartProblem(member: SeenMember, { members }: Look, nowMs: number): s
     const fault = nowMs > invalid.endsMs ? 'has expired' : 'is not valid yet';
     const certificate =
       owner === member ? 'its peer certificate' : `the peer certificate of ${memberName(owner.id, members)}`;
-    return `${invalid.use === 'authority' ? `an authority of ${certificate}` : certificate} ${fault}`;
+    return `${invalid.use === 'authority' ? `a CA of ${certificate}` : certificate} ${fault}`;
   }
   return undefined;
 }

@@ -175,7 +175,7 @@ export function etcdOnlyLimits(env: Env): string[] {
 export function refuseSkippedCheck(env: Env, hasAuthority: boolean): void {
   if (hasAuthority || !read('INSECURE_SKIP_TLS_VERIFY', env, parseBoolean)) return;
   const message = "ETCDCTL_INSECURE_SKIP_TLS_VERIFY does not apply to raftctl's own nodes";
-  throw usageError(message, 'name their authority: ETCDCTL_CACERT=FILE');
+  throw usageError(message, 'name their CA: ETCDCTL_CACERT=FILE');
 }
 
 function readLogin({ ETCDCTL_USER: user, ETCDCTL_PASSWORD: password }: Env) {

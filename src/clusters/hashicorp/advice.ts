@@ -19,7 +19,7 @@ export const agentAdvice: Advice = {
   grow: () => ['start one more server whose retry_join names the others: autopilot makes it a voter'],
   renew: ({ use }, owner) => [
     use === 'authority' || owner === undefined
-      ? `renew the ${use === 'authority' ? 'authority' : 'certificate of this client'}`
+      ? `renew the ${use === 'authority' ? 'CA' : 'certificate of this client'}`
       : `renew the certificate of ${owner.name}, and send its process SIGHUP`,
   ],
   handOver: () => 'raftctl leader transfer',

@@ -124,5 +124,5 @@ function gapsOf(port: HeldPort, trusted: readonly Certificate[]): NotChecked[] {
   // An intermediate authority in the CA file is a trust anchor, and needs no root.
   if (!lacksRoot || trusted.some(({ x509 }) => x509?.fingerprint256 === last?.fingerprint256 || isSignedBy(last, x509)))
     return [];
-  return [{ check: `authority of the ${check}`, reason: 'it is not presented; add it to the CA file of this client' }];
+  return [{ check: `CA of the ${check}`, reason: 'it is not presented; add it to the CA file of this client' }];
 }

@@ -28,9 +28,9 @@ const nearlyFullFactor = 3 / 2;
 /** An entry is written to the journal, to the log, and to the state. */
 const copiesOfEntry = 3;
 
-/** A history gives way if it is this share of the missing space. Its pages can be a few times larger than its values. */
+/** A history is compacted early if it is this share of the missing space. Its pages can be a few times larger than its values. */
 const historyShareMin = 1 / 4;
-/** A smaller history gives way only to writes that have stopped. */
+/** A smaller history is compacted early only if writes have stopped. */
 const historyBytesFloor = 1024 * 1024;
 
 const freeSpaceHint =
@@ -62,8 +62,8 @@ export function spaceLevel(freeBytes: number, before: SpaceLevel, reserves: Rese
 }
 
 /**
- * The smallest history that should give way for a bound on the free space.
- * @param missingBytes the distance to that bound. If it is negative, a history gives way before it uses up the rest.
+ * The smallest history to compact early for a bound on the free space.
+ * @param missingBytes the distance to that bound. If it is negative, a history is compacted before it uses up the rest.
  */
 export function historyBytesMin(missingBytes: number): number {
   return missingBytes > 0 ? Math.ceil(missingBytes * historyShareMin) : Math.max(-missingBytes, historyBytesFloor);
@@ -112,7 +112,7 @@ export class SpaceWatch {
     return this.level === SpaceLevel.FULL;
   }
 
-  /** The smallest history that should give way for this node's own writes. */
+  /** The smallest history to compact early for this node's own writes. */
   get historyBytesMin(): number {
     const { spaceReserveBytes } = this.options.config;
     const early = historyBytesMin(this.missingTo(spaceReserveBytes * shortFactor));

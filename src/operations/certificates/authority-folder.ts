@@ -33,7 +33,7 @@ export function readAuthority(dir: string): CertificateAuthority {
     return CertificateAuthority.load({ cert: readOwnFile(certFile), key: readOwnFile(keyFile) });
   } catch (thrown) {
     if (thrown instanceof RaftctlError) throw thrown;
-    throw usageError(`${certFile} is not an authority that can sign: ${messageOf(thrown)}`);
+    throw usageError(`${certFile} is not a CA that can sign: ${messageOf(thrown)}`);
   }
 }
 
@@ -46,7 +46,7 @@ export function requireLasting({ cert, name }: CertificateAuthority, dir: string
   const problem = ends < now ? `has expired on ${date}` : `is valid until ${date}, not for ${days} days`;
   const remedy = name.startsWith(authorityName)
     ? `raftctl certs renew --dir ${shellWord(dir)} --authority`
-    : 'replace the authority as in docs/security.md';
+    : 'replace the CA as in docs/security.md';
   const shorter = daysLeft > 1 ? `, or give --days ${daysLeft - 1}` : '';
   throw new RaftctlError('E_REFUSED', `${join(dir, 'ca.pem')} ${problem}`, { hint: `${remedy}${shorter}` });
 }
@@ -71,6 +71,6 @@ function requireOwn(path: string, stats: Stats): void {
   if (stats.uid === caller || (caller === 0 && process.env['SUDO_UID'] === String(stats.uid))) return;
   throw new RaftctlError('E_REFUSED', `${path} belongs to another user, who could issue any identity of the cluster`, {
     facts: [accessText(stats)],
-    hint: 'run this as that user, or give a --dir of your own; if you trust that authority, copy ca.pem and ca-key.pem there',
+    hint: 'run this as that user, or give a --dir of your own; if you trust that CA, copy ca.pem and ca-key.pem there',
   });
 }

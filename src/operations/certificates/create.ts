@@ -112,7 +112,7 @@ function refuseTaken(dir: string, names: readonly string[]): void {
   const there = files.find((file) => existsSync(join(dir, file)));
   if (there === undefined) return;
   throw new RaftctlError('E_CONFLICT', `${join(dir, there)} already exists, and is not overwritten`, {
-    hint: 'for a later end: raftctl certs renew --help; for a new key or name, move the certificate and its key away',
+    hint: 'for a later expiry: raftctl certs renew --help; for a new key or name, move the certificate and its key away',
   });
 }
 
@@ -133,7 +133,7 @@ function withClusterId(authority: CertificateAuthority, certFile: string, wanted
   const clusterId = authority.name.startsWith(authorityName) ? authority.name.slice(authorityName.length) : wantedId;
   if (clusterId === undefined) throw usageError(`${certFile} does not say its cluster: give --cluster-id`);
   if (wantedId !== undefined && wantedId !== clusterId) {
-    throw new RaftctlError('E_CONFLICT', `${certFile} is the authority of cluster ${clusterId}, not of ${wantedId}`);
+    throw new RaftctlError('E_CONFLICT', `${certFile} is the CA of cluster ${clusterId}, not of ${wantedId}`);
   }
   return { authority, clusterId };
 }
@@ -143,7 +143,7 @@ export async function certsText(data: CertsData, options: TableOptions): Promise
   const rows = data.files.map(({ identity, cert, key, expires }) => [identity, cert, key, expires.slice(0, 10)]);
   const table = await renderTable(['IDENTITY', 'CERTIFICATE', 'KEY', 'EXPIRES'], rows, options, ['IDENTITY']);
   const authority = data.isNewCa ? `${data.ca}, which is new` : data.ca;
-  return `${table}\n\ncluster id  ${data.clusterId}\nauthority   ${authority}\n\nnext, for an empty cluster: raftctl cluster bootstrap --peer ID=HOST:PORT …`;
+  return `${table}\n\ncluster id  ${data.clusterId}\nCA          ${authority}\n\nnext, for an empty cluster: raftctl cluster bootstrap --peer ID=HOST:PORT …`;
 }
 
 /** Writes a token to a new file. The result has the line for the nodes, and never the token itself. */

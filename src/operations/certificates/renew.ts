@@ -105,7 +105,7 @@ function openAuthority(dir: string, isRenewed: boolean): CertificateAuthority {
   if (missing !== undefined) {
     throw usageError(
       `there is no ${join(dir, missing)}`,
-      'give the folder that certs create has made, with its authority',
+      'give the folder that certs create has made, with its CA',
     );
   }
   requireOwnFolder(dir);
@@ -147,10 +147,10 @@ function readSigned(path: string, authority: X509Certificate): CertificateFile |
   } catch {
     return skipped('it holds no certificate');
   }
-  if (certificate.ca) return skipped('it is an authority');
+  if (certificate.ca) return skipped('it is a CA');
   return isCertifiedBy([authority], certificate)
     ? { path, text, certificate }
-    : skipped('another authority has signed it');
+    : skipped('another CA has signed it');
 }
 
 /** Certificates cannot be revoked, so an operator ends the access of a client by letting its certificate expire. */
@@ -204,7 +204,7 @@ export async function renewalText(data: RenewalData, options: TableOptions): Pro
     const holder = identity?.split('/').slice(-2).join(' ') ?? kind;
     return [cert, holder, oldExpires.slice(0, 10), expires.slice(0, 10)];
   });
-  const table = await renderTable(['CERTIFICATE', 'HOLDER', 'OLD END', 'NEW END'], rows, options, ['OLD END']);
+  const table = await renderTable(['CERTIFICATE', 'HOLDER', 'OLD EXPIRY', 'NEW EXPIRY'], rows, options, ['OLD EXPIRY']);
   const count = counted(rows.length, 'certificate');
   const blocks = [
     rows.length > 0 && table,

@@ -91,7 +91,7 @@ export function planMaintenance(seen: Observation, request: Request): Maintenanc
   if (revision !== undefined) notes.push('The gain of the compaction is known only after it.');
   const spared = serving.filter((member) => !chosen.includes(member)).map(({ id }) => memberName(id, seen.members));
   if (spared.length > 0) {
-    notes.push(`Defragmenting ${spared.sort().join(', ')} would not pay. --defragment-all forces it.`);
+    notes.push(`Defragmenting ${spared.sort().join(', ')} is not worth it. --defragment-all forces it.`);
     if (hasStaleSizes)
       notes.push('The sizes of an idle member may be stale. A run with --yes refreshes them, and may do more.');
   }
@@ -130,7 +130,7 @@ function whySkipped(member: Member): string | undefined {
   return isStalled ? 'it serves no linearizable reads' : undefined;
 }
 
-/** Whether NOSPACE is raised, or the next write may raise it. Then the sizes cannot be refreshed, and any gain pays. */
+/** Whether NOSPACE is raised, or the next write may raise it. Then the sizes cannot be refreshed, and any gain is worth it. */
 export function isShortOfRoom(seen: Observation, isFull: boolean): boolean {
   return isFull || seen.members.some(lacksRoom);
 }

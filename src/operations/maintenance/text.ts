@@ -67,11 +67,11 @@ export function stepText(step: Step): string {
   if (step.action === 'compact') return `compact: delete the history before revision ${step.revision}`;
   if (step.action === 'clear-alarm') return 'clear NOSPACE, if every member has room';
   const leader = step.handsOver ? ', the leader, after it has handed over' : '';
-  return `${step.onlyIfItPays ? 'if it pays, ' : ''}defragment ${step.name}${leader}`;
+  return `${step.onlyIfItPays ? 'if it is worth it, ' : ''}defragment ${step.name}${leader}`;
 }
 
 export function skipText(name: string, member: Pick<Member, 'figures'>): string {
-  return `skip ${name}: a gain of ${size(freeBytesOf(member))} in ${size(member.figures?.dbBytes)} would not pay`;
+  return `skip ${name}: a gain of ${size(freeBytesOf(member))} in ${size(member.figures?.dbBytes)} is not worth it`;
 }
 
 /** The sizes after a run. */

@@ -123,14 +123,14 @@ export function memberListText(data: MemberListData, wide: boolean, options: Tab
   const rows = data.members.map((member) => {
     const { id, name, role, set, address, zone, addedIndex, status, priority, instance } = member;
     const more = [priority === null ? '-' : String(priority), instance ?? '-'];
-    return [String(id), name, role, set, address, zone ?? '-', `@${addedIndex}`, status, ...more];
+    return [String(id), name, role, set, address, zone ?? '-', `index ${addedIndex}`, status, ...more];
   });
   for (const { id, name, address } of data.announced) {
     rows.push([String(id), name, '-', '-', address, '-', '-', 'announced']);
   }
   for (const { id, name, address, zone, removedIndex, removedAt } of data.removed) {
     const when = removedAt === null ? '' : ` ${removedAt.slice(0, 16).replace('T', ' ')}`;
-    rows.push([String(id), name, 'removed', '-', address, zone ?? '-', '-', `removed @${removedIndex}${when}`]);
+    rows.push([String(id), name, 'removed', '-', address, zone ?? '-', '-', `removed at index ${removedIndex}${when}`]);
   }
   return renderTable(wide ? [...heads, 'PRIORITY', 'INSTANCE'] : heads, rows, options);
 }
@@ -184,7 +184,7 @@ function memberText(data: MemberData | MemberListData['removed'][number]): strin
   ] as const;
   if ('removedIndex' in data) {
     const when = data.removedAt === null ? '' : `  ${data.removedAt}`;
-    return factsText([...head, ['REMOVED', `@${data.removedIndex}${when}`]]);
+    return factsText([...head, ['REMOVED', `at index ${data.removedIndex}${when}`]]);
   }
   const state = [
     ['SET', data.set],
@@ -197,7 +197,7 @@ function memberText(data: MemberData | MemberListData['removed'][number]): strin
     ...head,
     ...state,
     ['PRIORITY', String(data.priority ?? '-')],
-    ['ADDED', `@${data.addedIndex}`],
+    ['ADDED', `at index ${data.addedIndex}`],
     ['INSTANCE', data.instance ?? '?'],
   ]);
 }

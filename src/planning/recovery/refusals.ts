@@ -60,7 +60,7 @@ export function checkAccountedFor(
   const members = [...ids].sort((a, b) => a - b);
   const collected = survivors.map(({ nodeId }) => nodeId);
   const facts = [
-    `members, by the configuration @${inForce.index} and all that follow it: ${members.join(', ')}`,
+    `members, by the configuration of index ${inForce.index} and all that follow it: ${members.join(', ')}`,
     ...survivors.map(positionOf),
   ];
   const refuse = (message: string, hint?: string): never => {

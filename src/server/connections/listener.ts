@@ -273,7 +273,7 @@ function dropIfReset(socket: Socket): boolean {
 function whyUnauthorized(code: string): string {
   if (code === 'CERT_HAS_EXPIRED') return 'by the clock of this node, its certificate has expired';
   if (code === 'CERT_NOT_YET_VALID') return 'by the clock of this node, its certificate is not valid yet';
-  return `its certificate is not one of our authority: ${code}`;
+  return `its certificate is not signed by our CA: ${code}`;
 }
 
 /**
@@ -305,7 +305,7 @@ function revocationOf(
   authorities: readonly X509Certificate[],
   nowMs: number,
 ): string | undefined {
-  if (!isCertifiedBy(authorities, certificate)) return 'the authority of its certificate is no longer trusted';
+  if (!isCertifiedBy(authorities, certificate)) return 'the CA of its certificate is no longer trusted';
   const isNode = identityIn(certificate.subjectAltName)?.kind === 'node';
   return !isNode && Date.parse(certificate.validTo) < nowMs ? 'its certificate has expired' : undefined;
 }

@@ -55,7 +55,7 @@ export async function ownNodes(): Promise<Subject> {
       file(`node-${id}-key`),
     ]);
   await Promise.all(ids.map(start));
-  const nodes = ids.flatMap((id) => ['--node', `${id}=${cluster.address(id)}`]);
+  const nodes = ids.flatMap((id) => ['--peer', `${id}=${cluster.address(id)}`]);
   await cluster.succeed(['cluster', 'bootstrap', ...nodes, ...as('ops')]);
   const names = ids.map((id) => `n${id}`);
   return {

@@ -92,7 +92,7 @@ export const clusterRules = {
       code: 'W_JOINT',
       severity: autoLeave ? 'note' : 'warning',
       what: `the configuration ${autoLeave ? 'is joint' : `stays joint until it is left: ${leave}`}`,
-      evidence: [`since @${index}, writes need a majority of {${voters}} and of {${votersOutgoing}}`],
+      evidence: [`since index ${index}, writes need a majority of {${voters}} and of {${votersOutgoing}}`],
       next: autoLeave ? [] : [leave],
       checks: { configuration: 'warn' },
     };

@@ -21,9 +21,9 @@ export const credentialRules = {
       id: 'different-authorities',
       code: 'W_CREDENTIALS',
       severity: 'warning',
-      what: 'the nodes trust different authorities: some accept certificates that others refuse',
+      what: 'the nodes trust different CAs: some accept certificates that others refuse',
       evidence,
-      next: ['copy the same CA file to all nodes; to replace an authority, see docs/security.md'],
+      next: ['copy the same CA file to all nodes; to replace a CA, see docs/security.md'],
     };
   },
 
@@ -36,9 +36,9 @@ export const credentialRules = {
       id: 'different-issuers',
       code: 'W_CREDENTIALS',
       severity: 'warning',
-      what: 'different authorities have signed the certificates of the nodes: the CA files need all of them',
+      what: 'different CAs have signed the certificates of the nodes: the CA files need all of them',
       evidence: differences(view, (summary) => summary.issuers.join(', ')),
-      next: ['to replace an authority, install the new certificates on all nodes first: see docs/security.md'],
+      next: ['to replace a CA, install the new certificates on all nodes first: see docs/security.md'],
     };
   },
 
@@ -81,7 +81,7 @@ export function restartProblem(id: number, view: ClusterView): string | undefine
   const refusing = members.find((other) => live.has(other.id) && mayDistrust(other.error, usesTls(view)));
   if (refusing !== undefined) return `${refusing.name} refuses this client, and may have another CA file`;
   if (status === undefined) return error?.code === 'E_TLS' ? error.message : undefined;
-  if (hasExpired({ status })) return 'its certificate or its authority has expired';
+  if (hasExpired({ status })) return 'its certificate or its CA has expired';
   // The links of such a member stay up, but no new one can be opened.
   const expired = members.find((other) => live.has(other.id) && hasExpired(other));
   if (expired !== undefined) return `it could not connect to ${expired.name}, whose certificate has expired`;
@@ -91,7 +91,7 @@ export function restartProblem(id: number, view: ClusterView): string | undefine
   const peer = members.find(
     (other) => other.status && (distrusts(other.status, status) || distrusts(status, other.status)),
   );
-  return status.credentialsProblem ?? (peer && `it and ${peer.name} do not trust each other’s authority`);
+  return status.credentialsProblem ?? (peer && `it and ${peer.name} do not trust each other’s CA`);
 }
 
 function hasExpired({ status, error }: Partial<NodeView>): boolean {

@@ -102,7 +102,7 @@ function historyOf(view: ClusterView, short: NodeStatus): { evidence: string[]; 
       : `--history keeps old revisions for ${formatDuration(historyMs)}`;
   return {
     evidence: [...evidence, `${kept}, deleted keys too`],
-    next: ['or restart the nodes without --history: old revisions then give way to writes'],
+    next: ['or restart the nodes without --history: old revisions are then compacted early'],
   };
 }
 
@@ -118,5 +118,5 @@ function deletionAdvice({ id, space }: NodeStatus, leader: NodeStatus): string[]
   const { stateBytes = 0, historyBytes = 0 } = leader.space ?? {};
   const { excessBytes = Number.POSITIVE_INFINITY } = space;
   if (excessBytes > stateBytes || excessBytes <= historyBytes) return [];
-  return [`or delete at least ${formatBytes(excessBytes - historyBytes)} of keys: their old revisions then give way`];
+  return [`or delete at least ${formatBytes(excessBytes - historyBytes)} of keys: their old revisions are then compacted`];
 }

@@ -92,7 +92,7 @@ export function changeStatusOutput(data: ChangeStatusData, width: number | undef
   const running = result === 'running';
   const lines = [
     `change ${id === '' ? '-' : escapeControl(id)}   ${stateText(data)}`,
-    `  ${setsText(data.from, data.to)}   against config @${data.configIndexBefore}`,
+    `  ${setsText(data.from, data.to)}   against config index ${data.configIndexBefore}`,
     `  requested ${data.startedAt.replace(/\.\d+Z$/, 'Z')} by ${escapeControl(data.by ?? '?')}${because(data.reason)}`,
   ];
   if (text !== '') lines.push(`  ${escapeControl(text)}`);
@@ -119,7 +119,7 @@ export function changeListText(changes: readonly ChangeRecordData[], wide: boole
     change.phase,
     age(change.startedAt),
     change.result,
-    ...(wide ? [change.reason ?? '-', change.configIndexAfter === null ? '-' : `@${change.configIndexAfter}`] : []),
+    ...(wide ? [change.reason ?? '-', change.configIndexAfter === null ? '-' : `index ${change.configIndexAfter}`] : []),
   ]);
   return renderTable(heads, rows, options, ['BY', 'PHASE', 'AGE']);
 }
@@ -136,7 +136,7 @@ function stateText(data: ChangeStatusData): string {
       ? `${since}: ${fromLeader ? 'stuck' : 'seems stuck'}, nothing moved for ${formatDuration(stillMs)}`
       : since;
   }
-  const at = configIndexAfter === null ? '' : ` @${configIndexAfter}`;
+  const at = configIndexAfter === null ? '' : ` at index ${configIndexAfter}`;
   const took = endedAt === null ? '' : ` after ${formatDuration(Date.parse(endedAt) - Date.parse(startedAt))}`;
   return `${result}${at}${took}`;
 }

@@ -13,7 +13,7 @@ export function toPlan(data: ChangeData): Omit<Plan, 'file'> {
   // The first phase is the cluster as it is now. It lasts if nothing changes, or if new nodes must join first.
   const isNowKept = safety.length === 1 || steps.some(({ phase }) => phase === 'adding-learners');
   return {
-    heading: `${id}   against config @${data.configIndexBefore}`,
+    heading: `${id}   against config index ${data.configIndexBefore}`,
     members: ids.map((one) => ({
       id: one,
       name: nameIn(members, one),

@@ -128,7 +128,7 @@ function requireMembers({ members, removed }: ListMembersResponse, ids: readonly
   const gone = removed.find(({ member }) => member?.id === stranger);
   throw new RaftctlError('E_NOT_FOUND', `node ${stranger} is not a member`, {
     facts: [
-      ...(gone === undefined ? [] : [`it left with the change @${gone.removedIndex}`]),
+      ...(gone === undefined ? [] : [`it left with the change at index ${gone.removedIndex}`]),
       `members: ${members.map(({ id }) => id).join(', ')}`,
     ],
     hint: 'raftctl member list',
