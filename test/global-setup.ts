@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cleanEnvironment } from './harness/environment.js';
 
-/** The variables that control a run (see docs/testing.md), those of vitest, and the caches of Go. */
+/** The variables that control a run (see docs/internals/testing.md), those of vitest, and the caches of Go. */
 const kept =
   /^(?:SEEDS?|ALL_CASES|RUNS?|REQUESTS|LARGE_READS|REWRITE|REQUIRE_PROGRAMS|VITEST\w*|GO(?:CACHE|MODCACHE|PROXY))$/;
 

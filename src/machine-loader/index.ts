@@ -94,6 +94,6 @@ function isClass(made: object): made is new () => unknown {
 function refusal(path: string, why: string, cause?: unknown): RaftctlError {
   return new RaftctlError('E_USAGE', `cannot use ${path} as a state machine: ${why}`, {
     cause,
-    hint: 'use kv, register, or a state machine as in docs/embed-a-node.md',
+    hint: 'use kv, register, or a state machine as in docs/library/embed-a-node.md',
   });
 }

@@ -13,8 +13,8 @@
  *             · committed entries · read states
  * ```
  *
- * `docs/tutorial.md` builds a cluster step by step, and `docs/examples/` has complete programs.
- * `docs/raft-core.md` lists the differences from the paper, raft-rs and etcd/raft.
+ * `docs/library/tutorial.md` builds a cluster step by step, and `docs/examples/` has complete programs.
+ * `docs/library/raft-core.md` lists the differences from the paper, raft-rs and etcd/raft.
  *
  * Start reading at `raw-node.ts`, the public interface. `raft.ts` holds the state. `step.ts` handles terms and ticks,
  * then calls `election.ts`, `follower.ts` or `leader.ts`. `ready.ts` collects the output. `raft-log.ts` is the log.

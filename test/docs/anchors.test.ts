@@ -18,7 +18,7 @@ function anchorsOf(page: string): string[] {
 }
 
 test('every link to a section finds its heading', () => {
-  const links = globSync(['*.md', '{docs,bench}/*.md'], { cwd: checkout }).flatMap((page) =>
+  const links = globSync(['*.md', '{docs,bench}/**/*.md'], { cwd: checkout }).flatMap((page) =>
     [...proseOf(page).matchAll(/\]\(([^):#\s]+\.md)?#([^)]+)\)/g)].map(([, path, anchor = '']) => ({
       page,
       target: path === undefined ? page : join(dirname(page), path),

@@ -8,7 +8,7 @@ import { afterThisTest } from '../clean-up.js';
 import { FakeNode } from '../client/fake-node.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';
 
-const page = readFileSync('docs/client.md', 'utf8');
+const page = readFileSync('docs/library/client.md', 'utf8');
 
 /** Runs a program on the built package. Resolves when the process exits by itself. */
 function run(program: string, address: string) {

@@ -1,7 +1,7 @@
 /** pages.test.ts runs the examples under `set -e`. The shell of a reader goes on after a failure. */
 
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, globSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -34,10 +34,10 @@ function hiddenFailures(block: string): number[] {
   return Array.from({ length: calls }, (_, at) => at + 1).filter((failing) => run(block, failing).status === 0);
 }
 
-const pages = readdirSync(join(checkout, 'docs')).filter((name) => name.endsWith('.md'));
+const pages = globSync('docs/**/*.md', { cwd: checkout });
 
 test.each(pages)('an example of %s fails if one of its machines does not answer', (page) => {
-  const markdown = readFileSync(join(checkout, 'docs', page), 'utf8');
+  const markdown = readFileSync(join(checkout, page), 'utf8');
   for (const [, indent, language, body = ''] of markdown.matchAll(fencedBlock)) {
     if (language !== 'sh' || !/\b(?:ssh|scp) /.test(body)) continue;
     expect(hiddenFailures(body.replace(new RegExp(`^${indent}`, 'gm'), '')), body).toEqual([]);

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { describeWith } from '../clusters/describe-with.js';
@@ -7,8 +7,8 @@ import { settings } from './settings.js';
 import { examplesIn, stepsOf } from './shell-examples.js';
 import { typeSteps } from './site.js';
 
-const names = readdirSync(join(checkout, 'docs')).filter((name) => name.endsWith('.md'));
-const pages = ['README.md', ...names.map((name) => `docs/${name}`)];
+const manual = globSync('docs/**/*.md', { cwd: checkout });
+const pages = ['README.md', ...manual];
 
 function testExamples(some: readonly string[]): void {
   // Much of a page's time is spent waiting for elections, so two run at once.
@@ -27,7 +27,7 @@ for (const program of ['vault', 'nomad', 'consul'] as const) {
 
 test('the README links to every page, and every setting has a page', () => {
   const index = readFileSync(join(checkout, 'README.md'), 'utf8');
-  expect(names.filter((name) => !index.includes(`(docs/${name})`))).toEqual([]);
+  expect(manual.filter((page) => !index.includes(`(${page})`))).toEqual([]);
   expect(pages).toEqual(expect.arrayContaining(Object.keys(settings)));
 });
 

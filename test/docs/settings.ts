@@ -174,7 +174,7 @@ export const settings: Readonly<Record<string, Setting>> = {
       '--lost none': 'it needs terms that are billions apart; test/planning/recovery covers it',
     },
   },
-  'docs/clients.md': {
+  'docs/library/clients.md': {
     follows: null,
     excused: Object.fromEntries(['protos', 'go.mod', 'go -C', 'mvn '].map((key) => [key, '.ci/clients runs it'])),
   },

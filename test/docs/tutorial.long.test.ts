@@ -11,7 +11,7 @@ import { checkout } from '../harness/environment.js';
 
 /** The code blocks of the tutorial form one program. It must compile strictly, and its assertions must hold. */
 
-const text = fs.readFileSync(join(checkout, 'docs/tutorial.md'), 'utf8');
+const text = fs.readFileSync(join(checkout, 'docs/library/tutorial.md'), 'utf8');
 const file = join(checkout, 'docs/tutorial.ts');
 
 /** Extracts the TypeScript blocks of a page. Keeps their line numbers, so that errors point into the page. */

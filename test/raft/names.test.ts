@@ -38,7 +38,7 @@ function missing(page: string, exported: ReadonlyMap<string, ReadonlySet<string>
   });
 }
 
-const page = readFileSync(join(checkout, 'docs/raft-core.md'), 'utf8');
+const page = readFileSync(join(checkout, 'docs/library/raft-core.md'), 'utf8');
 const names = page.split(/^## /m).find((section) => section.startsWith('Names')) ?? '';
 const exported = exportsOf(readFileSync(join(checkout, 'test/raft/public-api.txt'), 'utf8'));
 

@@ -15,5 +15,5 @@ require (
 	google.golang.org/protobuf v1.36.12 // indirect
 )
 
-// Generated from proto/, as docs/clients.md shows.
+// Generated from proto/, as docs/library/clients.md shows.
 replace raftctl/api => ./raftctl/api

@@ -1,4 +1,4 @@
-// Count writes 1, 2, 3, … to the key count/go, each number exactly once. See docs/clients.md.
+// Count writes 1, 2, 3, … to the key count/go, each number exactly once. See docs/library/clients.md.
 package main
 
 import (

@@ -1,4 +1,4 @@
-<!-- Compiles the Java classes that are generated from proto/. See docs/clients.md. -->
+<!-- Compiles the Java classes that are generated from proto/. See docs/library/clients.md. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.raftctl</groupId>

@@ -1,4 +1,4 @@
-"""Writes 1, 2, 3, … to the key count/python, each number exactly once. See docs/clients.md."""
+"""Writes 1, 2, 3, … to the key count/python, each number exactly once. See docs/library/clients.md."""
 
 import argparse
 import itertools

@@ -7,7 +7,7 @@
  * client.close();
  * ```
  *
- * Start at {@link Client}. `docs/client.md` has a whole program.
+ * Start at {@link Client}. `docs/library/client.md` has a whole program.
  * @module
  */
 export type { ErrorCode } from '../../base/error-codes.js';

@@ -9,7 +9,7 @@
  * ```
  *
  * Unlike `raftctl node start`, it leaves signals, stdout and the exit to your program.
- * Read next: docs/embed-a-node.md.
+ * Read next: docs/library/embed-a-node.md.
  * @module
  */
 export type { ErrorCode } from '../../base/error-codes.js';

@@ -10,7 +10,7 @@
  *
  * etcd's clients do not look for the leader, and do not repeat writes. So the node does both for them.
  *
- * Watches and leases are explained in docs/storage.md.
+ * Watches and leases are explained in docs/internals/storage.md.
  *
  * Read next: services.ts, then kv-service.ts. `npm run twins` compares the answers with those of a real etcd.
  */

@@ -58,7 +58,7 @@ export function openEnvironment(dataDir: string, mode: 'reading' | 'writing' = '
       noSubdir: false,
       mapSize: mapBytesFor(dataDir),
       // A commit resolves only after its flush. With lmdb's default, a meta page can reach the disk before its data
-      // pages, and a power cut then destroys the database (docs/storage.md). For the same reason, never
+      // pages, and a power cut then destroys the database (docs/internals/storage.md). For the same reason, never
       // set noSync, noMetaSync or useWritemap.
       overlappingSync: false,
       // lmdb's own batches have a hidden promise, which ends the process if a flush fails.

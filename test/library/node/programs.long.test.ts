@@ -15,7 +15,7 @@ const programOf = (name: string) => join(checkout, `dist/docs/examples/node/${na
 const sourceOf = (name: string) => readFileSync(join(checkout, `docs/examples/node/${name}.ts`), 'utf8');
 
 test('the program of the page keeps its state, prints nothing else, and exits by itself', async () => {
-  expect(readFileSync(join(checkout, 'docs/embed-a-node.md'), 'utf8')).toContain(sourceOf('counter'));
+  expect(readFileSync(join(checkout, 'docs/library/embed-a-node.md'), 'utf8')).toContain(sourceOf('counter'));
   const cwd = temporaryFolder();
   for (const [stdout, ...flags] of [['run 1\n', '--init'], ['run 2\n']]) {
     expect(await promisify(execFile)(process.execPath, [programOf('counter'), ...flags], { cwd })).toEqual({

@@ -1,4 +1,4 @@
-/** `npm run proof -- NAME` runs software that was written for etcd. See docs/testing.md. */
+/** `npm run proof -- NAME` runs software that was written for etcd. See docs/internals/testing.md. */
 import { runCommand, UsageError } from '../../../command-line/options.js';
 
 /** Each proof runs when it is imported, and throws if it fails. */

@@ -1,5 +1,5 @@
 // Runs transactions, a mutex and an election of etcd's Go client while leaders are killed: first on raftctl, and then
-// on etcd. Porcupine checks the histories. See docs/testing.md.
+// on etcd. Porcupine checks the histories. See docs/internals/testing.md.
 package main
 
 import (
