@@ -165,7 +165,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The certificate of {{ $labels.instance }} has less than 14 days left."
-          description: Replace its files, or its authority if that expires first. The node reloads them.
+          description: Replace its files, or its CA if that expires first. The node reloads them.
 
       - alert: RaftctlCredentialsUnusable
         expr: raftctl_credentials_stale == 1

@@ -85,7 +85,7 @@ test('a second run reuses the CA and the cluster id', async () => {
   expect(readdirSync(dir)).not.toContain('other.pem');
   expect(readFileSync(join(dir, 'node-1-key.pem'))).toEqual(key);
   const ofOther = await create('--client', 'viewer:other', '--cluster-id', 'cd'.repeat(16));
-  expect(ofOther).toMatchObject({ exitCode: 10, stderr: expect.stringContaining('is the authority of cluster') });
+  expect(ofOther).toMatchObject({ exitCode: 10, stderr: expect.stringContaining('is the CA of cluster') });
 });
 
 test.each([

@@ -127,8 +127,8 @@ test('skips what its authority has not signed, and refuses such a file by name',
   for (const name of ['foreign', 'nobody']) expect((await run('--only', `dana,${name}`)).exitCode).toBe(2);
   expect(contents()).toEqual(before);
   expect((await renew()).skipped).toEqual({
-    'copy.pem': 'it is an authority',
-    'foreign.pem': 'another authority has signed it',
+    'copy.pem': 'it is a CA',
+    'foreign.pem': 'another CA has signed it',
     'link.pem': 'it is a link, or not a regular file',
     'notes.pem': 'it holds no certificate',
   });

@@ -49,7 +49,7 @@ describe('member change', () => {
     const run = await change('--reason', 'OPS-412', '--leader-after', '3', '--stall', '30s', '--request-id', changeId);
     expect(run).toMatchObject({
       exitCode: 0,
-      stdout: 'change 01J8Z3P2QK4T   {1,2,3} -> {1,3,4}   learners {} -> {5}   done @121\n',
+      stdout: 'change 01J8Z3P2QK4T   {1,2,3} -> {1,3,4}   learners {} -> {5}   done at index 121\n',
     });
     expect(run.stderr).toContain('warning: disk-traffic: n1 must send');
     expect(run.stderr).toContain('  leaving-joint    leaving the joint configuration\n');
@@ -97,7 +97,7 @@ describe('member change', () => {
     });
     nodes[1].onStream('changeMembers', () => telling(planned, ...rest));
     const run = await change('--request-id', changeId);
-    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done @121') });
+    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done at index 121') });
     expect(run.stderr.split('warning:')).toHaveLength(2);
     const again = nodes[1].requests<ChangeMembersRequest>('changeMembers')[0];
     expect(again?.requestId).toBe(changeId);
@@ -157,7 +157,7 @@ describe('member change', () => {
       await new Promise(() => {});
     });
     const run = await change('--explicit-leave');
-    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('joint @118') });
+    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('joint at index 118') });
   });
 
   test('says why a change failed, and which learners remain', async () => {
@@ -203,7 +203,7 @@ describe('member change abort', () => {
     nodes[0].on('getChange', () => answers.shift() ?? answer(aborted()));
     nodes[0].on('abortChange', () => ({ change: record(), notedOnly: false }));
     const run = await abort('--reason', 'wrong zone');
-    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('aborted @119') });
+    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('aborted at index 119') });
     expect(nodes[0].requests('abortChange')).toEqual([
       { id: changeId, reason: 'wrong zone', by: expect.stringContaining('@') },
     ]);
@@ -214,7 +214,7 @@ describe('member change abort', () => {
     const answers = [answer(record()), elected, elected, elected, answer(aborted())];
     nodes[0].on('getChange', () => answers.shift() ?? answer(aborted()));
     nodes[0].on('abortChange', () => ({ change: record(), notedOnly: false }));
-    expect(await abort()).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('aborted @119') });
+    expect(await abort()).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('aborted at index 119') });
     expect(answers).toEqual([]);
   });
 
@@ -264,7 +264,7 @@ describe('member change leave', () => {
   test('leaves the joint configuration of the given change', async () => {
     nodes[0].on('leaveJoint', () => ({ configIndex: 120, confState: { ...emptyConfState, voters: [1, 3, 4] } }));
     const run = await runCommand(MemberChangeLeave, 'member:change:leave', [changeId, ...at]);
-    expect(run).toMatchObject({ exitCode: 0, stdout: 'stable @120   voters 1,3,4\n' });
+    expect(run).toMatchObject({ exitCode: 0, stdout: 'stable since index 120   voters 1,3,4\n' });
     expect(nodes[0].requests('leaveJoint')).toMatchObject([{ changeId }]);
   });
 

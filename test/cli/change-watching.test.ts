@@ -70,7 +70,7 @@ describe('member change status', () => {
     const answers = [answer(), answer(), answer(doneRecord())];
     nodes[0].on('getChange', () => answers.shift() ?? answer(doneRecord()));
     const run = await status('--watch');
-    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done @121 after 1m12s') });
+    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done at index 121 after 1m12s') });
     expect(run.stderr).toContain('change 01J8Z3P2QK4T   joint for');
   });
 });
@@ -93,7 +93,7 @@ describe('member change watch', () => {
       yield { event: event(ChangePhase.DONE, 'done') };
     });
     const run = await watch();
-    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done @121') });
+    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done at index 121') });
     expect(run.stderr).toMatchSnapshot();
   });
 
@@ -104,7 +104,7 @@ describe('member change watch', () => {
       await new Promise(() => {});
     });
     const run = await runCommand(MemberChangeWatch, 'member:change:watch', [...at, '--wait-timeout', '1ms']);
-    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done @121') });
+    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done at index 121') });
   });
 
   test('names the change and its last phase if no node answers at the timeout', async () => {
@@ -123,6 +123,10 @@ describe('member change watch', () => {
 
   test('returns at once if the change has ended', async () => {
     nodes[0].on('getChange', () => answer(doneRecord()));
-    expect(await watch()).toMatchObject({ exitCode: 0, stderr: '', stdout: expect.stringContaining('done @121') });
+    expect(await watch()).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+      stdout: expect.stringContaining('done at index 121'),
+    });
   });
 });

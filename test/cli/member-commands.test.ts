@@ -86,7 +86,7 @@ describe('member list', () => {
   test('shows one member, or a removed voter', async () => {
     const show = (id: string) => runCommand(MemberShow, 'member:show', [id, ...at]);
     expect((await show('4')).stdout).toContain('SET       learner\n');
-    expect((await show('9')).stdout).toContain('REMOVED  @90  2026-09-15T10:00:00.000Z\n');
+    expect((await show('9')).stdout).toContain('REMOVED  at index 90  2026-09-15T10:00:00.000Z\n');
     expect(await show('6')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('member add 127.0.0.1:6') });
   });
 });

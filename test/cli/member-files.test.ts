@@ -65,7 +65,7 @@ describe('a plan in a file', () => {
 
   test('is applied as the same request, bound to its configuration and its hash', async () => {
     const run = await apply('--reason', 'OPS-412');
-    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done @121') });
+    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done at index 121') });
     const dry = nodes[0].requests<{ change: ChangeMembersRequest }>('planChange')[0]?.change;
     const [real] = nodes[0].requests<ChangeMembersRequest>('changeMembers');
     expect(dry).toMatchObject({ dryRun: true, voters: { ids: [1, 3, 4] } });

@@ -101,7 +101,7 @@ describe('credentials', () => {
     [
       'of an authority that has not signed the certificate',
       () => writeFileSync(tls.ca, new TestAuthority().cert),
-      'no authority in',
+      'no CA in',
     ],
     [
       'damaged in their second authority',

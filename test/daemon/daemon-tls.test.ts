@@ -131,7 +131,7 @@ describe('with TLS', () => {
     expect(reasons.map(({ fields }) => fields['reason'])).toEqual([
       'wrong version number',
       'it has shown no certificate',
-      expect.stringContaining('its certificate is not one of our authority'),
+      expect.stringContaining('its certificate is not signed by our CA'),
     ]);
   });
 
@@ -220,7 +220,7 @@ describe('with TLS', () => {
     const strange = ChannelCredentials.createSsl(Buffer.from(authority.cert), Buffer.from(key), Buffer.from(cert));
     const { error } = await failure(put(secured, 'a', strange));
     expect(error.code).toBe(status.UNAVAILABLE);
-    expect(logger.warnings.map(({ fields }) => String(fields['reason'])).join()).toContain('not one of our authority');
+    expect(logger.warnings.map(({ fields }) => String(fields['reason'])).join()).toContain('not signed by our CA');
 
     chmodSync(clientTokens, 0o602);
     await expect(start(3, { clientTokens })).rejects.toMatchObject({

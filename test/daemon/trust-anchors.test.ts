@@ -73,15 +73,15 @@ test('an intermediate authority without its root is enough for nodes and their c
 
   const stranger = connect(address, 'ours', 'stranger', pem('sibling') + pem('root'));
   await expect(statusAt(stranger.context, address)).rejects.toThrow();
-  expect(JSON.stringify(daemons.logger)).toContain('not one of our authority');
+  expect(JSON.stringify(daemons.logger)).toContain('not signed by our CA');
   for (const ca of ['sibling', undefined]) {
     await expect(statusAt(connect(address, ca, 'ops').context, address)).rejects.toMatchObject({ code: 'E_TLS' });
   }
 });
 
 test.each([
-  ['another authority', 'n1', 'sibling', 'no authority in'],
-  ['a root without the intermediate', 'n1', 'root', 'no authority in'],
+  ['another authority', 'n1', 'sibling', 'no CA in'],
+  ['a root without the intermediate', 'n1', 'root', 'no CA in'],
   ['a certificate that is only for servers', 'server-only', 'ours', 'as a client'],
   ['an authority that is only for servers', 'of-servers', 'servers', 'as a client'],
 ])('a node does not start with %s', async (_, name, ca, reason) => {

@@ -295,10 +295,10 @@ describe('a certificate', () => {
     ['server', 15, 'healthy', undefined],
     ['server', 2, 'healthy', /^the certificate of b expires in/],
     ['peer', 2, 'healthy', /^the peer certificate of b expires in/],
-    ['authority', 2, 'healthy', /^the certificate of the authority CN=x expires in/],
+    ['authority', 2, 'healthy', /^the certificate of the CA CN=x expires in/],
     ['server', -2, 'degraded', /^the certificate of b expired/],
     ['peer', -2, 'degraded', /^the peer certificate of b expired/],
-    ['authority', -2, 'degraded', /^the certificate of the authority CN=x expired/],
+    ['authority', -2, 'degraded', /^the certificate of the CA CN=x expired/],
   ] as const)('of the use %s that ends in %i days leaves the cluster %s', (use, days, health, words) => {
     const assessment = judged(cluster({ b: { certificates: [ending(use, days)] } }));
     const severity = days < 0 ? 'acts-now' : 'warning';

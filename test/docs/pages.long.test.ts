@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { describeWith } from '../clusters/describe-with.js';
 import { checkout } from '../harness/environment.js';
-import { settings } from './settings.js';
+import { onConsul, settings } from './settings.js';
 import { examplesIn, stepsOf } from './shell-examples.js';
 import { typeSteps } from './site.js';
 
@@ -21,9 +21,12 @@ const needing = (program?: string) => pages.filter((page) => settings[page]?.nee
 
 testExamples(needing());
 describeWith('etcd', 'on etcd', () => testExamples(needing('etcd')));
-for (const program of ['vault', 'nomad', 'consul'] as const) {
+for (const program of ['vault', 'nomad'] as const) {
   describeWith(program, `on ${program}`, () => testExamples(needing(program)));
 }
+describeWith('consul', 'on consul', () => {
+  test('the examples of Nomad work', () => typeSteps(stepsOf('docs/nomad-consul.md', onConsul)));
+});
 
 test('the README links to every page, and every setting has a page', () => {
   const index = readFileSync(join(checkout, 'README.md'), 'utf8');

@@ -16,6 +16,8 @@ export interface Setting {
   readonly excused?: Readonly<Record<string, string>>;
   /** Shell code that fails unless the page has reached its goal. */
   readonly check?: string;
+  /** Changes the text of the page before its examples are read. */
+  readonly reworded?: (page: string) => string;
 }
 
 const unit = readFileSync(join(binary, '../../contrib/systemd/raftnode.service'), 'utf8');
@@ -25,7 +27,7 @@ const read = 'prints 42 raftctl kv get answer';
 const members = (ids: string) => `prints '${ids}' raftctl member list -q`;
 const sparesJoined = 'eventually raftctl member change --learners 4,5 --dry-run';
 
-/** The pages of Nomad and Consul tell the same story. */
+/** One page serves Nomad and Consul. */
 function agentsSetting(program: 'nomad' | 'consul'): Setting {
   const server = (id: number) => `${program[0]}${id}`;
   return {
@@ -42,6 +44,18 @@ function agentsSetting(program: 'nomad' | 'consul'): Setting {
   };
 }
 
+/** The examples of Nomad, with the words that their page gives for Consul. */
+export const onConsul: Setting = {
+  ...agentsSetting('consul'),
+  excused: { 'leader transfer': 'it needs Consul 1.15' },
+  reworded: (page) =>
+    page
+      .replaceAll('NOMAD_ADDR', 'CONSUL_HTTP_ADDR')
+      .replaceAll('4646', '8500')
+      .replaceAll('4647', '8300')
+      .replace(/\bn(\d)\b/g, 'c$1'),
+};
+
 /** A page that is not listed runs with the defaults. */
 export const settings: Readonly<Record<string, Setting>> = {
   'README.md': {
@@ -56,7 +70,12 @@ export const settings: Readonly<Record<string, Setting>> = {
   },
   'docs/first-cluster.md': {
     follows: null,
-    before: { bootstrap: 'listening 127.0.0.1:750{1,2,3}', '--dry-run': sparesJoined, 'kill ': members('1 2 3') },
+    before: {
+      bootstrap: 'listening 127.0.0.1:750{1,2,3}',
+      '--dry-run': sparesJoined,
+      '--explicit-leave': members('1 2 3'),
+      'kill ': members('1 3 4'),
+    },
   },
   'docs/install.md': {
     follows: null,
@@ -98,8 +117,7 @@ export const settings: Readonly<Record<string, Setting>> = {
     },
     check: 'eventually has_peers_file',
   },
-  'docs/nomad.md': agentsSetting('nomad'),
-  'docs/consul.md': agentsSetting('consul'),
+  'docs/nomad-consul.md': agentsSetting('nomad'),
   'docs/etcd-api.md': { needs: 'etcd', check: 'prints red raftctl kv get colour' },
   'docs/members.md': { given: `spares 4 5; ${sparesJoined}`, check: members('1 3 4 5') },
   'docs/replace-a-node.md': {
@@ -159,9 +177,12 @@ export const settings: Readonly<Record<string, Setting>> = {
     given: `${write}; machines backup`,
     before: {
       'snapshot diff': 'cp prod.snap monday.snap; raftctl kv put answer 43; raftctl snapshot save tuesday.snap',
-      'restore plan': 'nodes stop n1 n2 n3',
     },
     excused: { 'useradd --system': 'it needs root; recipes.long.test.ts runs the command of the unit' },
+    check: read,
+  },
+  'docs/restore.md': {
+    given: `${write}; raftctl snapshot save prod.snap; raftctl kv put answer 43; nodes stop n1 n2 n3`,
     check: `nodes start n1 n2 n3; raftctl wait healthy; ${read}`,
   },
   'docs/recovery.md': {

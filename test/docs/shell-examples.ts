@@ -41,8 +41,8 @@ export function examplesIn(markdown: string): Step[] {
  * @throws if the setting names an example that the page does not have
  */
 export function stepsOf(page: string, setting: Setting = settings[page] ?? {}): Step[] {
-  const { follows = 'docs/install.md', given, before = {}, excused = {}, check } = setting;
-  const all = examplesIn(readFileSync(join(binary, '../..', page), 'utf8'));
+  const { follows = 'docs/install.md', given, before = {}, excused = {}, check, reworded = String } = setting;
+  const all = examplesIn(reworded(readFileSync(join(binary, '../..', page), 'utf8')));
   const first = (text: string) => all.find(({ command }) => command.includes(text));
   const stale = Object.keys({ ...before, ...excused }).find((text) => first(text) === undefined);
   if (stale !== undefined) throw new Error(`${page} has no example with "${stale}"`);

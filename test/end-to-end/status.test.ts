@@ -103,7 +103,7 @@ describe('status', () => {
       ({ config }) => config.joint,
     );
     const { pipe } = await look('joint', 0);
-    expect(pipe).toMatch(/CONFIG {3}joint @\d+ {3}voters 1,4,5 {3}old voters 1,2,3/);
+    expect(pipe).toMatch(/CONFIG {3}joint since index \d+ {3}voters 1,4,5 {3}old voters 1,2,3/);
     expect(pipe).toMatch(/^ID {2}NAME {2}ROLE +SET +STATE/m);
     expect(pipe).toMatch(/^2 +n2 .*voter\(out\)/m);
     expect(pipe).toMatch(/^4 +n4 .*voter\(in\)/m);

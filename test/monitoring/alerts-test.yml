@@ -425,7 +425,7 @@ tests:
           - exp_labels: { job: raftctl, instance: n1, severity: warning }
             exp_annotations:
               summary: The certificate of n1 has less than 14 days left.
-              description: Replace its files, or its authority if that expires first. The node reloads them.
+              description: Replace its files, or its CA if that expires first. The node reloads them.
 
   - name: RaftctlCredentialsUnusable
     interval: 1m

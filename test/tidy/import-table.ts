@@ -128,9 +128,8 @@ export const areas: readonly Area[] = [
   },
   {
     path: 'src/clusters/choosing',
-    imports: 'base clusters clusters/raftctl input',
+    imports: 'base clusters clusters/raftctl input output',
     types: 'client',
-    onDemand: 'output',
     packages: 'node:*',
   },
   {

@@ -9,6 +9,7 @@
 import { isLocalAddress, toSecureUrl } from '../../base/address.js';
 import { optional, type RaftctlError } from '../../base/errors.js';
 import type { Client, ClientOptions } from '../../client/index.js';
+import { promptSecret } from '../../output/confirm.js';
 import type { Access, ChosenCluster, ConnectionFlags, Context, Kind } from '../access/choice.js';
 import { commonOptions, toClientOptions } from '../access/client-options.js';
 import { readOpenSecret, watchTlsFiles } from '../access/credential-files.js';
@@ -153,8 +154,7 @@ export class Connector {
 
   #access(chosen: ChosenCluster): Access {
     const { warn, withhold, only } = this.host;
-    const askSecret = async (question: string) =>
-      only ? '' : (await import('../../output/confirm.js')).promptSecret(question);
+    const askSecret = async (question: string) => (only ? '' : promptSecret(question));
     return { flags: this.#flags, chosen, env: this.#env, warn, withhold, askSecret };
   }
 }

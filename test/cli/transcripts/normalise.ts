@@ -31,7 +31,7 @@ const patterns: readonly (readonly [RegExp, string])[] = [
   [/(?<=index <n> -> )\d+/g, '<n>'],
   [/(?<=^TERMS +)\d+: \d+\.\.\d+( +\d+: \d+\.\.\d+)*/gm, '<n>: <n>'],
   [/(?<=^ID +)\d+-\d+$/gm, '<n>-<n>'],
-  [/(?<= @|^@|--if-config-index )(?!1\b)\d+/g, '<n>'],
+  [/(?<=--if-config-index )(?!1\b)\d+/g, '<n>'],
   [/\b\d+(?= (?:entries|keys|records of the state|pages in use|records$|records, the hash)\b)(?<!1000)/gm, '<n>'],
   [/(?<!values of )\b\d+(\.\d)? (B|[KMGT]iB)\b/g, '<size>'],
   [/(?<![\w.])[+-]?(\d+(\.\d)? ?ms|\d+\.\ds|\d+m\d\ds)\b/g, '<duration>'],

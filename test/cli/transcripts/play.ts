@@ -18,7 +18,7 @@ import type { Terminal } from './terminal.js';
 
 const isRewrite = process.env['REWRITE'] === '1';
 /** A rewrite cannot know the text to wait for. It gives the cluster some time, and takes the last text. */
-const eventuallyMsMax = isRewrite ? 1000 : 20_000;
+const eventuallyMsMax = isRewrite ? 4000 : 20_000;
 
 /** The paths of the transcripts in a folder beside this file. */
 export function transcriptsOf(folder: string): string[] {

@@ -184,7 +184,7 @@ describe('a restart of an etcd member', () => {
     [undefined, [valid, { ...valid, use: 'authority' }]],
     ['its peer certificate has expired', [{ ...valid, endsMs: nowMs - 1 }]],
     ['its peer certificate is not valid yet', [{ ...valid, startsMs: nowMs + 1 }]],
-    ['an authority of its peer certificate has expired', [valid, { use: 'authority', endsMs: nowMs - 1 }]],
+    ['a CA of its peer certificate has expired', [valid, { use: 'authority', endsMs: nowMs - 1 }]],
   ])('has the problem: %s', (problem, chain) => {
     expect(observe({ 3: peerChain(...chain) }).members[2]?.restartProblem).toBe(problem);
   });

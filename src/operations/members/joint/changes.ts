@@ -182,7 +182,11 @@ function recordedPlan(record: ChangeRecord): JointPlan {
 /** The change in one line: `{1,2,3} -> {1,3}   learners {} -> {4,5}`. */
 function changeLine({ id, from, to, phase, unchanged, configIndexAfter }: ChangeData, width?: number): string {
   if (unchanged) return `nothing to change: voters ${formatIds(to.voters)}, learners ${formatIds(to.learners)}`;
-  const parts = [`change ${escapeControl(id)}`, ...setsText(from, to).split('   '), `${phase} since index ${configIndexAfter}`];
+  const parts = [
+    `change ${escapeControl(id)}`,
+    ...setsText(from, to).split('   '),
+    `${phase} at index ${configIndexAfter}`,
+  ];
   return fitParts(parts, width, '   ', '  ');
 }
 
