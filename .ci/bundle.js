@@ -18,6 +18,7 @@ const loadedByName = ['program', 'help/help'].map((name) => `src/cli/${name}.ts`
 const layers = [
   'src/cli/program.ts',
   'src/cli/command/base-command.ts',
+  'src/clusters/choosing/contexts.ts',
   'src/cli/command/cluster-command.ts',
   'src/client/library/client.ts',
 ];

@@ -16,7 +16,7 @@ Leader    leader show | transfer
 ${backups}
 
 Name every server with -e, or in a context, to see each one's own state.
-Quorum lost: raftctl doctor prints the steps.
+If the quorum is lost, this prints the steps: raftctl doctor
 The variables: raftctl help products`;
 
 const ofVault = (title: string, prefix: string, more = '') => `${title} with integrated storage
@@ -29,7 +29,7 @@ Leader    leader show | step-down
 ${backups}${more}
 
 Name every server with -e, or in a context, to see sealed ones too.
-Quorum lost: raftctl doctor prints the steps.
+If the quorum is lost, this prints the steps: raftctl doctor
 The variables: raftctl help products`;
 
 const etcd = `etcd 3.4 and later, with the variables of etcdctl

@@ -280,7 +280,7 @@ test('member change list shows the newest first, and more with -o wide', async (
   nodes[0].on('listChanges', () => ({ changes: [doneRecord()] }));
   const run = await runCommand(MemberChangeList, 'member:change:list', [...at, '-o', 'wide']);
   expect(run.stdout).toMatch(
-    /^ID +STARTED +BY +FROM +TO +PHASE +AGE +RESULT +REASON +CONFIG-INDEX\n01J8Z3P2QK4T {2}2026-09-15 10:00 {2}anna@desk {2}1,2,3 {2}1,3,4 \+5 {2}done +\S+ +done +OPS-412 {2}@121\n$/,
+    /^ID +STARTED +BY +FROM +TO +PHASE +AGE +RESULT +REASON +CONFIG-INDEX\n01J8Z3P2QK4T {2}2026-09-15 10:00 {2}anna@desk {2}1,2,3 {2}1,3,4 \+5 {2}done +\S+ +done +OPS-412 {2}index 121\n$/,
   );
   expect((await runCommand(MemberChangeList, 'member:change:list', [...at, '-q'])).stdout).toBe(`${changeId}\n`);
 });

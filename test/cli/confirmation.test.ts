@@ -110,7 +110,9 @@ describe('a membership change with a warning', () => {
     sitAt(streams, 'n\n');
     const no = await change('-q');
     expect(no).toMatchObject({ exitCode: 11, stderr: expect.stringContaining('disk-traffic') });
-    expect(no.stderr).toContain('Apply to this cluster? [y/N]');
+    expect(no.stderr).toMatch(
+      /Remove n2, add the voter n4, and add the learner n5,\s+on\s+cluster\s+[0-9a-f]+\? \[y\/N\]/,
+    );
     sitAt(streams, 'yes\n');
     expect((await change()).exitCode).toBe(0);
   });

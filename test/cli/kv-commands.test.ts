@@ -151,9 +151,9 @@ test('a list of names shows one revision, although a key moves between its pages
 test('a list of several pages is whole in every format, unless it has a limit', async () => {
   const client = createClient({ endpoints: [node.address] });
   onTestFinished(() => client.close());
-  const keys = Array.from({ length: 2100 }, (_, at) => `many/${String(at).padStart(4, '0')}`);
+  const keys = Array.from({ length: 2100 }, (_, at) => `long/${String(at).padStart(4, '0')}`);
   await Promise.all(keys.map((key) => client.kv.put(key, '{"a": "\\u202e\\n"}')));
-  const list = async (...flags: string[]) => (await kv('list', '--prefix', 'many/', ...flags)).stdout;
+  const list = async (...flags: string[]) => (await kv('list', '--prefix', 'long/', ...flags)).stdout;
   for (const format of ['json', 'ndjson', 'yaml']) {
     const text = await list('-o', format);
     const { data } = format === 'yaml' ? parse(text) : JSON.parse(text);
@@ -169,9 +169,9 @@ test('a list of several pages is whole in every format, unless it has a limit', 
   ).toEqual(['KEY', ...keys]);
   expect(JSON.parse(await list('--json', '--limit', '1500'))).toMatchObject({
     data: { more: true, pairs: { length: 1500 } },
-    warnings: [{ message: 'there are more keys: --after many/1499' }],
+    warnings: [{ message: 'there are more keys: --after long/1499' }],
   });
-  await client.kv.deletePrefix('many/');
+  await client.kv.deletePrefix('long/');
 });
 
 test('a key whose invalid bytes Node has replaced is refused', async () => {

@@ -9,7 +9,7 @@ test('snapshot restore apply prints the command for each remaining node', () => 
   const text = restoredText(data, { plan: 'restore.json', snapshot: 'last night.snap' });
   const commands = [2, 4].map(
     (id) =>
-      `next: on node ${id}:\n  raftctl snapshot restore apply restore.json --snapshot 'last night.snap' --id ${id} --data-dir DIR\n`,
+      `next: on node ${id}, unless it is done there:\n  raftctl snapshot restore apply restore.json --snapshot 'last night.snap' --id ${id} --data-dir DIR\n`,
   );
   expect(text).toContain(commands.join(''));
 });

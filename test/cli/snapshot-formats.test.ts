@@ -63,7 +63,7 @@ describe("etcd's file", () => {
       { type: 'kv-lease', prefix: '', keys: 1, bytes: 22 },
     ]);
     const deep = await etcdFile([pair('/registry/pods/a/b', '1', 2), pair('/registry/pods/c/d', '22', 3)]);
-    expect((await dataOf('inspect', deep, '--depth', '3')).groups).toEqual([
+    expect((await dataOf('inspect', deep)).groups).toEqual([
       { type: 'kv', prefix: '/registry/pods/', keys: 2, bytes: 39 },
     ]);
   });
@@ -132,7 +132,7 @@ describe('diff across formats', () => {
       '~ kv  e  2 -> 2 bytes  modRevision',
       '- kv  f  2 bytes',
       '+ kv  \\xff  1 bytes',
-      '+ kv-lease  -5',
+      '+ kv-lease  fffffffffffffffb',
       '2 records added, 1 removed, 5 changed   revision 7 -> 9',
     ]);
   });
@@ -141,7 +141,9 @@ describe('diff across formats', () => {
     const leases = (...all: [string, number][]) => all.map(([id, ttlSeconds]) => ({ id, ttlSeconds }));
     const before = await etcdFile([], leases(['1', 5], ['2', 5], ['-1', 5]));
     const after = await etcdFile([], leases(['2', 6], ['-1', 5]));
-    expect((await run('diff', before, after)).stdout).toMatch(/^- kv-lease {2}1\n~ kv-lease {2}2 {2}ttlSeconds\n0 /);
+    expect((await run('diff', before, after)).stdout).toMatch(
+      /^- kv-lease {2}0{15}1\n~ kv-lease {2}0{15}2 {2}ttlSeconds\n0 /,
+    );
   });
 
   test('agrees with a comparison in memory, over many batches', async () => {

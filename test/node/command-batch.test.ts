@@ -224,6 +224,15 @@ describe('a cluster', () => {
   let cluster: MemoryCluster;
   afterEach(() => cluster.close());
 
+  /** Until a new leader has applied an entry of its term, it cannot know which results are short enough for a batch. */
+  async function settledLeader(): Promise<TestNode> {
+    const leader = await cluster.leader();
+    return cluster.until(() => {
+      const { log } = leader.node.status();
+      return log?.applied === log?.last ? leader : undefined;
+    });
+  }
+
   const proposeAll = ({ node }: TestNode, proposals: readonly Proposal[], onOutcome: OutcomeListener = () => {}) =>
     new Promise<(ProposalResult | RaftctlError)[]>((resolve) => {
       const outcomes: (ProposalResult | RaftctlError)[] = [];
@@ -284,7 +293,7 @@ describe('a cluster', () => {
 
   it('batches concurrent calls, and answers each separately', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
-    const { node } = await cluster.leader();
+    const { node } = await settledLeader();
     const keys = ['a', 'b', 'a', 'c'];
     const puts = keys.map((key) => {
       const payload = KvCommand.encode({ op: { $case: 'put', value: { key, value: '1' } } }).finish();
@@ -369,7 +378,7 @@ describe('a cluster', () => {
     });
     const { fatal } = cluster.at(1);
     const proposals = [1, 2, 3, 4].map((sequence) => put(sequence, 1));
-    const outcomes = await proposeAll(await cluster.leader(), proposals);
+    const outcomes = await proposeAll(await settledLeader(), proposals);
     expect(outcomes).toMatchObject(proposals.map(() => ({ code: 'E_OUTCOME_UNKNOWN' })));
     expect(await fatal).toMatchObject({ message: 'no more' });
     broken.mockRestore();

@@ -130,6 +130,7 @@ export const areas: readonly Area[] = [
     path: 'src/clusters/choosing',
     imports: 'base clusters clusters/raftctl input output',
     types: 'client',
+    onDemand: 'client',
     packages: 'node:*',
   },
   {
@@ -140,8 +141,8 @@ export const areas: readonly Area[] = [
   },
   {
     path: 'src/cli',
-    imports: `${ofCommands} base/poll.ts credentials planning/members rpc`,
-    types: 'clusters/raftctl daemon offline',
+    imports: `${ofCommands} base/poll.ts clusters/raftctl credentials planning/members rpc`,
+    types: 'daemon offline',
     packages: '@oclif/core modern-tar yaml node:*',
   },
   { path: 'commands', imports: ofCommands, onDemand: 'offline', packages: '@oclif/core' },

@@ -269,8 +269,9 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
    * @throws RaftctlError E_NOT_CONFIRMED
    */
   protected async confirm(change: string, clusterId?: string): Promise<void> {
-    const id = clusterId ?? (this.identity?.id || this.identity?.name);
-    const name = this.context?.name ?? (this.#nodes?.context.directory.clusterName || `cluster ${id}`);
+    const known = this.#nodes?.context.directory;
+    const id = clusterId ?? (this.identity?.id || this.identity?.name || known?.clusterId);
+    const name = this.context?.name ?? (known?.clusterName || `cluster ${id}`);
     await confirm(fitMessage(escapeControl(`${change}${change.includes(',') ? ',' : ''} on ${name}?`), 0));
   }
 
