@@ -11,10 +11,12 @@ import type { KeyReader } from '../../src/clusters/keys/keys.js';
 import { LineWriter } from '../../src/output/interrupted.js';
 import type { Output } from '../../src/output/result.js';
 
+const moreText = (last: KvPair) => `there are more keys: ${afterFlagFor(last)}`;
+
 export default class KvList extends KeysCommand<typeof KvList> {
   static override summary = 'list keys in order';
   static override description =
-    'On a terminal, a list stops after 1000 keys or 1 MiB of values, and says how to continue. Long values are cut there, unless you give -o wide. In a pipe, with -q and with --json, a list is whole unless you give --limit. All its keys are read at one revision, which --json shows.';
+    'On a terminal, a list stops after 1000 keys or 1 MiB of values, and says how to continue. Long values are cut there, unless you give -o wide. In a pipe, with -q and with --json, a list is whole unless you give --limit. All its keys are read at one revision, which --json shows. A long list in JSON or YAML needs space in TMPDIR.';
   static override examples = [
     'raftctl kv list',
     'raftctl kv list --prefix ships/',
@@ -46,9 +48,13 @@ export default class KvList extends KeysCommand<typeof KvList> {
   }
 
   #short({ pairs, more, revision }: KvPage): Output {
-    this.#warnOfMore(more, pairs.at(-1));
     const width = this.wide ? undefined : this.tableOptions.width;
-    const text = () => pairsTable(pairs, { ...this.tableOptions, width });
+    const last = more ? pairs.at(-1) : undefined;
+    // A warning comes before the table, and would scroll away.
+    const isBelow = process.stdout.isTTY && (this.format === 'table' || this.wide);
+    if (!isBelow) this.#warnOfMore(more, last);
+    const text = async () =>
+      (await pairsTable(pairs, { ...this.tableOptions, width })) + (isBelow && last ? `\n\n${moreText(last)}` : '');
     return {
       data: { pairs: pairs.map(toData), more, revision },
       text,
@@ -80,7 +86,7 @@ export default class KvList extends KeysCommand<typeof KvList> {
   }
 
   #warnOfMore(more: boolean, last: KvPair | undefined): void {
-    if (more && last) this.caution({ code: 'W_MORE', message: `there are more keys: ${afterFlagFor(last)}` });
+    if (more && last) this.caution({ code: 'W_MORE', message: moreText(last) });
   }
 
   async #read<Result>(work: (keys: KeyReader) => Promise<Result>): Promise<Result> {

@@ -28,7 +28,7 @@ ${look}
 Leader    leader show | step-down
 ${backups}${more}
 
-Name every server with -e, or in a context, to see sealed ones too.
+Sealed servers appear only if you list them with -e, or in a context.
 If the quorum is lost, this prints the steps: raftctl doctor
 The variables: raftctl help products`;
 

@@ -37,6 +37,6 @@ export function configText(config: ConfigData<MemberId>, wordOf: (id: MemberId) 
   if (joint) parts.push(`old voters ${list(votersOutgoing)}`);
   if (learners.length > 0) parts.push(`learners ${list(learners)}`);
   if (learnersNext.length > 0) parts.push(`learners next ${list(learnersNext)}`);
-  if (joint) parts.push(autoLeave ? 'left automatically' : 'to be left by hand');
+  if (joint) parts.push(autoLeave ? 'ends automatically' : 'waits for: member change leave');
   return parts.join('   ');
 }

@@ -67,6 +67,7 @@ export function makeHello(identity: PeerIdentity, to: number, told?: ToldCommit)
     committed: identity.committed,
     // The id may have been given to another node since.
     hearerCommitted: told !== undefined && told.instance === hearerInstance ? told : undefined,
+    answersProbes: true,
     members: identity.memberAddresses?.() ?? [],
     planId: identity.planId,
   };

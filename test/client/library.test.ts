@@ -1,4 +1,5 @@
 import { getEventListeners } from 'node:events';
+import { inspect } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { type Client, type ClientOptions, createClient } from '../../src/client/library/index.js';
 import { CertificateAuthority } from '../../src/credentials/index.js';
@@ -238,4 +239,9 @@ describe('from plain JavaScript', () => {
   ])('%s', async (message, call) => {
     await expect((async () => call(open({ endpoints })))()).rejects.toMatchObject({ code: 'E_USAGE', message });
   });
+});
+
+test('a logged client does not show its token', async () => {
+  await using client = createClient({ endpoints: ['127.0.0.1:1'], token: 'the-token', insecure: true });
+  expect(inspect(client, { depth: null })).not.toContain('the-token');
 });

@@ -1,7 +1,7 @@
 /** pages.test.ts runs the examples under `set -e`. The shell of a reader goes on after a failure. */
 
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, globSync, readFileSync, rmSync } from 'node:fs';
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';

@@ -122,7 +122,7 @@ describe('status', () => {
     expect(words).toMatch(
       /incoming needs 2 of 3, live 1 and outgoing needs 2 of 3, live 3 -> no majority: writes have stopped/,
     );
-    expect(words).toMatch(/It cannot finish or be aborted: no majority of incoming/);
+    expect(words).toMatch(/It cannot finish or be aborted: too few of the incoming voters are up/);
     const doctor = await cluster.runText(['doctor'], [1]);
     expect(doctor.stdout.replaceAll(/\s+/g, ' ')).toContain('1 of 3 voters of {1,4,5} is reachable, 2 are needed');
     // The voters refuse connections, so the general advice of the change must not speak of a cut.

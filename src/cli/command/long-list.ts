@@ -26,7 +26,11 @@ export class LongList implements AsyncDisposable {
   async write(document: string, stream: NodeJS.WritableStream): Promise<void> {
     const [head, tail] = document.split(this.placeholder.text);
     stream.write(`${head}[`);
-    for (const part of this.#parts) if (!stream.write(this.#spill.read(...part))) await once(stream, 'drain');
+    for (const part of this.#parts) {
+      // The program judges the errors of stdout. A closed pipe is not one.
+      const isOpen = stream.write(this.#spill.read(...part)) || (await once(stream, 'drain').catch(() => false));
+      if (!isOpen) return;
+    }
     stream.write(`]${tail}`);
   }
 

@@ -49,7 +49,10 @@ function planFacts(plan: RecoveryPlan): [string, string][] {
   const learning = learners.length === 0 ? '' : `, learners ${learners.join(',')}`;
   const agreed = plan.agreed ? 'all collected files agree' : 'the collected files differ: this is the newest';
   const facts: [string, string][] = [
-    ['last config seen', `voters ${voters.join(',')}${outgoing}${learning} at index ${lastConfiguration.index}   (${agreed})`],
+    [
+      'last config seen',
+      `voters ${voters.join(',')}${outgoing}${learning} at index ${lastConfiguration.index}   (${agreed})`,
+    ],
     ...survivors.map((node, place): [string, string] => [place === 0 ? 'survivors' : '', survivorText(node)]),
     ['lost', `${lost.map(nodeText).join(', ') || 'none'}   ${quorumText(plan)}`],
     ['base', `node ${base}: ${baseText(plan)}`],

@@ -102,20 +102,25 @@ export class Client {
   readonly changes: Changes;
   /** If a later client has this id and sends the same writes, they count as retries. */
   readonly clientId: string;
-  /** For the functions of `src/client`, which return the messages of the protocol in full. @hidden */
-  readonly context: ClientContext;
+  /** Private, so that a logged client does not show its token. */
+  readonly #context: ClientContext;
   readonly #runner: Runner;
 
   /** Use `createClient`. @hidden */
   constructor(context: ClientContext) {
     const runner = new Runner(context);
-    this.context = context;
+    this.#context = context;
     this.#runner = runner;
     this.clientId = context.sessions.clientId;
     this.kv = new Kv(runner);
     this.leases = new Leases(runner);
     this.register = new Register(runner);
     this.changes = new Changes(runner);
+  }
+
+  /** For the functions of `src/client`, which return the messages of the protocol in full. @hidden */
+  get context(): ClientContext {
+    return this.#context;
   }
 
   /** Proposes a command in the state machine's own encoding, and resolves when it is applied. Strings are UTF-8. */

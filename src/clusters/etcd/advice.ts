@@ -9,8 +9,9 @@ export const advice: Advice = {
 
   replace({ id, role }, { members }) {
     const word = memberWord(id, members);
-    const replace = role === 'voter' ? [`or: raftctl member replace ${word} --with NAME=PEER-URL`] : [];
-    return [`gone for good? raftctl member remove ${word}`, ...replace];
+    const remove = `raftctl member remove ${word}`;
+    if (role !== 'voter') return [`gone for good? ${remove}`];
+    return [`gone for good? raftctl member replace ${word} --with NAME=PEER-URL`, `or: ${remove}`];
   },
 
   recover({ members }) {

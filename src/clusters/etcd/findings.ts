@@ -188,7 +188,7 @@ const rules: Readonly<Record<string, (facts: Facts) => Iterable<Finding>>> = {
         evidence: [`its peer URL is ${peerAddresses}`, effect],
         next:
           quorum === 'proven'
-            ? [remove, `or ${start}`]
+            ? [start, `or, if it is not wanted: ${remove}`]
             : [...startAdvice(member, members), `or, when the quorum is back: ${remove}`],
         nodes: [id],
         replaces: ['W_UNREACHABLE'],

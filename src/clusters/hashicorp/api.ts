@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isSecureUrl, normalizeAddress, socketPathOf } from '../../base/address.js';
-import { orError, RaftctlError, twoClusters, usageError } from '../../base/errors.js';
+import { optional, orError, RaftctlError, twoClusters, usageError } from '../../base/errors.js';
 import { flagAt, listAt, serversMax, textAt } from '../../base/json-fields.js';
 import { majority } from '../../base/majority.js';
 import { retry } from '../../base/poll.js';
@@ -40,8 +40,6 @@ export interface Identity {
   readonly urls?: readonly string[];
   /** Set if it leads, and the marks cannot tell two clusters apart. Two leaders have different values. */
   readonly leads?: string | undefined;
-  /** The last entry that it has stored. */
-  readonly index?: number | undefined;
   /** The answers that all this was read from. */
   readonly answers: readonly (Answer | undefined)[];
   /** The paths whose answers it has done without. */
@@ -79,8 +77,6 @@ export interface Call extends Omit<Request, 'headers'> {
 }
 
 const redirectsMax = 3;
-/** The distance between the logs of two servers that are asked at the same moment. */
-const lagEntriesMax = 20;
 /** A leader that has lost its majority steps down after 2.5 s, with the default settings. */
 const stepDownMs = 3000;
 /** A download may pause this long, because a server writes its whole snapshot before it sends the first byte. */
@@ -182,9 +178,7 @@ export class Api {
     const hasLoopback = (await Promise.all(urls.map(isLoopbackUrl))).includes(true);
     if (hasLoopback && !this.isLocal && this.target.discover) {
       const get = async (call: Call) => readAnswer(await this.#open(via, { ...call, accepts: [307], signal }, false));
-      const advertised = await orError(this.product.advertised?.(get) ?? Promise.resolve([]));
-      if (!(advertised instanceof RaftctlError)) await this.learnAdvertised(advertised);
-      else if (advertised.code === 'E_PERMISSION') this.isLocal = await this.#isInStepWithOne(via, urls, signal);
+      await this.learnAdvertised((await optional(this.product.advertised?.(get) ?? Promise.resolve([]))) ?? []);
     }
     return this.meet(urls, known, signal);
   }
@@ -325,18 +319,6 @@ export class Api {
     return new RaftctlError('E_NOT_RAFTNODE', `${url} does not answer like ${this.product.name}${words}`, {
       hint: portHint,
     });
-  }
-
-  /** For a token that may not read the advertised URLs. A local copy of the cluster would have another log by now. */
-  async #isInStepWithOne(via: string, urls: readonly string[], signal: AbortSignal | undefined): Promise<boolean> {
-    if (!(await isLoopbackUrl(via))) return false;
-    const origins = [via, ...urls.flatMap((url) => originOf(url) ?? [])];
-    const [own, ...others] = (await Promise.all(origins.map((url) => this.#identify(url, signal)))).map(
-      (one) => one.identity,
-    );
-    const isNear = (other: Identity | undefined) =>
-      Math.abs((other?.index ?? Number.NaN) - (own?.index ?? Number.NaN)) <= lagEntriesMax;
-    return others.some((other) => isNear(other) && marksAgree(own?.marks ?? [], other?.marks ?? []));
   }
 
   #admit(contact: Contact): Contact {

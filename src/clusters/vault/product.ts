@@ -1,5 +1,5 @@
 import { optional } from '../../base/errors.js';
-import { countAt, flagAt, listAt, textAt } from '../../base/json-fields.js';
+import { flagAt, listAt, textAt } from '../../base/json-fields.js';
 import type { Product } from '../hashicorp/api.js';
 
 const [sealPath, leaderPath, healthPath] = ['/v1/sys/seal-status', '/v1/sys/leader', '/v1/sys/health'];
@@ -25,7 +25,6 @@ export const vault: Product = {
       marks: id === undefined ? [] : [id],
       urls: url === undefined ? [] : [url],
       leads: flagAt(leader, 'is_self') ? own : undefined,
-      index: countAt(leader, 'raft_committed_index'),
       answers,
       failed: [
         // A sealed server knows no leader.

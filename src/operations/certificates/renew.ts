@@ -103,10 +103,7 @@ export async function renewCerts(plan: RenewalPlan, now: Date) {
 function openAuthority(dir: string, isRenewed: boolean): CertificateAuthority {
   const missing = ['ca.pem', 'ca-key.pem'].find((name) => !existsSync(join(dir, name)));
   if (missing !== undefined) {
-    throw usageError(
-      `there is no ${join(dir, missing)}`,
-      'give the folder that certs create has made, with its CA',
-    );
+    throw usageError(`there is no ${join(dir, missing)}`, 'give the folder that certs create has made, with its CA');
   }
   requireOwnFolder(dir);
   const authority = readAuthority(dir);
@@ -148,9 +145,7 @@ function readSigned(path: string, authority: X509Certificate): CertificateFile |
     return skipped('it holds no certificate');
   }
   if (certificate.ca) return skipped('it is a CA');
-  return isCertifiedBy([authority], certificate)
-    ? { path, text, certificate }
-    : skipped('another CA has signed it');
+  return isCertifiedBy([authority], certificate) ? { path, text, certificate } : skipped('another CA has signed it');
 }
 
 /** Certificates cannot be revoked, so an operator ends the access of a client by letting its certificate expire. */

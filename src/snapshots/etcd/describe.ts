@@ -121,6 +121,9 @@ function notChecked({ unknown, keys }: Contents, { hasHash }: Database): NotChec
     ...(hasHash ? [] : [{ check: 'the SHA-256', reason: 'it is absent; restore with --skip-hash-check' }]),
     ...(unknown === 0 ? [] : [{ check: counted(unknown, 'record'), reason: 'their type is not known' }]),
     ...(keys === undefined ? [{ check: 'the number of keys', reason: 'there are too many to count' }] : []),
-    { check: 'the bytes of keys and values', reason: 'etcd stores no checksums for them' },
+    {
+      check: 'the bytes of keys and values',
+      reason: 'etcd stores no checksums for them, so damage from before the backup stays unseen',
+    },
   ];
 }

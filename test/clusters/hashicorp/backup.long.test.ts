@@ -51,8 +51,10 @@ async function expectRefusal(servers: Servers, flags: string[], exitCode: number
 describeWith('vault', 'a backup of Vault', () => {
   test('follows the redirect of a standby, needs one right, and has no stale form', async () => {
     const servers = await startVault({ members: 2 });
+    await expectBackups(servers, 'vault operator raft snapshot inspect');
     const token = await servers.tokenWith('path "sys/storage/raft/snapshot" { capabilities = ["read"] }');
-    await expectBackups(servers, 'vault operator raft snapshot inspect', token);
+    const save = ['snapshot', 'save', 'one-right.snap', '-e', servers.endpoints];
+    expect(await servers.raftctl(save, { VAULT_TOKEN: token })).toMatchObject({ exitCode: 0 });
     await expectRefusal(servers, ['--stale'], 2, 'there is no --stale');
     await expectRefusal(servers, ['--from', 'v2'], 2, 'there is no --from');
     const weak = await servers.tokenWith('path "secret/*" { capabilities = ["read"] }');

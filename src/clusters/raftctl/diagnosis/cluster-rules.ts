@@ -68,7 +68,8 @@ export const clusterRules = {
     let what = `change ${change} ${runsMs === null ? 'is running' : `has been running for ${formatDuration(runsMs)}`}`;
     if (seemsStuck && stillMs > 0) what += `, without a step for ${formatDuration(stillMs)}`;
     if (step !== '') what += `: ${step}`;
-    if (short.length > 0) what += `. It cannot finish or be aborted: no majority of ${short.join(' or ')}`;
+    if (short.length > 0)
+      what += `. It cannot finish or be aborted: too few of the ${short.join(' and ')} voters are up`;
     yield {
       id: isStuck ? 'change-stuck' : 'change-running',
       code: seemsStuck ? 'W_CHANGE_STUCK' : 'W_CHANGE',
@@ -91,7 +92,7 @@ export const clusterRules = {
       id: 'joint-left-open',
       code: 'W_JOINT',
       severity: autoLeave ? 'note' : 'warning',
-      what: `the configuration ${autoLeave ? 'is joint' : `stays joint until it is left: ${leave}`}`,
+      what: `the configuration ${autoLeave ? 'is joint' : `stays joint until you run: ${leave}`}`,
       evidence: [`since index ${index}, writes need a majority of {${voters}} and of {${votersOutgoing}}`],
       next: autoLeave ? [] : [leave],
       checks: { configuration: 'warn' },

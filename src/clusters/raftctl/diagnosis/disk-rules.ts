@@ -118,5 +118,7 @@ function deletionAdvice({ id, space }: NodeStatus, leader: NodeStatus): string[]
   const { stateBytes = 0, historyBytes = 0 } = leader.space ?? {};
   const { excessBytes = Number.POSITIVE_INFINITY } = space;
   if (excessBytes > stateBytes || excessBytes <= historyBytes) return [];
-  return [`or delete at least ${formatBytes(excessBytes - historyBytes)} of keys: their old revisions are then compacted`];
+  return [
+    `or delete at least ${formatBytes(excessBytes - historyBytes)} of keys: their old revisions are then compacted`,
+  ];
 }

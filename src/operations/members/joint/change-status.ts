@@ -119,7 +119,9 @@ export function changeListText(changes: readonly ChangeRecordData[], wide: boole
     change.phase,
     age(change.startedAt),
     change.result,
-    ...(wide ? [change.reason ?? '-', change.configIndexAfter === null ? '-' : `index ${change.configIndexAfter}`] : []),
+    ...(wide
+      ? [change.reason ?? '-', change.configIndexAfter === null ? '-' : `index ${change.configIndexAfter}`]
+      : []),
   ]);
   return renderTable(heads, rows, options, ['BY', 'PHASE', 'AGE']);
 }
