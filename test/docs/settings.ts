@@ -73,8 +73,7 @@ export const settings: Readonly<Record<string, Setting>> = {
     before: {
       bootstrap: 'listening 127.0.0.1:750{1,2,3}',
       '--dry-run': sparesJoined,
-      '--explicit-leave': members('1 2 3'),
-      'kill ': members('1 3 4'),
+      'kill ': members('1 3 4 5'),
     },
   },
   'docs/install.md': {
