@@ -92,6 +92,7 @@ export function leaseClaims(calls: LeaseCalls): Claims {
     },
     async release() {
       if (await isOwn()) await optional(calls.revoke(CLAIM_LEASE_ID));
+      granted = 0;
     },
   };
 }

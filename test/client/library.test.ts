@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events';
 import { inspect } from 'node:util';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { type Client, type ClientOptions, createClient } from '../../src/client/library/index.js';
 import { CertificateAuthority } from '../../src/credentials/index.js';
 import { afterThisTest } from '../clean-up.js';
@@ -241,7 +241,8 @@ describe('from plain JavaScript', () => {
   });
 });
 
-test('a logged client does not show its token', async () => {
-  await using client = createClient({ endpoints: ['127.0.0.1:1'], token: 'the-token', insecure: true });
+test('a logged client does not show its token', () => {
+  const client = createClient({ endpoints: ['127.0.0.1:1'], token: 'the-token', insecure: true });
+  onTestFinished(() => client.close());
   expect(inspect(client, { depth: null })).not.toContain('the-token');
 });

@@ -80,6 +80,12 @@ describe('a voter back with an older copy of its disk', () => {
     await caughtUp(3);
     await putBack();
     await cluster.startNode(3);
+    // A leader would still take the write, and its outcome would be unknown.
+    await cluster.until(
+      'without a leader',
+      () => cluster.succeed<{ softState: { role: string } }>(['node', 'show', '1']),
+      ({ softState }) => softState.role !== 'leader',
+    );
     const refused = await cluster.until(
       'refused',
       () => cluster.run(['kv', 'put', 'd', '1', '--timeout', '3s']),

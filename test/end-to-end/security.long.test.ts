@@ -114,7 +114,7 @@ describe('a cluster with mutual TLS', () => {
     writeFileSync(ca, `${readFileSync(certificate('ca'))}${readFileSync(certificate('ca', 'strange'))}`);
     await cluster.startNode(4, { tls: { ...asNode(4, 'strange').tls, ca }, ...joining });
     await vi.waitUntil(
-      () => /connection refused.*not one of our authority/.test(JSON.stringify(cluster.logger.warnings)),
+      () => /connection refused.*not signed by our CA/.test(JSON.stringify(cluster.logger.warnings)),
       45_000,
     );
     await cluster.stop(4);

@@ -152,7 +152,7 @@ export class ExampleShell {
       runInProcess([...argv, ...more], this.cluster.folder, { ...this.env, RAFTCTL_CONTEXT: context });
     let result = await run();
     // A person would answer the prompt.
-    const answer = result?.exitCode === 11 && /add (--yes|--confirm \S+)/.exec(result.stderr)?.[1];
+    const answer = result?.exitCode === 11 && /add (--yes|--confirm [^\s"]+)/.exec(result.stderr + result.stdout)?.[1];
     if (answer) result = await run(...answer.split(' '));
     if (result === undefined) return 'process\n';
     this.#stderr += result.stderr;

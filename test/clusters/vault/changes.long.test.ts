@@ -14,7 +14,7 @@ describeWith('vault', 'changes of the servers of Vault', () => {
     const { run } = memberCommands(vault);
     expect((await run('remove v9 --yes', 1)).stderr).toContain('there is no member v9');
     expect((await run('demote v1 --yes', 2)).stderr).toContain('autopilot makes every stable server a voter');
-    expect((await run('remove v1 --max-lag 5', 2)).stderr).toContain('--max-lag has no meaning');
+    expect((await run('remove v1 --max-lag 5', 2)).stderr).toContain('--max-lag is not supported');
     await run('remove v1', 11);
     await expectVoters(vault, ['v1', 'v2', 'v3']);
   });
