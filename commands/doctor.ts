@@ -1,17 +1,18 @@
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
-import { fileFlag, overwriteFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
+import { durationFlag, fileFlag, overwriteFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
 import { withCredentials } from '../src/cli/command/hints.js';
 import { allContextsFlag } from '../src/cli/context/fleet-flag.js';
 import { clocksText, doctorText } from '../src/cli/health/doctor.js';
 import { bundleText, writeBundle } from '../src/cli/health/support-bundle.js';
 import { assess, diagnose, doctorError } from '../src/diagnosis/assess.js';
+import { measure, WINDOW_MS, withVitals } from '../src/operations/measuring/measure.js';
 import { usualWidth } from '../src/output/table.js';
 import { refuseToOverwrite } from '../src/output/write-file.js';
 
 export default class Doctor extends ClusterCommand<typeof Doctor> {
   static override summary = 'find what is wrong, why, and what to do next';
   static override description =
-    'Checks leader, quorum, membership changes, node identities, links, replication, disks, clocks, and certificates that expire within 14 days. Needs no leader, and changes nothing. Exits with 5 if a finding is critical ("acts-now" in JSON), and with 0 if there are only warnings. Checks that could not run are listed, and do not change the exit code. -o wide also lists all clocks. A support bundle has the findings, status, history, audit trail, and the settings and last log lines of each node. It has no secrets and no values. Settings and logs need the role operator. For other products it has only findings and status. For --all-contexts and its exit code: raftctl help contexts.';
+    'Checks leader, quorum, membership changes, node identities, links, replication, disks, clocks, and certificates that expire within 14 days. Then it measures for a few seconds, and names the cause of slowness: disk, network, processor or load. It also tells recent restarts and elections. Needs no leader, and changes nothing. Exits with 5 if a finding is critical ("acts-now" in JSON), and with 0 if there are only warnings and notes. Checks that could not run are listed, and do not change the exit code. -o wide also lists all clocks. A support bundle has the findings, status, metrics, history, audit trail, and the settings and last log lines of each node. It has no secrets and no values. Settings and logs need the role operator. For other products it has only findings, status and metrics. For --all-contexts and its exit code: raftctl help contexts.';
   static override examples = [
     'raftctl doctor',
     'raftctl doctor --all-contexts',
@@ -20,6 +21,12 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
   ];
   static override baseFlags = wholeClusterFlags;
   static override flags = {
+    window: durationFlag({
+      description: 'how long to measure the speed; 0 skips speed, restarts and elections',
+      default: WINDOW_MS,
+      env: 'RAFTCTL_WINDOW',
+      range: { least: '0s', most: '5m' },
+    }),
     out: fileFlag({ description: 'also write a support bundle, as a .tar.gz file' }),
     overwrite: overwriteFlag,
     'all-contexts': allContextsFlag('out', 'overwrite'),
@@ -28,12 +35,14 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
 
   async execute() {
     if (this.flags['all-contexts']) return this.#fleet();
-    const { out, overwrite } = this.flags;
+    const { out, overwrite, window } = this.flags;
     if (out !== undefined) await refuseToOverwrite(out, overwrite);
     const client = await this.cluster();
-    const cluster = assess(await this.observe({ isThorough: true }), client.advice);
+    const seen = await this.observe({ isThorough: true });
+    const measured = window > 0 ? await measure(client.meter, seen, window) : undefined;
+    const cluster = assess(measured ? withVitals(seen, measured) : seen, client.advice);
     const data = diagnose(cluster);
-    const bundle = out === undefined ? null : await writeBundle(out, client, cluster, this.config.version);
+    const bundle = out === undefined ? null : await writeBundle(out, client, cluster, this.config.version, measured);
     this.answer(doctorError(data));
     const width = this.tableOptions.width ?? usualWidth;
     const withSteps = (complete: (step: string) => string) => ({

@@ -1,19 +1,58 @@
+import { usageError } from '../src/base/errors.js';
+import { inputFlag, nameFlag, numberFlag } from '../src/cli/command/flags.js';
 import { allEventTypes, eventTypeFlag, toHistory } from '../src/cli/status/events.js';
 import { HistoryCommand, historyFlags, timelineText, wideTable } from '../src/cli/status/history.js';
+import { logHistoryText, toLogHistoryData } from '../src/cli/status/log-history.js';
+import { periodOf } from '../src/cli/status/period.js';
+import { ownKind } from '../src/clusters/choosing/kinds.js';
+import { isUtf8 } from '../src/output/style.js';
 
 export default class History extends HistoryCommand<typeof History> {
-  static override summary = 'show who changed what, with elections and outages';
+  static override summary = 'show what happened: changes, elections and outages';
   static override description =
-    'One timeline, oldest first; needs no leader. Commands have the type audit. Writes to keys are not recorded. -o wide adds terms, votes and the ids of changes.';
+    'One timeline, oldest first; needs no leader. Commands have the type audit. Writes to keys are not recorded. -o wide adds terms, votes and the ids of changes. Only raftctl’s own nodes keep such a history. For etcd, Vault, Nomad and Consul, give the logs of the members to --logs, or the output of raftctl watch. That needs no cluster, and ends with a summary. The logs may come from journalctl, kubectl logs or a container runtime, also with gzip.';
   static override examples = [
     'raftctl history --since 7d',
+    'raftctl history --logs etcd-1.log etcd-2.log etcd-3.log',
     'raftctl history --since yesterday --until yesterday --verb member',
     'raftctl history --type leader,health -o wide',
   ];
-  static override flags = { ...historyFlags, type: eventTypeFlag };
+  static override flags = {
+    ...historyFlags,
+    type: eventTypeFlag,
+    logs: inputFlag({
+      description: 'read these logs instead of a cluster',
+      multiple: true,
+      exclusive: ['type', 'who', 'verb'],
+    }),
+    'log-zone': nameFlag({
+      description: 'zone of lines without one [default: local]',
+      helpValue: 'ZONE',
+      dependsOn: ['logs'],
+    }),
+    'log-year': numberFlag({ description: 'year of lines without one', min: 2000, max: 2199, dependsOn: ['logs'] }),
+  };
   static override kind = 'History';
 
+  async #fromLogs(paths: readonly string[]) {
+    const { isZone, readLogs, toTimeline } = await import('../src/logs/index.js');
+    const { since, until, limit, 'log-zone': zone = Temporal.Now.timeZoneId(), 'log-year': year } = this.flags;
+    if (!isZone(zone))
+      throw usageError(`--log-zone: "${zone}" is not a time zone`, 'write it as UTC, Europe/Paris or +02:00');
+    const period = periodOf(since, until);
+    const logs = await readLogs(paths, { zone, year, period, nowMs: Date.now() });
+    const timeline = toTimeline(logs, period);
+    const shown = this.newest(timeline.rows, limit);
+    const screen = { ...this.tableOptions, style: this.style, unicode: isUtf8(process.env) };
+    this.kind = 'LogHistory';
+    return { data: toLogHistoryData(logs, timeline, shown), text: () => logHistoryText(logs, timeline, shown, screen) };
+  }
+
   async execute() {
+    if (this.flags.logs) return this.#fromLogs(this.flags.logs);
+    if ((await this.connector.detect()).kind !== ownKind) {
+      throw await this.refusal(undefined, 'give it the logs of the members: raftctl history --logs FILE');
+    }
     const { all, selected, oldest } = await this.select(this.flags.type ?? allEventTypes, this.flags);
     // The event that ends a leadership may be outside the selection.
     const seqs = new Set(selected.map(({ seq }) => seq));

@@ -3,15 +3,17 @@ import { wholeClusterFlags } from '../src/cli/command/flags.js';
 import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
 import { emptyTimeline, record, sampleMs, toWatchedData } from '../src/cli/top/timeline.js';
 import { runTop } from '../src/cli/top/top.js';
-import { type Assessment, assess } from '../src/diagnosis/assess.js';
+import { type Assessment, assess, vitalsData } from '../src/diagnosis/assess.js';
 import type { Advice, Observation } from '../src/model/observation.js';
 import { pause } from '../src/operations/load/index.js';
+import { measuring } from '../src/operations/measuring/following.js';
+import { measure, withVitals } from '../src/operations/measuring/measure.js';
 import type { Follow } from '../src/operations/waiting/follow.js';
 
 export default class Top extends WatchCommand<typeof Top> {
   static override summary = 'watch the cluster live, full screen';
   static override description =
-    'Shows the nodes, charts of write rate, latency and lag, and the elections and outages since it started. ? shows the keys, and q quits. Read-only. FSYNC and APPLY are 99th percentile latencies. Without a terminal, below 80 columns, or with TERM=dumb, it prints the status at each --interval. --json watches for one interval, and adds the figures to the status as "watched". -o ndjson keeps printing that.';
+    'Shows the nodes, charts of write rate, latency and lag, and the elections and outages since it started. ? shows the keys, and q quits. Read-only. FSYNC, APPLY, RTT, CPU, WAIT, CALLS and SENT cover the last few seconds, as in doctor. Without a terminal, below 80 columns, or with TERM=dumb, it prints the status at each --interval. --json watches for one interval, and adds the figures to the status as "watched". -o ndjson keeps printing that.';
   static override examples = [
     'raftctl top',
     'raftctl top -e 10.0.0.1:7400',
@@ -29,16 +31,18 @@ export default class Top extends WatchCommand<typeof Top> {
     if (this.format === 'ndjson') return this.#stream();
     const { stdout, stdin, env } = process;
     const fits = stdout.isTTY && stdin.isTTY && stdout.columns >= 80 && env['TERM'] !== 'dumb';
-    return fits && this.format === 'table' ? runTop(await this.follow(), this.style) : this.watchStatus();
+    return fits && this.format === 'table' ? runTop(measuring(await this.follow()), this.style) : this.watchStatus();
   }
 
   /** A rate needs two looks. */
   async #once() {
     const cluster = await this.cluster();
     const { advice } = cluster;
-    this.#record(assess(await this.observe(), advice));
-    await pause(Math.max(sampleMs, this.flags.interval));
-    const seen = await cluster.observe();
+    const first = await this.observe();
+    this.#record(assess(first, advice));
+    const windowMs = Math.max(sampleMs, this.flags.interval);
+    const [measured] = await Promise.all([measure(cluster.meter, first, windowMs), pause(windowMs)]);
+    const seen = withVitals(await cluster.observe(), measured);
     this.#record(assess(seen, advice));
     const { error, warnings, ...output } = this.#render(seen, advice);
     for (const warning of warnings) if (warning.code !== 'W_WRONG_CLUSTER') this.note(warning);
@@ -47,7 +51,7 @@ export default class Top extends WatchCommand<typeof Top> {
   }
 
   async #stream() {
-    const follow = await this.follow();
+    const follow = measuring(await this.follow());
     return this.watch(
       (signal) => this.#recording(follow(signal)),
       ({ seen, cluster }) => this.#render(seen, cluster.advice),
@@ -67,6 +71,9 @@ export default class Top extends WatchCommand<typeof Top> {
 
   #render(seen: Observation, advice: Advice) {
     const status = this.renderStatus(seen, advice);
-    return { ...status, data: { ...status.data, watched: toWatchedData(this.#timeline) } };
+    return {
+      ...status,
+      data: { ...status.data, watched: { ...toWatchedData(this.#timeline), vitals: vitalsData(seen) } },
+    };
   }
 }

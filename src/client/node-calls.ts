@@ -1,7 +1,7 @@
 /** Calls that go to one chosen node. */
 import { RaftctlError } from '../base/errors.js';
 import { namesakeText } from '../base/peer-facts.js';
-import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
+import { ClusterServiceService, type GetStatusResponse, type NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import {
   type DrainResponse,
   type GetDiagnosticsResponse,
@@ -63,6 +63,11 @@ export function requireNode(wanted: number, found: number, address: string): voi
 /** The status of the node at an address. It need not be a member. */
 export async function statusAt(context: ClientContext, address: string): Promise<NodeStatus> {
   return getStatus(context.connect(address), context.dialDeadline());
+}
+
+/** The status of the node at an address, with the totals of its calls. */
+export function trafficAt(context: ClientContext, address: string): Promise<GetStatusResponse> {
+  return context.connect(address).unary(ClusterServiceService.getStatus, { withTraffic: true }, context.dialDeadline());
 }
 
 /** The settings of one node, and the end of the log of its process. Needs the role operator, but no quorum. */

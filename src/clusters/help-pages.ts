@@ -1,6 +1,7 @@
 /** The pages of `raftctl help PRODUCT`: the commands that work there. */
 
 const look = `Look      status   top   doctor   what-if   wait   cluster health   certs check
+Past      history --logs FILE…   watch
 Members   member list | add | replace | remove | change | export | diff | apply
 Restart   cluster restart   node ok-to-stop`;
 

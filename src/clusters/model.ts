@@ -3,6 +3,7 @@
 import type { RaftctlError } from '../base/errors.js';
 import type { TlsOptions } from '../client/index.js';
 import type { Advice, Member, MemberId, Observation } from '../model/observation.js';
+import type { Counters } from '../model/vitals.js';
 import type { Claims } from './claim.js';
 import type { Keys } from './keys/keys.js';
 import type { Membership } from './membership.js';
@@ -45,6 +46,7 @@ export interface Cluster extends Disposable, Partial<Records> {
   /** The members, with far fewer calls than `observe` takes. It does not say which of them are live. */
   listNames(): Promise<readonly NamedMember[]>;
   readonly advice: Advice;
+  readonly meter: Meter;
   readonly leadership?: Leadership;
   readonly keys?: Keys;
   readonly snapshots?: Snapshots;
@@ -60,7 +62,7 @@ export interface Cluster extends Disposable, Partial<Records> {
 export type NamedMember = Pick<Member, 'id' | 'name' | 'role'>;
 
 /** The name of an ability. */
-export type Ability = Exclude<keyof Cluster, 'observe' | 'watch' | 'listNames' | 'advice' | symbol>;
+export type Ability = Exclude<keyof Cluster, 'observe' | 'watch' | 'listNames' | 'advice' | 'meter' | symbol>;
 
 export interface LookOptions {
   readonly signal?: AbortSignal | undefined;
@@ -70,6 +72,16 @@ export interface LookOptions {
   readonly isFresh?: boolean | undefined;
   /** Also ask each member for its start, if that costs a request. */
   readonly asksStart?: boolean | undefined;
+}
+
+/** Measures the speed of the members of an observation. No call writes to the cluster, or throws. */
+export interface Meter {
+  /** For each member that runs: its counters, or the reason why there are none. */
+  read(seen: Observation): Promise<ReadonlyMap<MemberId, Counters | string>>;
+  /** Asks a member for something that needs neither its disk nor a peer. @returns whether it has answered */
+  ping(member: Member): Promise<boolean>;
+  /** A read that needs the quorum, for a product whose counters have no recent round trips. */
+  readWithQuorum?(member: Member): Promise<boolean>;
 }
 
 /** Moves the leadership, as far as the product can. Both calls wait for the result. */

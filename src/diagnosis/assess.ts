@@ -14,6 +14,8 @@ import { clusterRules } from './cluster-rules.js';
 import { type Facts, type Rules, runRules } from './facts.js';
 import { memberRules } from './member-rules.js';
 import { answers, membersOf } from './members.js';
+import { recentRules } from './recent-rules.js';
+import { speedRules } from './speed-rules.js';
 import { toStatusData } from './status-data.js';
 
 const severities = ['acts-now', 'warning', 'note'] as const;
@@ -45,7 +47,13 @@ export function assess(seen: Observation, advice: Advice, options: AssessOptions
   const { storage = [], other = [] } = Object.groupBy(seen.findings, ({ checks }) =>
     checks?.storage ? 'storage' : 'other',
   );
-  const found = [...general(clusterRules), ...other, ...general(memberRules), ...storage, ...general(certificateRules)];
+  const found = [
+    ...general(clusterRules, speedRules),
+    ...other,
+    ...general(memberRules),
+    ...storage,
+    ...general(certificateRules, recentRules),
+  ];
   const findings = severities.flatMap((severity) => found.filter((finding) => finding.severity === severity));
   const causes = findings.filter((effect) => !findings.some((cause) => covers(cause, cause.explains, effect)));
   return { ...facts, findings, causes, health: healthOf(findings, facts) };
@@ -99,13 +107,19 @@ export function diagnose({ seen, members, causes }: Assessment) {
       leaderName: seen.leader ? memberName(seen.leader.id, seen.members) : null,
     },
     findings: causes
-      .filter(({ severity }) => severity !== 'note')
+      .filter(({ severity, isBackground }) => severity !== 'note' || isBackground)
       .map(({ id, severity, what, evidence = [], next = [], nodes = [] }, at) => {
         return { rank: at + 1, id, severity, what, evidence, next, nodes };
       }),
     ...(seen.clocks ?? { reference: null, clocks: unread }),
     notChecked: seen.notChecked,
+    ...(members.some(({ vitals }) => vitals) && { vitals: vitalsData(seen) }),
   };
+}
+
+/** The measured figures of each member, for `doctor --json` and `top --json`. */
+export function vitalsData({ members }: Observation) {
+  return members.flatMap(({ id, name, vitals }) => (vitals ? { node: id, name, ...vitals } : []));
 }
 
 /** The error to exit with, if a finding is critical. */

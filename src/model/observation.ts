@@ -6,6 +6,7 @@ import type { X509Certificate } from 'node:crypto';
 import type { RaftctlError } from '../base/errors.js';
 import type { MemberId } from '../base/member-id.js';
 import type { ClockData, ClusterFigures, CommitMark, Latency, MemberFigures } from './figures.js';
+import type { Vitals } from './vitals.js';
 
 export type { MemberId };
 
@@ -147,6 +148,8 @@ export interface Member<Id extends MemberId = MemberId> {
   /** The URLs that it advertises, if the product lists them. `member list` and `member show` print them. */
   readonly clientUrls?: readonly string[] | undefined;
   readonly figures?: Partial<MemberFigures> | undefined;
+  /** Only if the command has measured them, which takes seconds. */
+  readonly vitals?: Vitals | undefined;
   /** Further fields of this member in `status --json`, as in `Observation`. */
   readonly details: Details;
 }
@@ -197,8 +200,10 @@ export interface Finding {
   readonly id: string;
   /** The stable code in `status --json` and `cluster health --json`. */
   readonly code: `W_${string}`;
-  /** `acts-now` does harm now, and a `warning` may do so later. A `note` is not a cause, so `doctor` omits it. */
+  /** `acts-now` does harm now, and a `warning` may do so later. A `note` is not a fault. */
   readonly severity: 'acts-now' | 'warning' | 'note';
+  /** `doctor` omits notes, except those that help to explain slowness or an outage. */
+  readonly isBackground?: boolean;
   /** One sentence, without a period. */
   readonly what: string;
   readonly evidence?: readonly string[];
@@ -237,6 +242,8 @@ export interface Advice {
   renew(certificate: Certificate, owner: Member | undefined): readonly string[];
   /** Move the leadership away from a leader that is about to stop. */
   handOver(leader: Member, seen: Observation): string;
+  /** The command that shows the past, if the cluster records it. */
+  readonly history?: string;
   /** What the next start of a member needs, if the operator must provide it. */
   startNeeds?(member: Member, seen: Observation): string | undefined;
   /** Adds what only this kind knows to a general finding, such as evidence or better steps. Undefined drops it. */

@@ -196,6 +196,8 @@ export class PeerLink {
       version: live?.hello.version,
       rttMs: live?.pulse.rttMs,
       baseRttMs: live?.pulse.baseRttMs,
+      recentRttMs: live?.pulse.recentRttMs,
+      leastRttMs: this.silences.leastRttMs,
       distances: live?.lastPing?.distances?.peers,
       wallClockMs: peerClockMs,
       clockOffsetMs:

@@ -34,6 +34,11 @@ export class Pulse {
   /** The shortest recent round trip, in whole milliseconds: the distance without the load. */
   baseRttMs: number | undefined;
 
+  /** The shortest of the last three round trips. It follows a change sooner than `baseRttMs`. */
+  get recentRttMs(): number | undefined {
+    return this.recentMs.length === 0 ? undefined : Math.min(...this.recentMs.slice(-3));
+  }
+
   /** The peer's wall clock at a monotonic time, ± half a round trip; undefined before the first fast echo. */
   wallClockAt(nowMs: number): number | undefined {
     return this.wallClockLeadMs === undefined ? undefined : nowMs + this.wallClockLeadMs;
@@ -97,15 +102,18 @@ export class Silences {
   private heardAtMs: number | undefined;
   private returnedAtMs = 0;
   private runId: number | undefined;
+  /** The shortest round trip that the peer has ever had. */
+  leastRttMs: number | undefined;
 
   /** @param electionTimeoutMs a shorter silence does no harm, and does not count */
   constructor(private readonly electionTimeoutMs: number) {}
 
   /** Records that a frame has arrived. One more round trip is allowed, so that a single lost packet does not count. */
-  heard(nowMs: number, baseRttMs = 0): void {
+  heard(nowMs: number, baseRttMs?: number): void {
+    if (baseRttMs !== undefined) this.leastRttMs = Math.min(baseRttMs, this.leastRttMs ?? baseRttMs);
     const { heardAtMs = nowMs } = this;
     this.heardAtMs = nowMs;
-    if (nowMs - heardAtMs < Math.max(MISSED_PING_MS + baseRttMs, this.electionTimeoutMs)) return;
+    if (nowMs - heardAtMs < Math.max(MISSED_PING_MS + (baseRttMs ?? 0), this.electionTimeoutMs)) return;
     this.count = this.countAt(heardAtMs) + 1;
     this.returnedAtMs = nowMs;
   }

@@ -32,6 +32,7 @@ const restarted = { startedMs: 60_000 };
 
 /** A cluster of no product, in which a leads. */
 class Fake implements Cluster {
+  readonly meter = { read: async () => new Map(), ping: async () => false };
   stayUpMs = 0;
   leader: MemberId = 'a';
   readonly members: Map<string, Member>;

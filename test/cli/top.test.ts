@@ -42,13 +42,16 @@ describe('a frame of top', () => {
   });
 
   test('drops columns on a narrow terminal, but never name, lag or flags', () => {
+    const cluster = assessNodes(oneDown(), { now });
+    const vitals = { spanMs: 4000, rttMs: 1, flushMs: 2, applyMs: 1, cpuShare: 0.1 };
+    const seen = { ...cluster.seen, members: cluster.seen.members.map((member) => ({ ...member, vitals })) };
     const heads = (width: number) =>
-      topScreen(state, now, { ...size, width })[2]
+      topScreen(seeCluster(emptyState, { ...cluster, seen }, now), now, { ...size, width })[2]
         ?.trim()
         .split(/ +/);
     const always = ['ID', 'NAME', 'ROLE', 'STATE', 'LAG'];
-    expect(heads(120)).toEqual([...always, 'MATCH', 'INFL', 'RTT', 'FSYNC', 'APPLY', 'DB', 'CPU', 'FLAGS']);
-    expect(heads(80)).toEqual([...always, 'MATCH', 'RTT', 'FSYNC', 'FLAGS']);
+    expect(heads(120)).toEqual([...always, 'MATCH', 'INFL', 'RTT', 'FSYNC', 'APPLY', 'CPU', 'DB', 'FLAGS']);
+    expect(heads(80)).toEqual([...always, 'RTT', 'FSYNC', 'CPU', 'FLAGS']);
     expect(heads(50)).toEqual([...always, 'FLAGS']);
   });
 

@@ -10,60 +10,13 @@ import { type AssessOptions, assess, diagnose, doctorError, outageOf } from '../
 import { toHealthData } from '../../src/diagnosis/health.js';
 import { toOkToStopData } from '../../src/diagnosis/ok-to-stop.js';
 import { toWhatIfData, verdictText } from '../../src/diagnosis/what-if.js';
-import type { Advice, Certificate, Finding, Member, Observation } from '../../src/model/observation.js';
+import type { Certificate, Finding, Member, Observation } from '../../src/model/observation.js';
 import { parseCondition } from '../../src/operations/waiting/conditions.js';
 import { plainStyle } from '../../src/output/style.js';
-
-// The cluster is of no product: a leads the voters a, b and c, whose ids are UUIDs.
+import { advice, cluster, idOf } from './neutral-cluster.js';
 
 const now = new Date('2027-01-01T00:00:00Z');
 const dayMs = 24 * 3_600_000;
-const idOf = (name: string) => `${name.repeat(8)}-0000-4000-8000-000000000000`;
-
-const advice: Advice = {
-  start: ({ name }) => [`START ${name}`],
-  replace: ({ name }) => [`REPLACE ${name}`],
-  recover: () => ['RECOVER'],
-  grow: () => ['GROW'],
-  renew: ({ use }) => [`RENEW ${use}`],
-  handOver: () => 'HAND OVER',
-};
-
-type Changes = Readonly<Record<string, Partial<Member>>>;
-
-function cluster(changes: Changes = {}, whole: Partial<Observation> = {}): Observation {
-  const members = [...new Set(['a', 'b', 'c', ...Object.keys(changes)])].map(
-    (name, at): Member => ({
-      id: idOf(name),
-      name,
-      role: 'voter',
-      address: `http://127.0.0.1:${at + 1}000`,
-      peerAddresses: [`127.0.0.1:${at + 1}001`],
-      liveness: 'live',
-      seenBy: 'itself',
-      replicates: true,
-      applied: 40,
-      commit: 40,
-      lag: 0,
-      version: '1.0',
-      certificates: [],
-      details: {},
-      ...changes[name],
-    }),
-  );
-  return {
-    cluster: { id: '', name: 'prod' },
-    leader: { id: idOf('a') },
-    quorum: 'proven',
-    voterSets: [members.filter(({ role }) => role === 'voter').map(({ id }) => id)],
-    members,
-    certificates: [],
-    findings: [],
-    notChecked: [],
-    details: {},
-    ...whole,
-  };
-}
 
 const untold = { replicates: undefined, applied: undefined, commit: undefined, lag: undefined, version: undefined };
 const refused = new RaftctlError('E_CONN_REFUSED', 'refused');

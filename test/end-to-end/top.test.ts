@@ -16,10 +16,10 @@ describe('top on a real terminal', () => {
       { once: /> 1 +n1 +leader[\s\S]*FLAGS|FLAGS[\s\S]*> 1 +n1 +leader/, keys: '\u001b[B' },
       { once: /> 2 +n2/, keys: '\r' },
       { once: /node {5}2 {2}n2[\s\S]*load {5}fsync p99 \d[\s\S]*cpu/, keys: 'w' },
-      { once: /what if n2 were down: Writes continue; the next failure stops them[\s\S]*writes yes/, keys: 'q' },
+      { once: /what if n2 were down: Writes continue; the next failure stops them[\s\S]*writes yes/, keys: 'w' },
+      { once: /RTT.* CPU/, keys: 'q' },
     ]);
     expect(shown).toContain('tracker  replicate');
-    expect(shown).toMatch(/FSYNC +APPLY/);
     // The terminal is restored.
     expect(shown.trimEnd().endsWith('\u001b[?25h\u001b[?1049l')).toBe(true);
   });

@@ -11,9 +11,9 @@ import { raftctl } from './raftctl.js';
 
 test("a test has its own home folder, none of a product's variables, and a fixed seed", () => {
   expect(homedir().startsWith(tmpdir())).toBe(true);
-  expect(Object.keys(process.env).filter((name) => /^(RAFTCTL|ETCDCTL|VAULT|NOMAD|CONSUL|XDG)_/.test(name))).toEqual(
-    [],
-  );
+  expect(Object.keys(process.env).filter((name) => /^(RAFTCTL|ETCDCTL|VAULT|NOMAD|CONSUL|XDG)_/.test(name))).toEqual([
+    'RAFTCTL_WINDOW',
+  ]);
   expect(fc.readConfigureGlobal().seed).toBe(seed);
 });
 

@@ -13,10 +13,18 @@ export function seededPart<Case>(cases: readonly Case[], every: number): readonl
   return process.env['ALL_CASES'] ? cases : cases.filter((_, at) => at % every === seed % every);
 }
 
-/** The whole environment of a process that a test starts. Of the user's variables, only PATH is kept. */
+/**
+ * The whole environment of a process that a test starts. Of the user's variables, only PATH is kept. `doctor` measures
+ * only if a test gives it a window, because the speed of a busy machine is not a result.
+ */
 export function cleanEnvironment(home: string): NodeJS.ProcessEnv {
   const guard = join(checkout, 'test/harness/own-servers-only.cjs');
-  return { PATH: process.env['PATH'], HOME: home, NODE_OPTIONS: `--require=${JSON.stringify(guard)}` };
+  return {
+    PATH: process.env['PATH'],
+    HOME: home,
+    RAFTCTL_WINDOW: '0',
+    NODE_OPTIONS: `--require=${JSON.stringify(guard)}`,
+  };
 }
 
 /** Whether tests that need these programs run. With REQUIRE_PROGRAMS they always do, and fail if one is missing. */

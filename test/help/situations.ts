@@ -1,3 +1,4 @@
+import { checkout } from '../harness/environment.js';
 import type { ExampleShell } from './example-shell.js';
 
 /** Brings nodes into the state that an example assumes. */
@@ -127,6 +128,10 @@ const untilVersion7 = (write: string) =>
 /** Scripts that create the files and keys that examples name. Every match applies. */
 export const preparations: readonly (readonly [RegExp, string])[] = [
   [/certs renew/, '[ -d certs ] || raftctl certs create --dir certs --node 1=127.0.0.1 --client admin:ops'],
+  [
+    /history --logs/,
+    `for id in 1 2 3; do gzip -dc '${checkout}/test/logs/recorded/etcd-3.7/infra'$id.log.gz >etcd-$id.log; done`,
+  ],
   [/bench compare/, 'raftctl bench run --out before.json; cp before.json after.json'],
   [/\/var\/lib\/raft/, 'mkdir -p /var/lib/raft'],
   [/kv (get|delete|list)/, `raftctl kv put greeting hello; raftctl kv put ships/1 '{"crew":6}'`],

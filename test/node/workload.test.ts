@@ -3,14 +3,14 @@ import { Workload } from '../../src/node/health/workload.js';
 
 describe('the workload of a node', () => {
   it('is unknown before anything was measured', () => {
-    expect(new Workload(() => 0).report()).toEqual({});
+    expect(new Workload(() => 0).report()).toEqual({ flushes: 0, flushMs: 0, applies: 0, applyMs: 0 });
   });
 
   it('has the 99th percentile of the latencies', () => {
     const load = new Workload(() => 0);
     for (let ms = 100; ms >= 1; ms--) load.flushed(ms);
     load.applied(0.3);
-    expect(load.report()).toEqual({ flushP99Ms: 99, applyP99Ms: 0.3 });
+    expect(load.report()).toMatchObject({ flushP99Ms: 99, applyP99Ms: 0.3, flushes: 100, applies: 1, applyMs: 0.3 });
   });
 
   it('covers the last minute, and a limited number of samples', () => {

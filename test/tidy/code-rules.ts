@@ -116,6 +116,11 @@ export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/clusters/etcd/channel.ts': 'gRPC takes deadlines on the wall clock',
   'src/clusters/etcd/cluster.ts': 'certificates have dates, and etcd reports when it started',
   'src/clusters/hashicorp/observe.ts': 'validity of a certificate',
+  'src/clusters/etcd/meter.ts': 'etcd reports when it started',
+  'src/clusters/hashicorp/meter.ts': 'a server reports when it started',
+  'src/clusters/vault/cluster.ts': 'Vault reports since when it is active',
+  'src/clusters/raftctl/meter.ts': 'events have dates',
+  'commands/watch.ts': 'events have dates',
 };
 
 /** Calls of `Date.now()` in other files, and listed files without one. */

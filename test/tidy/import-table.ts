@@ -79,6 +79,7 @@ export const areas: readonly Area[] = [
     onDemand: 'upgrade',
     packages: `${protobuf} modern-tar node:*`,
   },
+  { path: 'src/logs', imports: 'base input', packages: 'node:path', forbids: outside },
   {
     path: 'src/offline',
     imports: 'base gen input kv/machine machine-loader node planning/recovery raft snapshots storage upgrade wire',
@@ -122,8 +123,7 @@ export const areas: readonly Area[] = [
   },
   {
     path: 'src/clusters/raftctl',
-    imports: 'base client clusters clusters/raftctl/diagnosis gen rpc',
-    types: 'model',
+    imports: 'base client clusters clusters/raftctl/diagnosis gen model rpc',
     packages: 'node:timers/promises',
   },
   {
@@ -142,10 +142,10 @@ export const areas: readonly Area[] = [
   {
     path: 'src/cli',
     imports: `${ofCommands} base/poll.ts clusters/raftctl credentials planning/members rpc`,
-    types: 'daemon offline',
+    types: 'daemon logs offline',
     packages: '@oclif/core modern-tar yaml node:*',
   },
-  { path: 'commands', imports: ofCommands, onDemand: 'offline', packages: '@oclif/core' },
+  { path: 'commands', imports: ofCommands, onDemand: 'logs offline', packages: '@oclif/core' },
   { path: 'commands/node/start.ts', imports: ofCommands, onDemand: 'daemon', packages: '@oclif/core' },
   { path: 'bin', imports: 'cli', packages: 'node:*' },
   { path: 'bench', imports: '*', packages: '*' },

@@ -9,6 +9,7 @@ import { configFiles, listContexts } from '../../clusters/choosing/contexts.js';
 import { type Assessment, assess, diagnose, doctorError, outageOf } from '../../diagnosis/assess.js';
 import { isUncertain } from '../../diagnosis/cluster-rules.js';
 import { answers } from '../../diagnosis/members.js';
+import { measure, withVitals } from '../../operations/measuring/measure.js';
 import type { Output, Warning } from '../../output/result.js';
 import { escapeControl } from '../../output/style.js';
 import { renderTable, type TableOptions, usualWidth } from '../../output/table.js';
@@ -54,7 +55,7 @@ const questions = {
       const data = diagnose(cluster);
       const error = doctorError(data);
       const findings = data.findings.map((finding) => ({ ...finding, next: finding.next.map(suggest) }));
-      const verdict = error ? 'critical' : findings.length > 0 ? 'warning' : 'ok';
+      const verdict = error ? 'critical' : findings.some(({ severity }) => severity !== 'note') ? 'warning' : 'ok';
       return { verdict, summary: summaryOf(cluster), data: { ...data, findings, bundle: null }, error };
     },
   },
@@ -79,7 +80,7 @@ const failures: Readonly<Record<number, string>> = {
 /** The work of this process for the other clusters counts against the timeout of each. */
 const clustersAtOnceMax = 24;
 
-type Timing = Pick<ConnectionFlags, 'timeout' | 'dial-timeout' | 'no-discover'>;
+type Timing = Pick<ConnectionFlags, 'timeout' | 'dial-timeout' | 'no-discover'> & { readonly window?: number };
 type Answer = Awaited<ReturnType<typeof ask>>;
 
 /**
@@ -121,7 +122,9 @@ async function ask(context: Context, question: Question, timing: Timing) {
     if (absence !== undefined) throw absence;
     kind = found.name;
     const opened = await connector.open(found, {});
-    cluster = assess(await opened.observe({ isThorough: question.isThorough }), opened.advice);
+    const seen = await opened.observe({ isThorough: question.isThorough });
+    const measured = timing.window ? await measure(opened.meter, seen, timing.window) : undefined;
+    cluster = assess(measured ? withVitals(seen, measured) : seen, opened.advice);
     outcome = question.judge(cluster, suggest);
   } catch (thrown) {
     const error = toRaftctlError(thrown, { id: '', flags: {}, baseFlags: {} });

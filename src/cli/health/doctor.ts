@@ -11,14 +11,16 @@ export function doctorText(data: DoctorData, style: Style, width: number | undef
   const leader = looked.leaderName === null ? 'no leader' : `${escapeControl(looked.leaderName)} leads`;
   const summary = `${counted(looked.nodes, 'node')} checked, ${looked.reachable} reachable, ${leader}`;
   const blocks = findings.map(({ rank, severity, what, evidence, next }) => {
-    const label = severity === 'acts-now' ? style.red('CRITICAL') : style.yellow('warning ');
+    const label = { 'acts-now': style.red('CRITICAL'), warning: style.yellow('warning '), note: 'note    ' }[severity];
     return [
       fitSentence(`${rank}  ${label}  ${escapeControl(what)}`, width, ' '.repeat(13)),
       ...evidence.map((line) => fitSentence(`   ${escapeControl(line)}`, width, '     ')),
       ...next.map((step, at) => stepText(`   ${at === 0 ? 'next:' : '     '} ${escapeControl(step)}`, width)),
     ].join('\n');
   });
-  const last = findings.length === 0 ? `nothing found: ${summary}${notCheckedRemark(data.notChecked)}` : summary;
+  const verdict = findings.length === 0 ? 'nothing found' : 'no fault now';
+  const hasFault = findings.some(({ severity }) => severity !== 'note');
+  const last = hasFault ? summary : `${verdict}: ${summary}${notCheckedRemark(data.notChecked)}`;
   return [...blocks, last, notCheckedText(data.notChecked, width)].filter(Boolean).join('\n\n');
 }
 

@@ -9,6 +9,7 @@ import type { Assessment } from '../../diagnosis/assess.js';
 import { diagnose } from '../../diagnosis/assess.js';
 import { type MemberRow, withDetails } from '../../diagnosis/status-data.js';
 import type { Member, Observation } from '../../model/observation.js';
+import type { Measurement } from '../../operations/measuring/measure.js';
 import { escapeControl, plainStyle } from '../../output/style.js';
 import { fitSentence, usualWidth } from '../../output/table.js';
 import { writeWholeFile } from '../../output/write-file.js';
@@ -32,11 +33,18 @@ interface Part {
  * are listed in the result and in `manifest.json`.
  * @throws RaftctlError E_USAGE if the file cannot be created
  */
-export async function writeBundle(file: string, client: Cluster, cluster: Assessment, clientVersion: string) {
+export async function writeBundle(
+  file: string,
+  client: Cluster,
+  cluster: Assessment,
+  clientVersion: string,
+  measured?: Measurement,
+) {
   const { seen, now } = cluster;
   const rows = withDetails(cluster.data, seen).nodes;
-  const parts = await Promise.all([
+  const parts = await Promise.all<Part>([
     reports(cluster),
+    { files: measured ? { 'metrics.json': measured.readings.map((reading) => Object.fromEntries(reading)) } : {} },
     ...eventParts(client, now),
     ...seen.members.map((member, at) => nodePart(member, rows[at], seen, client)),
   ]);

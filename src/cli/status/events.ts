@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
+import type { MemberId } from '../../base/member-id.js';
 import { formatTime, orUnknown } from '../../base/units.js';
 import type { ClusterEvent } from '../../client/index.js';
 import { eventTypeNames } from '../../client/wire-names.js';
@@ -31,7 +32,7 @@ export function toEventData(event: ClusterEvent) {
     ts: event.at?.toISOString() ?? null,
     type: event.type,
     term: event.term,
-    node: event.node ?? null,
+    node: (event.node ?? null) as MemberId | null,
     /** A stable word for programs. */
     cause: event.cause,
     detail: event.text,

@@ -28,19 +28,24 @@ export abstract class HistoryCommand<C extends typeof Command> extends ClusterCo
     const listed = await (await this.nodes()).history({ types });
     const { events, oldest, forgotten = 0, completeSince } = listed;
     const found = events.filter(isWithin).filter((event) => matchesFilter(event, flags));
-    const older = found.length - flags.limit;
-    const message = `${counted(older, 'older event')} left out: --limit ${found.length} shows all`;
-    if (older > 0) this.note({ code: 'W_MORE', message });
+    const selected = this.newest(found, flags.limit);
     const { seq: afterSeq = Infinity, firstMs = Infinity } = flags.since ?? {};
     const hasGaps = afterSeq < forgotten || firstMs < (completeSince?.getTime() ?? 0);
     const gaps = `this period may have gaps: the cluster has deleted some events up to number ${forgotten}`;
     if (hasGaps) this.note({ code: 'W_FORGOTTEN', message: gaps });
     if (this.format === 'table' || this.wide) {
       if (hasGaps) this.progress(gaps);
-      if (older > 0) this.progress(message);
       if (found.length === 0) this.progress('no events match');
     }
-    return { all: events, selected: found.slice(-flags.limit), oldest };
+    return { all: events, selected, oldest };
+  }
+
+  /** Applies `--limit`, and says how many events it leaves out. */
+  protected newest<Event>(events: readonly Event[], limit: number): Event[] {
+    const message = `${counted(events.length - limit, 'older event')} left out: --limit ${events.length} shows all`;
+    if (events.length > limit) this.note({ code: 'W_MORE', message });
+    if (events.length > limit && (this.format === 'table' || this.wide)) this.progress(message);
+    return events.slice(-limit);
   }
 }
 

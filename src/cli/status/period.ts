@@ -49,6 +49,14 @@ export const sinceFlag = momentFlag({
 });
 export const untilFlag = momentFlag({ description: 'up to and including this time, day or sequence number' });
 
+/** The period in Unix milliseconds, for events without numbers. @throws RaftctlError E_USAGE */
+export function periodOf(since?: Moment, until?: Moment): { fromMs: number; toMs: number } {
+  if ((since?.seq ?? until?.seq) !== undefined)
+    throw usageError('logs have no sequence numbers', 'give a time, such as 03:40');
+  withinPeriod(since, until);
+  return { fromMs: since?.firstMs ?? -Infinity, toMs: until?.lastMs ?? Infinity };
+}
+
 /**
  * Returns a filter for events, which must come oldest first. An event without a time has that of the one before it.
  * @throws RaftctlError E_USAGE if the period ends before it starts

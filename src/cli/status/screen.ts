@@ -164,7 +164,6 @@ function memberTable({ seen, data: { nodes } }: Assessment, options: ScreenOptio
     ADDRESS: ({ address }) => address || '-',
     ...(options.wide && {
       TERM: ({ term }) => term,
-      FSYNC: ({ fsyncP99Ms }) => time(fsyncP99Ms),
       UPTIME: ({ uptimeMs }) => time(uptimeMs),
     }),
   };

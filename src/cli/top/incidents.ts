@@ -11,7 +11,7 @@ import { seemsDown } from '../../rpc/status-error.js';
 /** The number of incidents that are kept. */
 export const incidentsMax = 200;
 /** During a hand-over, the members disagree for a few round trips. That is not an outage. */
-const outageMsMin = 500;
+export const outageMsMin = 500;
 /** While members stop or start, this client has no verdict for a moment. That is part of the outage next to it. */
 const doubtMsMax = 5000;
 

@@ -1,5 +1,5 @@
 import { type MemberId, memberName, memberWord } from '../../base/member-id.js';
-import { formatShare, orUnknown } from '../../base/units.js';
+import { formatLatency, formatShare, orUnknown } from '../../base/units.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
 import { serviceText } from '../../clusters/raftctl/diagnosis/cluster-data.js';
 import type { Assessment } from '../../diagnosis/assess.js';
@@ -30,16 +30,25 @@ const panelLinesMax = 8;
 const warningLinesMin = 3;
 const leftAligned = ['NAME', 'ROLE', 'STATE', '', 'FLAGS'];
 /** Columns are dropped in this order until the table fits. */
-const dropOrder = ['DB', 'INFL', 'CPU', 'APPLY', 'RTT', 'MATCH', 'FSYNC'];
+const dropOrder = ['DB', 'INFL', 'APPLY', 'MATCH', 'WAIT', 'CALLS', 'SENT', 'CPU', 'RTT', 'FSYNC'];
 /** The columns that appear only if the kind has this figure. */
 const figureOfColumn = {
   STATE: 'progress',
   INFL: 'progress',
-  RTT: 'rttMs',
-  FSYNC: 'fsyncP99Ms',
-  APPLY: 'applyP99Ms',
   DB: 'dbBytes',
-  CPU: 'cpuShare',
+} as const;
+/** The measured figures, each with its format. A column appears if some member has its figure. */
+const vitalColumns = {
+  RTT: ['rttMs', formatLatency],
+  FSYNC: ['flushMs', formatLatency],
+  APPLY: ['applyMs', formatLatency],
+  CPU: ['cpuShare', formatShare],
+  WAIT: ['stallMs', formatLatency],
+  CALLS: ['callsPerSecond', (count: number) => `${countText(Math.round(count))}/s`],
+  SENT: [
+    'sentBytesPerSecond',
+    (bytes: number) => `${formatBytes(Math.round(bytes)).replace(/(?:\.0)? (.).*/, '$1')}/s`,
+  ],
 } as const;
 
 /** Renders a frame that fills the terminal: header, nodes, warnings, charts, events or a panel, and the keys. */
@@ -163,8 +172,16 @@ function tableLines(state: TopState, nowMs: number, rows: number, terminal: Term
 
 function columnsOf(state: TopState, nowMs: number, terminal: Terminal): Columns<MemberRow> {
   const formatted = (value: number | null, format: (value: number) => string) => (value === null ? '-' : format(value));
+  const members = state.cluster?.seen.members ?? [];
+  const measured = Object.entries(vitalColumns)
+    .filter(([, [figure]]) => members.some(({ vitals }) => vitals?.[figure] !== undefined))
+    .map(([head, [figure, format]]) => {
+      const cellOf = (row: MemberRow) =>
+        formatted(members.find(({ id }) => id === row.id)?.vitals?.[figure] ?? null, format);
+      return [head, cellOf] as const;
+    });
   return {
-    ...identityColumns(state.cluster?.seen.members ?? [], false),
+    ...identityColumns(members, false),
     ROLE: ({ role }) => role,
     STATE: ({ progress }) => progress?.state,
     LAG: ({ lag, progress }) => {
@@ -178,11 +195,8 @@ function columnsOf(state: TopState, nowMs: number, terminal: Terminal): Columns<
       return log === null ? commit : role === 'leader' ? log.last : null;
     },
     INFL: ({ progress }) => progress && `${progress.inflight}/${progress.inflightMax}`,
-    RTT: ({ rttMs }) => formatted(rttMs, formatDuration),
-    FSYNC: ({ fsyncP99Ms }) => formatted(fsyncP99Ms, formatDuration),
-    APPLY: ({ applyP99Ms }) => formatted(applyP99Ms, formatDuration),
+    ...Object.fromEntries(measured),
     DB: ({ dbBytes }) => formatted(dbBytes, formatBytes),
-    CPU: ({ cpuShare }) => formatted(cpuShare, formatShare),
     FLAGS: (node) => flagsOf(node, state).join(' '),
   };
 }

@@ -6,6 +6,7 @@ import { listPeers, surveyAgents } from '../hashicorp/agents.js';
 import { Api } from '../hashicorp/api.js';
 import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
 import { isBefore } from '../hashicorp/membership.js';
+import { hashicorpMeter } from '../hashicorp/meter.js';
 import { observationOf } from '../hashicorp/observe.js';
 import { agentSnapshots } from '../hashicorp/snapshots.js';
 import type { Dialect } from '../hashicorp/witnesses.js';
@@ -51,6 +52,11 @@ export function openCluster(target: Target): Cluster {
       handOver: ({ version }) =>
         isBefore(version, '1.15') ? 'this version cannot, so writes pause for an election' : 'raftctl leader transfer',
     },
+    meter: hashicorpMeter(api, {
+      needs: dialect.needs.self,
+      pingPath: '/v1/catalog/datacenters',
+      requests: 'rpc.request',
+    }),
     leadership: {
       transfer: (to, maxLag) => moveLeadership(handover, to, maxLag),
       stepDown: () => moveLeadership(handover),

@@ -14,6 +14,7 @@ import { EtcdConnection } from './connection.js';
 import { EtcdKeys } from './keys.js';
 import { look } from './look.js';
 import { etcdMembership } from './membership.js';
+import { etcdMeter } from './meter.js';
 import { toObservation } from './observe.js';
 import { PeerPorts } from './peer-ports.js';
 import { etcdSnapshots } from './snapshots.js';
@@ -42,6 +43,7 @@ export function openCluster(options: EtcdOptions): Cluster {
       }));
     },
     advice,
+    meter: etcdMeter(connection),
     leadership: { transfer: (to, maxLag) => transferLeader(connection, to?.toString(), maxLag) },
     membership: etcdMembership(connection, observe),
     keys: new EtcdKeys(forKeys),

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { orError, RaftctlError } from '../../base/errors.js';
 import {
   AuthService,
+  ClusterService,
   KVService,
   MaintenanceService,
   RangeRequest,
@@ -153,6 +154,17 @@ export class EtcdConnection {
     if (result.code === 'E_CONN_TIMEOUT' || result.code === 'E_NO_LEADER') return false;
     this.failed.note(url, 'a linearizable read', result);
     return undefined;
+  }
+
+  /** Whether a member answers a call that needs neither its disk nor a peer. A refusal is an answer too. */
+  async answers(url: string): Promise<boolean> {
+    const call = this.#channel(url).unary(
+      ClusterService.memberList,
+      { linearizable: false },
+      this.options.dialTimeoutMs,
+    );
+    const result = await orError(call);
+    return !(result instanceof RaftctlError) || isFromEtcd(result.cause);
   }
 
   close(): void {

@@ -5,7 +5,7 @@ import { majority } from '../../base/majority.js';
 import { memberName, memberWord } from '../../base/member-id.js';
 import { shellWord } from '../../base/shell-word.js';
 import { formatShare, orUnknown } from '../../base/units.js';
-import { formatBytes, formatDuration } from '../../base/words.js';
+import { formatBytes } from '../../base/words.js';
 import type { Finding, Member, Observation } from '../../model/observation.js';
 import { isMostlyFree, quotaShareMax } from '../upkeep.js';
 import { startAdvice } from './advice.js';
@@ -22,9 +22,6 @@ interface Facts {
   readonly quorum: Observation['quorum'];
   readonly endpoints: readonly string[];
 }
-
-/** etcd's default heartbeat interval. Slower flushes can cause elections. */
-const flushMsMax = 100;
 
 const makeRoom = [
   'raftctl cluster maintain',
@@ -350,18 +347,6 @@ const rules: Readonly<Record<string, (facts: Facts) => Iterable<Finding>>> = {
     } else if (sparse.length > 0) {
       const next = ['raftctl cluster maintain --no-compact'];
       yield { ...about(sparse, 'is mostly free space'), id: 'fragmented', code: 'W_FRAGMENTED', next };
-    }
-  },
-
-  *slowDisk({ members }) {
-    for (const { id, name, figures } of members) {
-      // Each bucket of etcd's histogram begins at half of its upper end.
-      const leastMs = (figures?.fsyncP99Ms ?? 0) / 2;
-      if (leastMs <= flushMsMax) continue;
-      const what = `the disk of ${name} is slow: 1% of its flushes took over ${formatDuration(leastMs)}`;
-      const evidence = ['measured since it started; etcd recommends less than 10ms'];
-      const next = [`give ${name} a faster disk, or one of its own`];
-      yield { id: 'slow-disk', code: 'W_SLOW_DISK', severity: 'warning', what, evidence, next, nodes: [id] };
     }
   },
 };

@@ -41,7 +41,6 @@ export function toObservation(look: Look, options: Pick<EtcdOptions, 'endpoints'
     notChecked: [...unchecked(look, judgement)],
     twoClustersError: look.twoClustersError,
     measurements: [{ id: 'storage', ok: 'there is no alarm', value: null }],
-    // The flush times in the metrics cover the life of a process, so they hardly move.
     latency: { of: 'quorum-read', ms: look.readMs },
     details: {
       log: logOf(leader?.status ?? furthest),
@@ -85,7 +84,6 @@ function toMember(seen: SeenMember, look: Look, { leader, presence }: Judgement,
       dbBytes: status?.dbBytes ?? null,
       dbInUseBytes: status?.dbInUseBytes ?? null,
       quotaBytes: quotaBytes > 0 ? quotaBytes : null,
-      fsyncP99Ms: metrics?.flushP99Ms ?? null,
     },
     details: {
       log: status ? logOf(status) : null,
@@ -164,7 +162,7 @@ function* unchecked({ members, divergence, skipsLoopback }: Look, { presence }: 
   for (const problem of new Set(candidates.map(({ metricsProblem }) => metricsProblem))) {
     const reason = `no /metrics could be read at the client URL${problem ? `: ${problem}` : ''}`;
     const lacks = ({ status, metrics, metricsProblem }: SeenMember) => status && !metrics && metricsProblem === problem;
-    yield* about('links and disk speed', reason, lacks);
+    yield* about('links', reason, lacks);
     yield* about('quota', reason, (member) => lacks(member) && member.status?.quotaBytes === undefined);
   }
   const lacksChain = ({ url, chain }: SeenMember) => url && isSecureUrl(url) && chain.length === 0;

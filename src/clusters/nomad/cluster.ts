@@ -3,6 +3,7 @@ import { agentAdvice } from '../hashicorp/advice.js';
 import { listPeers, surveyAgents } from '../hashicorp/agents.js';
 import { Api } from '../hashicorp/api.js';
 import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
+import { hashicorpMeter } from '../hashicorp/meter.js';
 import { observationOf } from '../hashicorp/observe.js';
 import { agentSnapshots } from '../hashicorp/snapshots.js';
 import type { Dialect } from '../hashicorp/witnesses.js';
@@ -52,6 +53,7 @@ export function openCluster(target: Target): Cluster {
     observe,
     listNames: () => listPeers(api, dialect),
     advice: agentAdvice,
+    meter: hashicorpMeter(api, { needs: 'no right', pingPath: '/v1/regions', requests: 'nomad.rpc.request' }),
     leadership: {
       transfer: (to, maxLag) => moveLeadership(handover, to, maxLag),
       stepDown: () => moveLeadership(handover),

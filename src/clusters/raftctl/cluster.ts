@@ -5,6 +5,7 @@ import { listMembers } from '../../client/member-changes.js';
 import type { Cluster } from '../model.js';
 import { ownClaims } from './claims.js';
 import { ownKeys } from './keys.js';
+import { ownMeter } from './meter.js';
 import { observing } from './observing.js';
 import { ownSnapshots } from './snapshots.js';
 import { stateHashesOf } from './state-hashes.js';
@@ -24,6 +25,7 @@ export function openCluster(nodes: Client): Cluster {
         transferLeader(nodes.context, to === undefined ? to : Number(to), maxLag, isOnce),
       stepDown: (cooldownMs, isOnce) => stepDown(nodes.context, cooldownMs, isOnce),
     },
+    meter: ownMeter(nodes),
     membership: { engine: 'joint' },
     keys: ownKeys(nodes),
     snapshots: ownSnapshots(nodes),

@@ -1,7 +1,10 @@
+import { optional } from '../../base/errors.js';
+import { textAt } from '../../base/json-fields.js';
 import type { Advice } from '../../model/observation.js';
 import { agentAdvice, survivorsOf } from '../hashicorp/advice.js';
 import { Api, type Product } from '../hashicorp/api.js';
 import { moveLeadership } from '../hashicorp/leadership.js';
+import { hashicorpMeter } from '../hashicorp/meter.js';
 import { observationOf } from '../hashicorp/observe.js';
 import type { Cluster, LookOptions, Target } from '../model.js';
 import { unsealFirst } from './findings.js';
@@ -42,6 +45,16 @@ export function openCluster(target: Target, product = vault): Cluster {
     observe,
     listNames: () => listPeers(api),
     advice: adviceFor(product),
+    meter: hashicorpMeter(api, {
+      needs: 'path "sys/metrics" { capabilities = ["read"] }',
+      pingPath: '/v1/sys/seal-status',
+      requests: 'core.handle_request',
+      async leadsForMs(url) {
+        const answer = await optional(api.ask(url, { path: '/v1/sys/leader', needs: 'no right' }));
+        const sinceMs = Date.parse(textAt(answer?.json, 'active_time') ?? '');
+        return sinceMs > 0 ? Math.max(0, Date.now() - sinceMs) : undefined;
+      },
+    }),
     leadership: { stepDown: () => moveLeadership(handover) },
     membership: vaultMembership(api, handover),
     snapshots: vaultSnapshots(api),

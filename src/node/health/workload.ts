@@ -8,12 +8,17 @@ const SAMPLES_MAX = 512;
 /** The shortest interval over which CPU use is measured. */
 const CPU_WINDOW_MS = 1000;
 
-/** A ring buffer of durations. */
+/** A ring buffer of durations, and their totals. */
 class RecentDurations {
   private readonly samples: { readonly atMs: number; readonly ms: number }[] = [];
   private next = 0;
+  /** Of all samples, also the overwritten ones. */
+  count = 0;
+  totalMs = 0;
 
   add(atMs: number, ms: number): void {
+    this.count++;
+    this.totalMs += ms;
     this.samples[this.next] = { atMs, ms };
     this.next = (this.next + 1) % SAMPLES_MAX;
   }
@@ -63,6 +68,11 @@ export class Workload {
       applyP99Ms: this.applies.p99(now),
       cpuShare: this.cpuShare,
       memoryBytes: this.memoryBytes?.(),
+      flushes: this.flushes.count,
+      flushMs: this.flushes.totalMs,
+      applies: this.applies.count,
+      applyMs: this.applies.totalMs,
+      cpuMs: this.cpuMs?.(),
     };
   }
 }

@@ -12,6 +12,7 @@ import { overloaded, RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { clusterIdKey, permissionOf } from '../../base/permissions.js';
 import { QuietLog } from '../../base/quiet-log.js';
+import type { MethodTraffic } from '../../gen/raftctl/v1/cluster.js';
 import type { MessageInput } from '../../wire/index.js';
 import { authorize, type Denial, denialOf } from '../callers/authorization.js';
 import type { Callers } from '../callers/callers.js';
@@ -77,6 +78,7 @@ export class Dispatcher {
   /** Open waits, each with the size of its request. */
   readonly #waits = new Map<Call, number>();
   #waitBytes = 0;
+  readonly #traffic: MethodTraffic[] = [];
   readonly #entries = new Map<string, Entry>();
   readonly #readTurns: ReadTurns;
   readonly #quietLog: QuietLog;
@@ -164,7 +166,15 @@ export class Dispatcher {
     const observe = this.options.observerOf?.(method);
     // A status is never refused, because the client needs it to report a node of another cluster.
     const isStatus = method.path.endsWith('/GetStatus');
+    const traffic = { path: method.path, calls: 0, sentBytes: 0 };
+    this.#traffic.push(traffic);
+    const responseSerialize = (response: unknown) => {
+      const bytes = method.responseSerialize(response);
+      traffic.sentBytes += bytes.length;
+      return bytes;
+    };
     const wrapper = (stream: CallStream, respond?: Respond) => {
+      traffic.calls++;
       const { caller, denial } = authorize(method.path, stream, callers);
       const rank = rankOf(method.path, caller, callers);
       const permits = {
@@ -183,7 +193,12 @@ export class Dispatcher {
       else this.#deny(call, refusal);
     };
     this.#entries.set(method.path, { method, begin: wrapper });
-    this.server.addService({ method: { ...method, requestStream: true } }, { method: wrapper });
+    this.server.addService({ method: { ...method, requestStream: true, responseSerialize } }, { method: wrapper });
+  }
+
+  /** The methods that have been called, with their totals. */
+  traffic(): MethodTraffic[] {
+    return this.#traffic.filter(({ calls }) => calls > 0);
   }
 
   /** The client has checked the cluster once, but another one may have taken the address since. */

@@ -12,6 +12,7 @@ import { EventType, HistoryEvent, type HistoryServiceService } from '../../gen/r
 import type { NodeApi } from '../../node/api.js';
 import { type AuditTrail, instanceKey } from '../callers/audit-trail.js';
 import type { Call } from '../calls/call.js';
+import type { Dispatcher } from '../calls/dispatcher.js';
 import { type Handlers, read, unary, watch } from '../calls/handler.js';
 import {
   badField,
@@ -26,6 +27,7 @@ import {
 export function clusterService(
   node: NodeApi,
   trail: AuditTrail,
+  dispatcher: Pick<Dispatcher, 'traffic'>,
   certifiedId?: string,
 ): Handlers<ClusterServiceService> {
   const slots = new AnswerSlots();
@@ -41,7 +43,10 @@ export function clusterService(
       const changed = await node.bootstrap(checkBootstrap(request, certifiedId), nodeId);
       return { configIndex: node.listMembers().configIndex, changed };
     }),
-    getStatus: read(() => ({ status: node.status() })),
+    getStatus: read(({ withTraffic }) => ({
+      status: node.status(),
+      traffic: withTraffic ? { methods: dispatcher.traffic() } : undefined,
+    })),
     beginStateHash: unary('changes', ({ at, bytesPerSecond }, { signal }) =>
       node.stateHashes.begin({ at, bytesPerSecond }, { signal }),
     ),

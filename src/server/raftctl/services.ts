@@ -45,7 +45,7 @@ export function addControlServices(
   diagnostics: () => GetDiagnosticsResponse,
   certifiedId?: string,
 ): ControlServices {
-  dispatcher.add(ClusterServiceService, clusterService(node, trail, certifiedId));
+  dispatcher.add(ClusterServiceService, clusterService(node, trail, dispatcher, certifiedId));
   dispatcher.add(MemberServiceService, memberService(node, trail));
   dispatcher.add(LeaderServiceService, leaderService(node, trail));
   dispatcher.add(NodeServiceService, nodeService(node, trail, diagnostics));

@@ -22,6 +22,8 @@ interface EtcdOptions {
   readonly peerTls?: boolean;
   /** Enables authentication, with this password for the user root. */
   readonly password?: string;
+  /** Starts a proxy for a peer port, and returns the port that the member advertises instead. */
+  readonly peerProxy?: (port: number) => Promise<number>;
   /** More flags for each etcd. */
   readonly flags?: readonly string[];
 }
@@ -30,6 +32,7 @@ interface EtcdMember {
   readonly name: string;
   readonly clientUrl: string;
   readonly peerUrl: string;
+  readonly peerListenUrl: string;
   readonly dataDir: string;
 }
 
@@ -72,10 +75,11 @@ export class EtcdCluster {
 
   /** Chooses the URLs of a future member. It is neither added nor started. */
   async reserve(name: string): Promise<EtcdMember> {
-    const [client, peer] = await freePorts(2);
+    const [client, peer = 0] = await freePorts(2);
     const clientUrl = `${this.options.tls ? 'https' : 'http'}://127.0.0.1:${client}`;
-    const peerUrl = `${this.options.peerTls ? 'https' : 'http'}://127.0.0.1:${peer}`;
-    this.#members.set(name, { name, clientUrl, peerUrl, dataDir: join(this.home, name) });
+    const urlOf = (port: number) => `${this.options.peerTls ? 'https' : 'http'}://127.0.0.1:${port}`;
+    const peerUrl = urlOf((await this.options.peerProxy?.(peer)) ?? peer);
+    this.#members.set(name, { name, clientUrl, peerUrl, peerListenUrl: urlOf(peer), dataDir: join(this.home, name) });
     return this.member(name);
   }
 
@@ -152,6 +156,14 @@ export class EtcdCluster {
   /** Stops a member without closing its connections. */
   freeze(name: string): void {
     this.#running.get(name)?.kill('SIGSTOP');
+  }
+
+  thaw(name: string): void {
+    this.#running.get(name)?.kill('SIGCONT');
+  }
+
+  pidOf(name: string): number {
+    return this.#running.get(name)!.pid!;
   }
 
   /** The rows of `etcdctl member list`. Ids are hexadecimal. */
@@ -234,12 +246,12 @@ export class EtcdCluster {
   }
 
   #launch(name: string, flags: readonly string[]): ChildProcess {
-    const { clientUrl, peerUrl, dataDir } = this.member(name);
+    const { clientUrl, peerUrl, peerListenUrl, dataDir } = this.member(name);
     const { quotaBytes = 0, tls, peerTls, flags: shared = [] } = this.options;
     const args = [
       ...['--name', name, '--data-dir', dataDir, `--quota-backend-bytes=${quotaBytes}`, '--bcrypt-cost=4'],
       ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
-      ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
+      ...['--listen-peer-urls', peerListenUrl, '--initial-advertise-peer-urls', peerUrl],
       ...(tls ? tlsFlags : []),
       ...(peerTls ? tlsFlags.map((flag) => flag.replace('--', '--peer-').replace('server', 'peer')) : []),
     ];

@@ -72,18 +72,9 @@ function textsOf(seen: Observation): string[] {
   return causes.flatMap(({ severity, what, next }) => (severity === 'note' ? [] : `${what} -> ${next?.[0]}`));
 }
 
-const flushes = (fast: number) => ({
-  ...parseMetrics(
-    Object.entries({ '0.001': fast, '0.256': fast, '0.512': 1000, '+Inf': 1000 })
-      .map(([end, count]) => `etcd_disk_wal_fsync_duration_seconds_bucket{le="${end}"} ${count}`)
-      .join('\n'),
-  ),
-  links: linksTo(1, 2).links,
-});
-
 describe('the findings about etcd', () => {
-  test('a few slow flushes and a database at 80% cause no finding', () => {
-    const seen = observe({ 3: { metrics: flushes(995), status: { dbBytes: 800, dbInUseBytes: 700 } } });
+  test('a database at 80% causes no finding', () => {
+    const seen = observe({ 3: { status: { dbBytes: 800, dbInUseBytes: 700 } } });
     expect(textsOf(seen)).toEqual([]);
     expect(seen.notChecked).toEqual([]);
   });
@@ -100,7 +91,6 @@ describe('the findings about etcd', () => {
     ['different versions: 3.5.9, 3.6.1', { status: { version: '3.5.9' } }],
     ['the certificate of infra3 expires', { chain: [{ use: 'server', endsMs: nowMs + dayMs }] }],
     ['infra2 and infra3 do not hear each other', { metrics: linksTo(1) }],
-    ['the disk of infra3 is slow', { metrics: flushes(900) }],
     ['raftctl member update infra3 --address http://h3:2380', { peerUrls: ['http://h3:2379'] }],
     ['the client URL of infra3 has a peer port', { clientUrls: ['http://h3:2380'] }],
     ['2 members have the name infra2', { name: 'infra2' }],

@@ -176,6 +176,10 @@ export abstract class Servers {
     this.#running.get(name)?.kill('SIGCONT');
   }
 
+  pidOf(name: string): number {
+    return this.#running.get(name)!.pid!;
+  }
+
   /** Makes every write of a server to a file fail, as on a broken disk. It lasts until the server is restarted. */
   breakDisk(name: string): void {
     execFileSync('prlimit', ['--pid', String(this.#running.get(name)?.pid), '--fsize=1:unlimited']);

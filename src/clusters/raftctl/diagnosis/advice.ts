@@ -22,6 +22,7 @@ export const nodesAdvice: Advice = {
     `raftctl certs renew --dir DIR${use === 'authority' ? ' --authority' : ''}`,
     'copy the new files to their holders: a node reloads them by itself',
   ],
+  history: 'raftctl history --since 1h',
   handOver: ({ id }) => `raftctl node drain ${id}`,
   refine(finding, { facts }: NodesObservation) {
     // The plan of a change has warned of an even number. `networkRules` knows both directions of each link.

@@ -1,0 +1,88 @@
+/** What a line of a log can say, in the same terms for every product. No fact holds the value of a key. */
+
+/** A member, by any id, address or name that its product uses. */
+type Peer = string;
+
+export type Fact = Happening | Slowness | Identity;
+
+/** Unless it names a peer, it is about the member that wrote the line. */
+export type Happening =
+  /** `isLate`: it is a start only if no earlier line of this process has told one. */
+  | {
+      readonly type: 'start';
+      readonly version?: string | undefined;
+      readonly replaysLog?: boolean;
+      readonly isLate?: boolean;
+    }
+  /** It serves again. Until then, etcd logs old entries as if they were new. */
+  | { readonly type: 'ready'; readonly text?: string }
+  | { readonly type: 'stop' | 'crash'; readonly text: string }
+  | { readonly type: 'leader'; readonly peer?: Peer | undefined; readonly term?: number | undefined }
+  /** It knows no leader. `steps-down` counts as that only if it has led. */
+  | { readonly type: 'no-leader' | 'steps-down' }
+  /** The whole cluster has no leader, as `watch` has seen. */
+  | { readonly type: 'outage' }
+  /** If the product repeats the line while that lasts, it may not log the end. */
+  | { readonly type: 'lost'; readonly peer: Peer; readonly isRepeated?: boolean }
+  | { readonly type: 'found'; readonly peer: Peer }
+  | { readonly type: 'member'; readonly peer: Peer; readonly change: MemberChange }
+  | { readonly type: 'slow-begins' | 'slow-ends'; readonly peer: Peer; readonly text: string }
+  | {
+      readonly type: 'alarm' | 'snapshot' | 'compaction' | 'defrag' | 'other';
+      /** It follows the member's name, unless the event is shared. */
+      readonly text: string;
+      readonly peer?: Peer | undefined;
+      /** Every member logs it. */
+      readonly isShared?: boolean;
+      /** Of routine events in a row, only the number and the last one are shown. */
+      readonly isRoutine?: boolean;
+    };
+
+export type MemberChange = 'added' | 'added as a learner' | 'promoted' | 'demoted' | 'removed';
+
+export interface Slowness {
+  readonly type: 'slow';
+  readonly of: 'flush' | 'heartbeat' | 'request';
+  readonly ms: number;
+  readonly caller?: string | undefined;
+  readonly key?: string | undefined;
+}
+
+/** Without `peer`, it is about the member that wrote the line. */
+export type Identity =
+  /** The writer has this id, and no other. */
+  | { readonly type: 'self'; readonly id: string }
+  /** Both words mean one member. */
+  | { readonly type: 'alias'; readonly peer?: Peer; readonly alias: string }
+  /** @param isFirst only the first such line after a start counts */
+  | { readonly type: 'name'; readonly peer?: Peer; readonly name: string; readonly isFirst?: boolean }
+  /** A later member may have the same address, so this only helps to find a name. */
+  | { readonly type: 'address'; readonly peer: Peer; readonly address: string };
+
+/** A line that a dialect has understood. Most have no facts. */
+export interface Entry {
+  /** Undefined if the line could be of several products. */
+  readonly product: string | undefined;
+  /** ISO 8601, with or without a zone, or Unix milliseconds. */
+  readonly time: string | number;
+  /** The time has whole seconds only. */
+  readonly isCoarse?: boolean;
+  /** It was written by `watch`, and not by a member. */
+  readonly isWitness?: boolean;
+  readonly facts: readonly Fact[];
+  /** The facts happened this long before the line was written. */
+  readonly earlier?: { readonly ms: number; readonly facts: readonly Fact[] } | undefined;
+}
+
+export const noFacts: readonly Fact[] = [];
+
+/** Patterns in the order in which they are tried. The first that matches gives the facts. */
+export type Patterns = readonly (readonly [RegExp, (...groups: string[]) => readonly Fact[]])[];
+
+export function factsBy(patterns: Patterns, text: string): readonly Fact[] {
+  for (const [pattern, toFacts] of patterns) {
+    const match = pattern.exec(text);
+    if (match !== null) return toFacts(...match.slice(1).map((group = '') => group));
+  }
+  return noFacts;
+}
