@@ -16,7 +16,8 @@ function namesSlowDisk(start: () => Promise<Subject>): void {
     expect(slownessIn(data)).toContainEqual({ id: 'slow-disk', names: expect.arrayContaining([name]) });
     expect(data.findings.map(({ id }) => id)).toContain('recent-restarts');
     const top = await subject.run<{ watched: { vitals: ReturnType<typeof vitalsData> } }>('top', '--interval', '5s');
-    expect(top.watched.vitals.find((member) => member.name === name)?.flushMs).toBeGreaterThanOrEqual(700);
+    // It is a mean, and a write of our nodes that has nothing new for the journal is not delayed.
+    expect(top.watched.vitals.find((member) => member.name === name)?.flushMs).toBeGreaterThan(350);
   });
 }
 

@@ -16,7 +16,7 @@ export const etcd: OtherKind = {
   otherTool: (command) => hintFor(command, otherTools) ?? 'etcdctl --help',
 };
 
-const noHistory = 'etcd keeps no history, so read its log: journalctl -u etcd';
+const noHistory = 'etcd keeps no history, so read its logs: raftctl history --logs FILE';
 const noRecord =
   'etcd keeps no record of changes. To continue one, type it again. To see how far it is: raftctl member list';
 
@@ -28,7 +28,6 @@ const otherTools: Readonly<Record<string, string>> = {
   'check net': 'etcdctl endpoint health --cluster',
   'check perf': 'etcdctl check perf',
   'cluster bootstrap': 'start each member with etcd --initial-cluster',
-  history: noHistory,
   'leader prefer': 'raftctl leader transfer',
   'leader step-down': 'raftctl leader transfer',
   log: 'etcd-dump-logs DATA-DIR',
@@ -51,5 +50,4 @@ const otherTools: Readonly<Record<string, string>> = {
   register: 'etcdctl get, put or txn',
   'snapshot list': 'look in member/snap of the data directory',
   'snapshot trigger': 'etcd --snapshot-count sets how often. For a backup: raftctl snapshot save FILE',
-  watch: 'for keys: raftctl kv watch; for members: raftctl status --watch',
 };

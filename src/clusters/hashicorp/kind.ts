@@ -52,5 +52,4 @@ const sharedTools: Readonly<Record<string, string>> = {
   recover: 'if the quorum is lost, this says how to recover: raftctl doctor',
   'snapshot list': 'look in raft/snapshots of the data directory',
   'snapshot trigger': 'for a backup: raftctl snapshot save FILE',
-  watch: 'raftctl status --watch',
 };

@@ -227,7 +227,8 @@ describeWith('etcd', 'an etcd cluster with a dead member, one that never started
     const findings = await findingsOf(etcd);
     expect(findings.map(({ id }) => id)).toEqual(['not-started', 'unreachable-node', 'alarm']);
     for (const { next } of findings) {
-      const run = await etcd.shell(`${/raftctl .*/.exec(next.join('\n'))?.[0]} --yes`);
+      // The first command that needs no new machine.
+      const run = await etcd.shell(`${/raftctl (?!member replace).*/.exec(next.join('\n'))?.[0]} --yes`);
       expect(run.exitCode, run.stderr).toBe(0);
     }
     expect(await etcd.etcdctl(['put', 'a', 'b'])).toBe('OK\n');
