@@ -4,7 +4,10 @@ import { withCredentials } from '../src/cli/command/hints.js';
 import { allContextsFlag } from '../src/cli/context/fleet-flag.js';
 import { clocksText, doctorText } from '../src/cli/health/doctor.js';
 import { bundleText, writeBundle } from '../src/cli/health/support-bundle.js';
+import { checkSecrets } from '../src/clusters/keys/kubernetes.js';
+import type { Cluster } from '../src/clusters/model.js';
 import { assess, diagnose, doctorError } from '../src/diagnosis/assess.js';
+import type { Observation } from '../src/model/observation.js';
 import { measure, WINDOW_MS, withVitals } from '../src/operations/measuring/measure.js';
 import { usualWidth } from '../src/output/table.js';
 import { refuseToOverwrite } from '../src/output/write-file.js';
@@ -40,7 +43,7 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
     const client = await this.cluster();
     const seen = await this.observe({ isThorough: true });
     const measured = window > 0 ? await measure(client.meter, seen, window) : undefined;
-    const cluster = assess(measured ? withVitals(seen, measured) : seen, client.advice);
+    const cluster = assess(await withSecrets(measured ? withVitals(seen, measured) : seen, client), client.advice);
     const data = diagnose(cluster);
     const bundle = out === undefined ? null : await writeBundle(out, client, cluster, this.config.version, measured);
     this.answer(doctorError(data));
@@ -68,4 +71,11 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
     this.fail(error);
     return output;
   }
+}
+
+/** Without a quorum, the operator has more urgent work, and the reads could wait for their timeouts. */
+async function withSecrets(seen: Observation, { keys }: Cluster): Promise<Observation> {
+  if (keys === undefined || seen.quorum !== 'proven') return seen;
+  const { findings, notChecked } = await checkSecrets(keys);
+  return { ...seen, findings: [...seen.findings, ...findings], notChecked: [...seen.notChecked, ...notChecked] };
 }

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { orError, RaftctlError, usageError } from '../../src/base/errors.js';
+import { optional, orError, RaftctlError, usageError } from '../../src/base/errors.js';
 import { listed } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { ofFlag } from '../../src/cli/command/errors.js';
@@ -33,7 +33,7 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
   ];
   static override baseFlags = wholeClusterFlags;
   static override flags = {
-    exec: flagType('COMMAND', parseExec)({ description: 'restarts the member {host}, {name} or {id}', required: true }),
+    exec: flagType('COMMAND', parseExec)({ description: 'restarts the member {host}, {name} or {id}; required' }),
     only: memberSetFlag({ description: 'restart only these members', helpValue: 'ID,…' }),
     'dry-run': Flags.boolean({ description: 'only show the plan; exit with 9 if refused' }),
     yes: Flags.boolean({ char: 'y', description: 'do not ask' }),
@@ -47,7 +47,14 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
   static override mutating = true;
 
   async execute() {
-    const { exec, only, yes, reason = '', 'dry-run': dryRun, 'wait-timeout': timeoutMs } = this.flags;
+    const {
+      exec = await this.#refuseWithoutExec(),
+      only,
+      yes,
+      reason = '',
+      'dry-run': dryRun,
+      'wait-timeout': timeoutMs,
+    } = this.flags;
     if (only?.length === 0) throw usageError('--only names no member', 'leave it out to restart all');
     const seen = ofOneCluster(await this.observe({ isFresh: true, asksStart: true }));
     requireMembers(seen);
@@ -100,6 +107,15 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
       text: failure ? '' : `restarted ${listOf(restarted)}${doubt}`,
       names: restarted.map(({ id }) => `member/${id}`),
     };
+  }
+
+  async #refuseWithoutExec(): Promise<never> {
+    const isKnown = (await optional(this.chosenCluster()))?.kind !== undefined;
+    const known = isKnown ? (await optional(this.cluster()))?.advice.restart : undefined;
+    throw usageError(
+      '--exec is missing: it is the command that restarts one member',
+      known ? `add --exec "${known}"` : 'raftctl cluster restart --help',
+    );
   }
 }
 

@@ -1,11 +1,22 @@
+import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { durationFlag, numberFlag, sizeFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import {
+  durationFlag,
+  identityFlags,
+  inputFlag,
+  numberFlag,
+  sizeFlag,
+  wholeClusterFlags,
+} from '../../src/cli/command/flags.js';
 import { collectHashes, toVerifyData, verifyError, verifyText } from '../../src/cli/health/verify.js';
+import { inputName } from '../../src/input/read-input.js';
+import { progressBar } from '../../src/output/progress-bar.js';
+import { escapeControl } from '../../src/output/style.js';
 
 export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> {
   static override summary = 'check that all nodes have the same state';
   static override description =
-    'The leader appends an entry. After applying it, every node hashes the replicated state: values, sessions, members, changes and history. Reads and writes continue. Exits with 14 if a state differs. Exits with 12 if a node was not compared, for example because it is down, restarted, installed a snapshot, or ran short of disk space. Nodes stop hashing a few seconds after this command ends, and after an hour at the latest. etcd members hash their keys and history at the current revision, and take neither --at nor --rate.';
+    'The leader appends an entry. After applying it, every node hashes the replicated state: values, sessions, members, changes and history. Reads and writes continue. Exits with 14 if a state differs. Exits with 12 if a node was not compared, for example because it is down, restarted, installed a snapshot, or ran short of disk space. Nodes stop hashing a few seconds after this command ends, and after an hour at the latest. etcd members hash their keys and history at the current revision, and take neither --at nor --rate. With --snapshot, it exits with 13 unless the cluster has the keys of that file. Keys with a lease may have expired, and keys may have been written after the jump of the revision. A restore without a jump needs --as-saved.';
   static override examples = [
     'raftctl cluster verify',
     'raftctl cluster verify --rate 20MiB --wait-timeout 1h',
@@ -16,10 +27,20 @@ export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> 
     at: numberFlag({ description: 'compare at this future index instead of the next one', min: 1, helpValue: 'INDEX' }),
     rate: sizeFlag({ description: 'read limit per node and second, at least 64KiB', helpValue: 'BYTES' }),
     'wait-timeout': durationFlag({ description: 'time to wait for all hashes', default: 300_000 }),
+    snapshot: inputFlag({
+      description: 'after a restore: compare the keys with this file instead',
+      exclusive: ['at', 'rate'],
+    }),
+    'as-saved': Flags.boolean({
+      description: 'read the cluster at the revision of that file',
+      dependsOn: ['snapshot'],
+    }),
+    ...identityFlags,
   };
   static override kind = 'Verify';
 
   async execute() {
+    if (this.flags.snapshot !== undefined) return this.#compare(this.flags.snapshot);
     const { at = 0, rate = 0, 'wait-timeout': waitMs } = this.flags;
     const hashes = await this.ability('stateHashes');
     const seen = await this.observe();
@@ -33,5 +54,20 @@ export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> 
       text: () => verifyText(data, this.tableOptions),
       names: data.nodes.map(({ id }) => `node/${id}`),
     };
+  }
+
+  async #compare(path: string) {
+    this.kind = 'SnapshotComparison';
+    const keys = await this.ability('keys');
+    const { withKeyFile } = await import('../../src/cli/kv/snapshot-file.js');
+    const { compareWithFile, comparisonError, comparisonText } = await import('../../src/operations/backup/compare.js');
+    const data = await withKeyFile(path, async (file) => {
+      using bar = progressBar('comparing', 'keys');
+      return await compareWithFile(keys, file, this.flags['as-saved'], bar.update);
+    });
+    const error = comparisonError(data, 'the cluster', inputName(path));
+    this.fail(error?.with({ hint: 'if no client has changed these keys since, the restore has not worked' }));
+    const text = `the cluster has the data of ${escapeControl(inputName(path))}\n  ${comparisonText(data)}`;
+    return { data: { ...data, same: error === undefined }, text: error ? '' : text };
   }
 }

@@ -12,7 +12,7 @@ const { endpoints, kind, cacert, cert, key, 'tls-server-name': serverName, insec
 export default class ContextAdd extends ContextCommand<typeof ContextAdd> {
   static override summary = 'save a cluster and your credentials under a name';
   static override description =
-    'Takes over the variables that are set: RAFTCTL_*, or those of etcd, Vault, OpenBao, Nomad or Consul. It saves only the path of a secret: VAULT_TOKEN needs --token-file. If several products have variables, choose with --kind. Flags override variables. With -e, the variables of a product count only if they name one of the endpoints. It checks the files, asks no cluster, and does not change the current context. The file and its fields: raftctl help config-file.';
+    'Takes over the variables that are set: RAFTCTL_*, or those of etcd, Vault, OpenBao, Nomad or Consul. It saves only the path of a secret: VAULT_TOKEN needs --token-file. If several products have variables, choose with --kind. Flags override variables. With -e, the variables of a product count only if they name one of the endpoints. --from reads the manifest of kubeadm, or server/db/etcd/config of k3s or RKE2. It checks the files, asks no cluster, and does not change the current context. The file and its fields: raftctl help config-file.';
   static override examples = [
     'raftctl context add test -e 10.0.0.1:7400,10.0.0.2:7400',
     'RAFTCTL_ENDPOINTS=10.0.0.3:7400 raftctl context add staging',
@@ -21,6 +21,7 @@ export default class ContextAdd extends ContextCommand<typeof ContextAdd> {
   static override args = { name: Args.string({ description: 'name of the context', required: true }) };
   static override flags = inGroup('CONTEXT', {
     endpoints,
+    from: fileFlag({ description: 'settings of etcd on a control-plane host', exclusive: ['kind'] }),
     kind,
     'token-file': fileFlag({ description: 'file with your token' }),
     cacert,

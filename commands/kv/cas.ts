@@ -1,7 +1,7 @@
 import { Args, Flags } from '@oclif/core';
 import { checkKey } from '../../src/base/kv-limits.js';
 import { numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
-import { KeysCommand } from '../../src/cli/kv/keys-command.js';
+import { KeysCommand, kubernetesYesFlag } from '../../src/cli/kv/keys-command.js';
 import { kvWriteOutput, notSwapped, toCondition } from '../../src/cli/kv/kv.js';
 import { readValue, ttlFlag, valueArg } from '../../src/cli/kv/values.js';
 
@@ -23,6 +23,7 @@ export default class KvCas extends KeysCommand<typeof KvCas> {
     'expect-value': Flags.string({ description: 'only if it has exactly this value', helpValue: 'VALUE' }),
     ttl: ttlFlag,
     'request-id': proposalIdFlag,
+    yes: kubernetesYesFlag,
   };
   static override kind = 'KvWrite';
   static override mutating = true;
@@ -33,6 +34,7 @@ export default class KvCas extends KeysCommand<typeof KvCas> {
     checkKey(key);
     const value = await readValue(this.args.value);
     return this.withKeys(async (keys) => {
+      await this.confirmKubernetes(keys, [{ key, value }]);
       const response = await keys.cas(key, condition, value, this.flags.ttl);
       if (!response.swapped) this.fail(notSwapped(`key "${key}"`, response.version));
       return kvWriteOutput(key, response, keys.requestId, response.swapped);

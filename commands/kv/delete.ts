@@ -37,6 +37,7 @@ export default class KvDelete extends KeysCommand<typeof KvDelete> {
   }
 
   async #deleteKey(keys: Keys, key: string) {
+    await this.confirmKubernetes(keys, [{ key }]);
     const response = await keys.delete(key);
     if (!response.deleted && !this.flags['ignore-missing']) this.fail(noSuchKey(key));
     return { ...kvWriteOutput(key, { ...response, version: 0 }, keys.requestId, response.deleted), names: [] };
@@ -52,6 +53,7 @@ export default class KvDelete extends KeysCommand<typeof KvDelete> {
     }
     const id = await keys.clusterId?.();
     if (id !== undefined) this.progress(`${await this.clusterLine(id)} has ${escapeControl(doomed)}`);
+    await this.warnOfKubernetes(keys, [{ prefix }]);
     if (!this.flags.yes) await this.confirm(`Delete ${doomed}`, id);
     return prefixDeletedOutput(prefix, await keys.deletePrefix(prefix), keys.requestId);
   }

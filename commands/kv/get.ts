@@ -1,14 +1,16 @@
 import { Args } from '@oclif/core';
 import { RaftctlError } from '../../src/base/errors.js';
-import { consistencyFlag, numberFlag } from '../../src/cli/command/flags.js';
+import { consistencyFlag, identityFlags, numberFlag } from '../../src/cli/command/flags.js';
 import { KeysCommand } from '../../src/cli/kv/keys-command.js';
 import { noSuchKey, toKvValueData } from '../../src/cli/kv/kv.js';
+import { manifestFlags } from '../../src/cli/kv/object-flags.js';
 import { printable, rawFlag, snapshotFlag, storedText } from '../../src/cli/kv/values.js';
+import type { KvPair } from '../../src/client/index.js';
 
 export default class KvGet extends KeysCommand<typeof KvGet> {
   static override summary = 'read a key';
   static override description =
-    'Prints the value as it was stored. Exits with 1 if the key does not exist, and with 9 if --rev is compacted or in the future. --json shows a JSON value parsed, and binary data in base64; valueEncoding says which. If a key of a snapshot file is deleted, the error says which --rev still has it.';
+    'Prints the value as it was stored. Exits with 1 if the key does not exist, and with 9 if --rev is compacted or in the future. --json shows a JSON value parsed, and binary data in base64; valueEncoding says which. If a key of a snapshot file is deleted, the error says which --rev still has it. --manifest prints an object of Kubernetes for kubectl apply.';
   static override examples = [
     'raftctl kv get greeting',
     'raftctl kv get greeting --consistency local --node 2',
@@ -21,6 +23,8 @@ export default class KvGet extends KeysCommand<typeof KvGet> {
     raw: rawFlag,
     snapshot: snapshotFlag,
     consistency: consistencyFlag,
+    ...identityFlags,
+    ...manifestFlags('raw'),
   };
   static override kind = 'KvValue';
 
@@ -31,9 +35,20 @@ export default class KvGet extends KeysCommand<typeof KvGet> {
       this.fail(pair);
       return { data: toKvValueData(key, undefined), text: '' };
     }
+    if (this.flags.manifest) return this.#manifest(pair);
     const value = pair.rawValue ?? pair.value;
     const content = this.flags.raw ? value : printable(value);
     return { data: toKvValueData(key, pair), text: '', content, names: [`key/${storedText(key)}`] };
+  }
+
+  async #manifest(pair: KvPair) {
+    this.kind = 'KvManifests';
+    const manifests = await (await import('../../src/cli/kv/manifests.js')).Manifests.open(this.flags);
+    const manifest = manifests.of(pair, true);
+    for (const warning of manifests.warnings) this.caution(warning);
+    this.fail(manifests.error);
+    const data = { objects: manifest ? [manifest.data()] : [], ...manifests.data };
+    return { data, text: '', content: manifest ? `${manifest.text()}\n` : '', names: [`key/${storedText(pair.key)}`] };
   }
 
   /** The pair, or the error for a missing key. */

@@ -1,22 +1,24 @@
 import { Flags } from '@oclif/core';
 import { isDocument } from '../../src/cli/command/documents.js';
-import { consistencyFlag, numberFlag } from '../../src/cli/command/flags.js';
+import { consistencyFlag, identityFlags, numberFlag } from '../../src/cli/command/flags.js';
 import { LongList } from '../../src/cli/command/long-list.js';
 import { KeysCommand } from '../../src/cli/kv/keys-command.js';
 import { toKvValueData } from '../../src/cli/kv/kv.js';
 import { PairLines, pagesOf } from '../../src/cli/kv/listing.js';
-import { afterFlagFor, hexFlag, keyText, pairsTable, snapshotFlag } from '../../src/cli/kv/values.js';
-import type { KvPage, KvPair } from '../../src/client/index.js';
+import { manifestFlags, selectionFlags } from '../../src/cli/kv/object-flags.js';
+import { afterFlagFor, hexFlag, keyText, pairsTable, snapshotFlag, storedText } from '../../src/cli/kv/values.js';
+import type { KvListOptions, KvPage, KvPair } from '../../src/client/index.js';
 import type { KeyReader } from '../../src/clusters/keys/keys.js';
 import { LineWriter } from '../../src/output/interrupted.js';
 import type { Output } from '../../src/output/result.js';
+import { fitMessage } from '../../src/output/table.js';
 
 const moreText = (last: KvPair) => `there are more keys: ${afterFlagFor(last)}`;
 
 export default class KvList extends KeysCommand<typeof KvList> {
   static override summary = 'list keys in order';
   static override description =
-    'On a terminal, a list stops after 1000 keys or 1 MiB of values, and says how to continue. Long values are cut there, unless you give -o wide. In a pipe, with -q and with --json, a list is whole unless you give --limit. All its keys are read at one revision, which --json shows. A long list in JSON or YAML needs space in TMPDIR.';
+    'On a terminal, a list stops after 1000 keys or 1 MiB of values, and says how to continue. Long values are cut there, unless you give -o wide. In a pipe, with -q and with --json, a list is whole unless you give --limit. All its keys are read at one revision, which --json shows. A long list in JSON or YAML needs space in TMPDIR. --manifest prints objects of Kubernetes for kubectl apply. Unless you name a resource, it leaves out Events and the objects that controllers create. It exits with 12 if it cannot read some objects, and with 9 if it can read none.';
   static override examples = [
     'raftctl kv list',
     'raftctl kv list --prefix ships/',
@@ -31,12 +33,16 @@ export default class KvList extends KeysCommand<typeof KvList> {
     rev: numberFlag({ description: 'list the keys as they were at this revision', min: 1 }),
     snapshot: snapshotFlag,
     consistency: consistencyFlag,
+    ...identityFlags,
+    ...manifestFlags('limit', 'after', 'after-hex'),
+    ...selectionFlags('manifest'),
   };
   static override kind = 'KvList';
 
   async execute() {
     const { prefix, limit, 'after-hex': rawAfter, after = rawAfter ?? '', rev, consistency } = this.flags;
     const query = { prefix, after, revision: rev, consistency };
+    if (this.flags.manifest) return this.#manifests(query);
     const isOnePage = limit === undefined && process.stdout.isTTY && (this.format === 'table' || this.wide);
     return this.#read(async (keys) => {
       const pages = pagesOf(keys, query, limit);
@@ -83,6 +89,32 @@ export default class KvList extends KeysCommand<typeof KvList> {
     }
     this.#warnOfMore(more, last);
     return this.longList && { data: { pairs: this.longList.placeholder, more, revision: first.revision }, text: '' };
+  }
+
+  async #manifests(query: KvListOptions): Promise<Output> {
+    this.kind = 'KvManifests';
+    const { listManifests, Manifests, printInOrder } = await import('../../src/cli/kv/manifests.js');
+    const { format, flags } = this;
+    const manifests = await Manifests.open(flags);
+    if (isDocument(format)) this.longList = new LongList(format === 'ndjson' ? '' : '\n      ');
+    const names: string[] = [];
+    await this.#read(async (keys) => {
+      const batches = listManifests(
+        keys,
+        { ...query, namespace: flags.namespace, resource: flags.resource },
+        manifests,
+      );
+      if (format === 'table' || this.wide) return printInOrder(batches);
+      for await (const batch of batches) {
+        if (this.longList !== undefined) await this.longList.add(batch.map(({ data }) => data()));
+        else for (const { key } of batch) names.push(`key/${storedText(key)}`);
+      }
+    });
+    this.warnOfOldData();
+    if (manifests.leftOutText !== '') this.progress(fitMessage(manifests.leftOutText, 2));
+    for (const warning of manifests.warnings) this.caution(warning);
+    this.fail(manifests.error);
+    return { data: { objects: this.longList?.placeholder, ...manifests.data }, text: '', names };
   }
 
   #warnOfMore(more: boolean, last: KvPair | undefined): void {

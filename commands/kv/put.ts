@@ -1,7 +1,7 @@
 import { Args } from '@oclif/core';
 import { checkKey } from '../../src/base/kv-limits.js';
 import { proposalIdFlag } from '../../src/cli/command/flags.js';
-import { KeysCommand } from '../../src/cli/kv/keys-command.js';
+import { KeysCommand, kubernetesYesFlag } from '../../src/cli/kv/keys-command.js';
 import { kvWriteOutput } from '../../src/cli/kv/kv.js';
 import { readValue, ttlFlag, valueArg } from '../../src/cli/kv/values.js';
 
@@ -19,7 +19,7 @@ export default class KvPut extends KeysCommand<typeof KvPut> {
     key: Args.string({ description: 'the key', required: true }),
     value: valueArg,
   };
-  static override flags = { ttl: ttlFlag, 'request-id': proposalIdFlag };
+  static override flags = { ttl: ttlFlag, 'request-id': proposalIdFlag, yes: kubernetesYesFlag };
   static override kind = 'KvWrite';
   static override mutating = true;
 
@@ -28,6 +28,7 @@ export default class KvPut extends KeysCommand<typeof KvPut> {
     checkKey(key);
     const value = await readValue(this.args.value);
     return this.withKeys(async (keys) => {
+      await this.confirmKubernetes(keys, [{ key, value }]);
       const response = await keys.put(key, value, this.flags.ttl);
       return kvWriteOutput(key, response, keys.requestId, true);
     });

@@ -20,7 +20,10 @@ export default class KvTxn extends KeysCommand<typeof KvTxn> {
     file: fileArg({ description: 'the transaction, or - for standard input', default: '-' }),
   };
   static override flags = {
-    yes: Flags.boolean({ char: 'y', description: 'on etcd: do not ask before a range of keys is deleted' }),
+    yes: Flags.boolean({
+      char: 'y',
+      description: 'do not ask before keys of Kubernetes change, or etcd deletes a range',
+    }),
     'request-id': proposalIdFlag,
   };
   static override kind = 'KvTxn';
@@ -31,7 +34,7 @@ export default class KvTxn extends KeysCommand<typeof KvTxn> {
     if (file === '-' && process.stdin.isTTY) this.progress('type the transaction, and end it with Ctrl-D');
     const txn = await readTxn(file);
     return this.withKeys(async (keys) => {
-      await this.#confirmRanges(keys, txn);
+      await this.#confirmWrites(keys, txn);
       const result = await keys.txn(txn);
       if (!result.succeeded) this.answer(comparisonFailed(result));
       return txnOutput(result, keys.requestId);
@@ -39,12 +42,12 @@ export default class KvTxn extends KeysCommand<typeof KvTxn> {
   }
 
   /** Only another product's endpoints may have been exported for another tool. Either branch may run, so both count. */
-  async #confirmRanges(keys: Keys, { success = [], failure = [] }: Txn): Promise<void> {
-    const ranges = [...success, ...failure].filter(
-      (step) => step.op === 'delete' && ('prefix' in step || step.end !== undefined),
-    );
+  async #confirmWrites(keys: Keys, { success = [], failure = [] }: Txn): Promise<void> {
+    const writes = [...success, ...failure].filter((step) => step.op !== 'get');
+    const ranges = writes.filter((step) => step.op === 'delete' && ('prefix' in step || step.end !== undefined));
     const id = ranges.length === 0 ? undefined : await keys.clusterId?.();
-    if (id === undefined) return;
+    if (id === undefined) return this.confirmKubernetes(keys, writes);
+    await this.warnOfKubernetes(keys, writes);
     let count = 0;
     for (const range of ranges) count += await keys.count(range);
     const doomed = `up to ${counted(count, 'key')}`;

@@ -2,11 +2,18 @@ import { Flags } from '@oclif/core';
 import { optional } from '../../src/base/errors.js';
 import { formatDuration } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { consistencyFlag, durationFlag, numberFlag } from '../../src/cli/command/flags.js';
+import { consistencyFlag, durationFlag, identityFlags, numberFlag } from '../../src/cli/command/flags.js';
 import { withKeyFile } from '../../src/cli/kv/snapshot-file.js';
-import { type Database, type Layout, storedOutput, writesOutput } from '../../src/cli/kv/usage-report.js';
+import {
+  type Database,
+  type Layout,
+  type Origin,
+  plainSecretsError,
+  storedOutput,
+  writesOutput,
+} from '../../src/cli/kv/usage-report.js';
 import { snapshotFlag } from '../../src/cli/kv/values.js';
-import { measureCluster, measureFile, measureWrites } from '../../src/clusters/keys/usage/measure.js';
+import { measureCluster, measureFile, measureWrites, type StoredUsage } from '../../src/clusters/keys/usage/measure.js';
 import { USAGE_DEPTH_MAX } from '../../src/clusters/keys/usage/prefix-tree.js';
 import { progressBar } from '../../src/output/progress-bar.js';
 import { isUtf8 } from '../../src/output/style.js';
@@ -14,7 +21,7 @@ import { isUtf8 } from '../../src/output/style.js';
 export default class KvUsage extends ClusterCommand<typeof KvUsage> {
   static override summary = 'show what fills the database';
   static override description =
-    'Shows the keys, live bytes and history of each large prefix, the largest and the most rewritten keys, and the keys by lease. A cluster is read in pages, with a rest after each. It does not tell the size of old revisions, so they are estimated, and deleted keys are missing. A snapshot file gives exact figures.';
+    'Shows the keys, live bytes and history of each large prefix, the largest and the most rewritten keys, and the keys by lease. A cluster is read in pages, with a rest after each. It does not tell the size of old revisions, so they are estimated, and deleted keys are missing. A snapshot file gives exact figures. For Kubernetes it also totals each namespace, and counts the Secrets by their encryption key.';
   static override examples = [
     'raftctl kv usage',
     'raftctl kv usage --snapshot prod.snap',
@@ -32,6 +39,11 @@ export default class KvUsage extends ClusterCommand<typeof KvUsage> {
     depth: numberFlag({ description: 'show N parts of each prefix [default: by size]', min: 1, max: USAGE_DEPTH_MAX }),
     top: numberFlag({ description: 'keys and leases in each list', min: 1, max: 1000, default: 3 }),
     consistency: consistencyFlag,
+    'require-encryption': Flags.boolean({
+      description: 'exit with 5 if a Secret of Kubernetes is not encrypted',
+      exclusive: ['watch'],
+    }),
+    ...identityFlags,
   };
   static override kind = 'KvUsage';
 
@@ -45,7 +57,7 @@ export default class KvUsage extends ClusterCommand<typeof KvUsage> {
     return withKeyFile(path, async (file) => {
       const database = { name: file.name, bytes: file.bytes, inUseBytes: null, quotaBytes: null };
       const origin = { source: 'snapshot', prefix: this.flags.prefix, database, needsMaintenance: false } as const;
-      return storedOutput(await measureFile(file, this.flags), origin, this.#layout);
+      return this.#output(await measureFile(file, this.flags), origin);
     });
   }
 
@@ -55,11 +67,12 @@ export default class KvUsage extends ClusterCommand<typeof KvUsage> {
     using bar = progressBar('reading', 'keys');
     const usage = await measureCluster(keys, this.flags, bar.update);
     const needsMaintenance = typeof (await this.cluster()).space === 'object';
-    return storedOutput(
-      usage,
-      { source: 'cluster', prefix: this.flags.prefix, database, needsMaintenance },
-      this.#layout,
-    );
+    return this.#output(usage, { source: 'cluster', prefix: this.flags.prefix, database, needsMaintenance });
+  }
+
+  #output(usage: StoredUsage, origin: Origin) {
+    if (this.flags['require-encryption']) this.fail(plainSecretsError(usage));
+    return storedOutput(usage, origin, this.#layout);
   }
 
   /** The largest one, because that member reaches its limit first. */

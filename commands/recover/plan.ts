@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
 import { shellWord } from '../../src/base/shell-word.js';
 import { ofFlag } from '../../src/cli/command/errors.js';
-import { fileArg, memberFlag, memberSetFlag, riskFlag } from '../../src/cli/command/flags.js';
+import { fileArg, identityFlags, memberFlag, memberSetFlag, riskFlag } from '../../src/cli/command/flags.js';
 import {
   checkQuorumLost,
   probeAddresses,
@@ -49,6 +49,7 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
       description: 'which voters of a joint configuration to keep (unsafe)',
     }),
     'data-dir': memberDirFlag,
+    ...identityFlags,
     'accept-risk': riskFlag({
       description: `accept this risk: ${ownRisks.join(', ')}; for etcd, ${Risk.unreachable}`,
       completes: [...ownRisks, Risk.unreachable],

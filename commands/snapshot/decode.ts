@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { fileArg } from '../../src/cli/command/flags.js';
+import { fileArg, identityFlags } from '../../src/cli/command/flags.js';
 import { keyFileLines, toRecordLine } from '../../src/cli/snapshot/contents.js';
 import { requireLines } from '../../src/cli/status/events.js';
 import { ownSnapshot } from '../../src/input/formats.js';
@@ -21,6 +21,7 @@ export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
   static override args = {
     file: fileArg({ description: 'snapshot file, or - for standard input', required: true }),
   };
+  static override flags = identityFlags;
   static override kind = 'SnapshotRecord';
 
   async execute() {

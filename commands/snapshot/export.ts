@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { fileArg, overwriteFlag } from '../../src/cli/command/flags.js';
+import { fileArg, identityFlags, overwriteFlag } from '../../src/cli/command/flags.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 import { saveSnapshotFile } from '../../src/operations/backup/save.js';
@@ -20,7 +20,7 @@ export default class SnapshotExport extends BaseCommand<typeof SnapshotExport> {
     snapshot: fileArg({ description: 'snapshot file, or - for standard input', required: true }),
     file: fileArg({ description: 'file to write', required: true }),
   };
-  static override flags = { overwrite: overwriteFlag };
+  static override flags = { overwrite: overwriteFlag, ...identityFlags };
   static override kind = 'SnapshotFile';
   static override writesFiles = true;
 

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { fileArg, numberFlag } from '../../src/cli/command/flags.js';
+import { fileArg, identityFlags, numberFlag } from '../../src/cli/command/flags.js';
 import { inspectionOutput } from '../../src/cli/snapshot/report.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 import { progressBar } from '../../src/output/progress-bar.js';
@@ -19,6 +19,7 @@ export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect>
   };
   static override flags = {
     depth: numberFlag({ description: 'group keys by their first N slash-separated parts', max: 16, default: 1 }),
+    ...identityFlags,
   };
   static override kind = 'SnapshotInspection';
 

@@ -4,6 +4,7 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import {
   dirFlag,
   fileArg,
+  inputFlag,
   memberFlag,
   numberFlag,
   overwriteFlag,
@@ -12,6 +13,7 @@ import {
 } from '../../src/cli/command/flags.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
 import type { Download } from '../../src/clusters/snapshots.js';
+import { type Encrypt, encryptionTo } from '../../src/input/age.js';
 import { resolveMember } from '../../src/input/member-names.js';
 import { listBackups } from '../../src/operations/backup/backup-folder.js';
 import { addBackup, prepareBackupFolder, type Rotation, removeExpired } from '../../src/operations/backup/rotation.js';
@@ -31,7 +33,7 @@ const keepFlag = (description: string) => numberFlag({ description, min: 1, depe
 export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   static override summary = 'save a verified backup of the cluster';
   static override description =
-    'The snapshot contains every write that was acknowledged before the call. You get a complete, verified file, or none. With --dir, the file is named after the cluster and the time. The --keep flags then remove the older backups that it continues, and no other files. With - as the file, it streams to stdout and prints the result on stderr; check the exit code. --stale also works without a leader. For etcd, Vault, Nomad and Consul, the file is the one that their own tools save. An etcd member whose data has diverged is never the source. If the hashes of its members differ, the file is kept, nothing expires, and the exit code is 12. Vault has neither --stale nor --from, and Nomad and Consul take --from only with --stale.';
+    'The snapshot contains every write that was acknowledged before the call. You get a complete, verified file, or none. With --dir, the file is named after the cluster and the time. The --keep flags then remove the older backups that it continues, and no other files. With - as the file, it streams to stdout and prints the result on stderr; check the exit code. With --recipient, it is verified first, and then encrypted with age. --stale also works without a leader. For etcd, Vault, Nomad and Consul, the file is the one that their own tools save. An etcd member whose data has diverged is never the source. If the hashes of its members differ, the file is kept, nothing expires, and the exit code is 12. Vault has neither --stale nor --from, and Nomad and Consul take --from only with --stale.';
   static override examples = [
     'raftctl snapshot save prod.snap --overwrite --reason nightly',
     'raftctl snapshot save --dir backups --gzip --keep 24 --keep-daily 7',
@@ -47,6 +49,13 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     'keep-daily': keepFlag('keep the last backup of N days'),
     'keep-weekly': keepFlag('keep the last backup of N weeks'),
     gzip: Flags.boolean({ description: 'compress the file', default: false }),
+    recipient: Flags.string({
+      description: 'encrypt to this public key of age',
+      helpValue: 'KEY',
+      multiple: true,
+      multipleNonGreedy: true,
+    }),
+    'recipients-file': inputFlag({ description: 'encrypt to each public key in this file' }),
     from: memberFlag({ description: 'source node [default: the leader; without one, the most up-to-date node]' }),
     stale: Flags.boolean({ description: 'skip the quorum check; recent writes may be missing', default: false }),
     overwrite: overwriteFlag,
@@ -55,7 +64,10 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   static override kind = 'SnapshotFile';
   static override writesFiles = true;
 
+  #encrypt: Encrypt | undefined;
+
   async execute() {
+    this.#encrypt = await encryptionTo(this.flags.recipient, this.flags['recipients-file']);
     const { file } = this.args;
     const { dir } = this.flags;
     if (dir !== undefined && file === undefined) return this.#toFolder(dir);
@@ -69,15 +81,18 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   async #toFile(path: string): Promise<Output> {
     const { overwrite, gzip } = this.flags;
     await refuseToOverwrite(path, overwrite);
-    const saved = await this.#save((download) => saveSnapshotFile(path, download, { gzip }));
+    const saved = await this.#save((download) => saveSnapshotFile(path, download, { gzip, encrypt: this.#encrypt }));
     return this.#output(path, saved);
   }
 
   async #toPipe(): Promise<Output> {
-    if (this.flags.gzip) throw usageError('--gzip is for files', 'raftctl snapshot save - | gzip >prod.snap.gz');
+    const options = { gzip: this.flags.gzip, encrypt: this.#encrypt };
+    // Encrypted bytes cannot be compressed later in the pipe.
+    if (options.gzip && !options.encrypt)
+      throw usageError('--gzip is for files', 'raftctl snapshot save - | gzip >prod.snap.gz');
     refuseTerminal(process.stdout);
     this.resultStream = process.stderr;
-    const saved = await this.#save((download) => streamSnapshot(process.stdout, download));
+    const saved = await this.#save((download) => streamSnapshot(process.stdout, download, options));
     return { ...this.#output(standardOutput, saved), paths: [] };
   }
 
@@ -87,7 +102,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     const snapshots = await this.ability('snapshots');
     const run = { timeMs: Date.now(), isStale: this.flags.stale, before: await listBackups(folder) };
     const saved = await this.#save(async (download) =>
-      addBackup(folder, { ...(await snapshots.identify()), ...run }, download, gzip),
+      addBackup(folder, { ...(await snapshots.identify()), ...run }, download, { gzip, encrypt: this.#encrypt }),
     );
     if (saved.warning !== undefined) this.caution(saved.warning);
     const { removed, warnings, error }: Rotation =
@@ -123,7 +138,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
         new RaftctlError('E_PARTIAL', `the backup is saved and replaces no other, because ${message}`, details),
       );
     }
-    const saved = { path, snapshot, stale: this.flags.stale, source };
+    const saved = { path, snapshot, stale: this.flags.stale, source, isEncrypted: this.#encrypt !== undefined };
     const text = snapshotFileText(
       saved,
       mismatch?.isSuspect ? 'saved, but suspect' : 'saved and verified',

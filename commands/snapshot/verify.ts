@@ -1,7 +1,8 @@
 import { durationMsOf, parseDuration } from '../../src/base/amounts.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { fileArg, flagType } from '../../src/cli/command/flags.js';
-import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
+import { fileArg, flagType, identityFlags } from '../../src/cli/command/flags.js';
+import { lockedFileOutput, snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
+import { checkLocked } from '../../src/input/age.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 import { filesToVerify } from '../../src/operations/backup/backup-folder.js';
 import { progressBar } from '../../src/output/progress-bar.js';
@@ -13,7 +14,7 @@ const ageFlag = flagType('DURATION', (text) => durationMsOf(text) ?? parseDurati
 export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   static override summary = 'verify snapshot files, or the newest backups in a folder';
   static override description =
-    "Reads each file to its end, and says what it has checked and what it could not. It takes snapshots of raftctl, etcd, Vault, Nomad and Consul, and a copy of etcd's member/snap/db. Exits with 14 at the first damaged or truncated file, and with 2 at a file of another format. In a folder of snapshot save --dir, it reads the newest backup of each series; with --max-age, it exits with 5 if a backup is missing or too old. Needs no cluster. If you compress a snapshot with gzip, its size and SHA-256 stay those of the saved file.";
+    "Reads each file to its end, and says what it has checked and what it could not. It takes snapshots of raftctl, etcd, Vault, Nomad and Consul, and a copy of etcd's member/snap/db. Exits with 14 at the first damaged or truncated file, and with 2 at a file of another format. In a folder of snapshot save --dir, it reads the newest backup of each series; with --max-age, it exits with 5 if a backup is missing or too old. Without --identity, --max-age checks only the age and the header of an encrypted backup. Needs no cluster. If you compress a snapshot with gzip, its size and SHA-256 stay those of the saved file.";
   static override examples = [
     'raftctl snapshot verify prod.snap',
     'raftctl snapshot verify backups --max-age 26h',
@@ -29,6 +30,7 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   };
   static override flags = {
     'max-age': ageFlag({ description: 'fail if the newest backup in a folder is older' }),
+    ...identityFlags,
   };
   static override kind = 'SnapshotFileList';
 
@@ -39,12 +41,23 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
       wanted.push(...found.files);
       this.fail(found.error);
     }
+    const { width } = this.tableOptions;
+    const mayStayLocked = this.flags['max-age'] !== undefined && !this.flags.identity;
     const files = [];
     for (const file of wanted) {
+      if (mayStayLocked && file.path.endsWith('.age')) {
+        files.push(lockedFileOutput(file, await checkLocked(file.path), width));
+        continue;
+      }
       using bar = progressBar('verifying', 'bytes');
-      files.push({ ...file, snapshot: await verifySnapshot(await openSnapshot(file.path), bar.update), stale: null });
+      const verified = {
+        ...file,
+        snapshot: await verifySnapshot(await openSnapshot(file.path), bar.update),
+        stale: null,
+      };
+      files.push({ data: snapshotFileData(verified), text: snapshotFileText(verified, 'verified', width) });
     }
-    const text = files.map((file) => snapshotFileText(file, 'verified', this.tableOptions.width)).join('\n');
-    return { data: { files: files.map(snapshotFileData) }, text, paths: files.map(({ path }) => path) };
+    const text = files.map((file) => file.text).join('\n');
+    return { data: { files: files.map(({ data }) => data) }, text, paths: wanted.map(({ path }) => path) };
   }
 }

@@ -24,6 +24,8 @@ export interface RecoveryRequest {
 export interface PlanOptions {
   /** The data directory on the members' machines. By default the product's usual one. */
   readonly dataDir: string | undefined;
+  /** What runs the members. By default the data tells it. */
+  readonly distribution?: string | undefined;
   readonly acceptedRisks: readonly string[];
   /** False if no endpoints were named. The members in the files are still checked. */
   readonly asksEndpoints: boolean;
@@ -38,6 +40,8 @@ export const Risk = {
 } as const;
 
 export interface ManualPlan {
+  /** The keys with which Kubernetes has encrypted the values of the chosen file, such as `aescbc:key1`. */
+  readonly encryptionKeys?: readonly string[];
   /** Newest first. */
   readonly sources: readonly PlanSource[];
   readonly oldMembers: readonly OldMember[];

@@ -20,6 +20,7 @@ export const ownSnapshot = signed(/^0000.{12}0a20/, 'a snapshot', 'raftctl snaps
 export const etcdSnapshot = signed(/^.{32}(?:edda0ced|ed0cdaed)/, 'a snapshot of etcd', 'raftctl snapshot inspect %');
 export const gzip = signed(/^1f8b08/, 'a gzip file', 'gzip -dc % > FILE');
 export const zip = signed(/^504b(?:0304|0506)/, 'a zip archive', 'unzip %');
+export const age = signed(/^6167652d656e6372797074696f6e/, 'encrypted with age');
 export const tar = signed(/^.{514}7573746172(?:00|202000)/, 'a tar archive', 'tar -xf %');
 /** A tar archive in gzip whose first entry is `meta.json`. */
 export const raftArchive: Format = {
@@ -39,7 +40,8 @@ const signatures = [
   signed(/^fd377a585a00/, 'compressed with xz', 'xz -dc % > FILE'),
   signed(/^425a683.314159265359/, 'compressed with bzip2', 'bzip2 -dc % > FILE'),
   signed(/^04224d18/, 'compressed with lz4', 'lz4 -dc % > FILE'),
-  signed(/^6167652d656e6372797074696f6e/, 'encrypted with age'),
+  age,
+  signed(/^2d2d2d2d2d424547494e2041474520/, 'encrypted with age, in its text form', 'age -d -i IDENTITY % > FILE'),
   signed(/^53616c7465645f5f/, 'encrypted with openssl'),
   signed(/^.{48}dec0efbe/, 'the database of a data directory'),
 ];

@@ -5,7 +5,9 @@ import { pipeline } from 'node:stream';
 import { createGunzip, ZipFile, type ZlibOptions } from 'node:zlib';
 import { codeOf, messageOf, RaftctlError, reasonOf, usageError } from '../base/errors.js';
 import { shellWord } from '../base/shell-word.js';
+import { decrypted } from './age.js';
 import {
+  age,
   binaryFormatOf,
   documentFormatOf,
   etcdSnapshot,
@@ -28,13 +30,14 @@ interface NamedChunks {
   readonly chunks: AsyncIterable<Buffer>;
 }
 
-/** An open snapshot, for one pass. The chunks are without added compression. They must be read, which closes the file. */
+/** An open snapshot, for one pass. The chunks are without added compression or encryption. They must be read, which closes the file. */
 export interface SnapshotInput extends NamedChunks {
   readonly format: Format;
   /** Set if a regular file has exactly these bytes. */
   readonly file?: string | undefined;
   /** The compression that was added to it. */
   readonly packing?: 'gzip' | 'zip' | undefined;
+  readonly isEncrypted?: boolean;
   /** The path, as the user has typed it. */
   readonly path?: string | undefined;
   /** For a reader that reads by position. The chunks report themselves. */
@@ -45,7 +48,7 @@ export interface SnapshotInput extends NamedChunks {
 export type OnProgress = (done: number, total?: number) => void;
 
 /**
- * Opens a snapshot of any kind of cluster, and unpacks gzip, or a zip file with one entry, as it is read.
+ * Opens a snapshot of any kind of cluster, and decrypts age and unpacks gzip, or a zip file with one entry, as it is read.
  * @throws RaftctlError E_USAGE if the file is unreadable or has another format; E_CORRUPT
  */
 export async function openSnapshot(path: string, name = inputName(path)): Promise<SnapshotInput> {
@@ -62,9 +65,11 @@ export async function recogniseSnapshot(
   input: AsyncIterator<Buffer>,
   path?: string,
 ): Promise<SnapshotInput> {
-  const stored = await peek(input);
+  const given = await peek(input);
+  const isEncrypted = binaryFormatOf(given.head) === age;
+  const stored = isEncrypted ? await peek(decrypted(name, given.chunks)) : given;
   const outer = binaryFormatOf(stored.head);
-  const isFile = path !== undefined && !(await isStream(path));
+  const isFile = path !== undefined && !isEncrypted && !(await isStream(path));
   // A zip file is read from its end, so it cannot come from a pipe.
   const packing = outer === gzip ? 'gzip' : outer === zip && isFile ? 'zip' : undefined;
   if (packing === 'zip') await stored.chunks.return?.();
@@ -74,7 +79,7 @@ export async function recogniseSnapshot(
   const format =
     binaryFormatOf(head) ?? textFormatOf(head) ?? (head[0] === 0 || head[8] === 0x0a ? ownSnapshot : undefined);
   if (format === ownSnapshot || (format !== undefined && restoreCommands.has(format))) {
-    return { name, format, chunks, path, packing, file: isFile && !packing ? path : undefined };
+    return { name, format, chunks, path, packing, isEncrypted, file: isFile && !packing ? path : undefined };
   }
   await chunks.return?.();
   // Only damage in the first bytes of its gzip keeps such an archive from being recognised.
@@ -84,6 +89,8 @@ export async function recogniseSnapshot(
       ...(packing === 'zip' ? zip : format === tar ? tar : gzip),
       name: `${format.name} (inside ${packing})`,
     };
+    if (isEncrypted)
+      throw usageError(`inside age, ${name} is ${format.name}, and not a snapshot`, 'decrypt it with age -d');
     throw wrongFormat(path ?? STANDARD_INPUT, packing ? inner : format, 'a snapshot', name);
   }
   if (head.length === 0) throw new RaftctlError('E_CORRUPT', `${name} is empty`);
@@ -204,7 +211,13 @@ async function isStream(path: string): Promise<boolean> {
  * @throws RaftctlError as `openSnapshot`
  */
 export async function openStoredSnapshot(path: string, other?: Format): Promise<SnapshotInput> {
-  if (!(await isStream(path))) return openOwnSnapshot(path, 'restore', other);
+  await refuseStream(path);
+  return openOwnSnapshot(path, 'restore', other);
+}
+
+/** @throws RaftctlError E_USAGE for a path that can be read only once */
+export async function refuseStream(path: string): Promise<void> {
+  if (!(await isStream(path))) return;
   const message = `${inputName(path)} is not a file, and this command reads the snapshot several times`;
   throw usageError(message, 'save the snapshot to a file, and name that; it may be compressed with gzip');
 }

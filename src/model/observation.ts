@@ -242,6 +242,8 @@ export interface Advice {
   renew(certificate: Certificate, owner: Member | undefined): readonly string[];
   /** Move the leadership away from a leader that is about to stop. */
   handOver(leader: Member, seen: Observation): string;
+  /** A value for `cluster restart --exec`, if it is known how the members are run. */
+  readonly restart?: string;
   /** The command that shows the past, if the cluster records it. */
   readonly history?: string;
   /** What the next start of a member needs, if the operator must provide it. */

@@ -7,6 +7,7 @@ import { KV_KEY_BYTES_MAX, KV_REQUEST_BYTES_DEFAULT } from '../base/kv-limits.js
 import { ConfState } from '../gen/raft/v1/raft.js';
 import { KvChange, KvLease, KvRevisions, KvVersion } from '../gen/raftctl/v1/store.js';
 import type { SnapshotInput } from '../input/snapshot-input.js';
+import { NeededKeys } from '../kubernetes/encryption.js';
 import { changeKey, grantKey, leaseKey, NO_BYTES, NO_LEASE, recordKey, Table } from '../kv/machine/records.js';
 import { LEASE_TTL_SECONDS_MAX } from '../kv/machine/writer.js';
 import type { StateRecord } from '../node/ports.js';
@@ -31,6 +32,7 @@ export async function openImport(input: SnapshotInput): Promise<KeyFile> {
 export async function importFacts(file: KeyFile): Promise<SnapshotFacts> {
   const leases = await readLeases(file);
   const [oversized, detached] = [new Sample(), new Sample()];
+  const needed = new NeededKeys();
   let keys = 0;
   for await (const changes of file.changes()) {
     for (const pair of changes.filter(({ isCurrent }) => isCurrent)) {
@@ -38,6 +40,7 @@ export async function importFacts(file: KeyFile): Promise<SnapshotFacts> {
       if (excess !== undefined) oversized.add(pair.key, excess);
       else if (pair.lease !== NO_LEASE && !leases.has(pair.lease)) detached.add(pair.key, `lease ${pair.lease}`);
       if (excess === undefined) keys++;
+      needed.add(pair);
     }
   }
   const { format, sha256, bytes, revision } = file;
@@ -45,6 +48,7 @@ export async function importFacts(file: KeyFile): Promise<SnapshotFacts> {
     ...{ sha256, bytes, index: 0, term: 0, createdAt: null, incarnation: null },
     ...{ clusterId: '', clusterName: '', stateMachine: 'kv', members: [] },
     configuration: { index: 0, confState: ConfState.create() },
+    encryptionKeys: needed.labels(),
     imported: { format, revision, keys, leases: leases.size, oversized, detached },
   };
 }

@@ -1,12 +1,14 @@
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { RaftctlError } from '../base/errors.js';
+import { DATA_FORMAT } from '../base/peer-facts.js';
 import { ConfState } from '../gen/raft/v1/raft.js';
 import { BootstrapSpec } from '../gen/raftctl/v1/cluster.js';
 import { etcdSnapshot } from '../input/formats.js';
 import { type OnProgress, openStoredSnapshot, reporting, withSha256 } from '../input/snapshot-input.js';
+import { NeededKeys } from '../kubernetes/encryption.js';
 import { skipKvRevisions } from '../kv/machine/index.js';
-import { markRestoredLeases, readRevisions, Table } from '../kv/machine/records.js';
+import { decodeChange, markRestoredLeases, readRevisions, Table } from '../kv/machine/records.js';
 import type { PlanOrigin, StateTxn } from '../node/ports.js';
 import { KeyspacePrefix, scopedTxn } from '../node/state/keyspace.js';
 import { decodeStoredRecord, restoreRecords } from '../node/state/offline-records.js';
@@ -18,6 +20,7 @@ import {
   replacesCluster,
   type SnapshotFacts,
 } from '../planning/recovery/index.js';
+import { decodeRecord } from '../snapshots/raftctl/tally.js';
 import { readUpgraded } from '../snapshots/raftctl/upgraded.js';
 import { readSnapshotHeader, rewrittenChunks, verifySnapshotFile } from '../storage/offline/snapshot-file.js';
 import { writeSnapshot } from '../storage/snapshots/snapshot-file.js';
@@ -49,7 +52,11 @@ export async function readRestorable(path: string, onProgress?: OnProgress): Pro
   const members: NamedNode[] = [];
   let preferredZone: string | undefined;
   const input = withSha256(opened);
-  const { header, info } = await verifySnapshotFile(input, (record) => {
+  const needed = new NeededKeys();
+  const { header, info } = await verifySnapshotFile(input, (record, { stateMachine, formatVersion }) => {
+    const isChange = record.key[0] === KeyspacePrefix.machine && record.key[1] === Table.changes;
+    if (isChange && stateMachine === 'kv' && formatVersion === DATA_FORMAT)
+      needed.add(decodeRecord(input, decodeChange, record.value));
     if (record.key[0] !== KeyspacePrefix.members && record.key[0] !== KeyspacePrefix.leaderPreference) return;
     const stored = decodeStoredRecord(record);
     if (stored.type === 'leader-preference') {
@@ -69,6 +76,7 @@ export async function readRestorable(path: string, onProgress?: OnProgress): Pro
     configuration: { index: header.configIndex, confState },
     members,
     preferredZone,
+    encryptionKeys: needed.labels(),
   };
 }
 

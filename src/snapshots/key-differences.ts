@@ -11,17 +11,19 @@ interface Unequal<Item> {
 
 const pairFields = ['value', 'createRevision', 'modRevision', 'version', 'lease'] as const;
 
-/** In key order. @param onProgress gets the number of keys of `after` that are compared */
-export function unequalPairs(before: KeyFile, after: KeyFile, onProgress?: (done: number, total?: number) => void) {
-  async function* counted() {
-    let done = 0;
-    for await (const batch of after.pairs()) {
-      done += batch.length;
-      onProgress?.(done, after.keys);
-      yield batch;
-    }
+/** The same pairs. @param onProgress gets the number of keys so far */
+export async function* reportingPairs(pairs: AsyncIterable<KeyPair[]>, onProgress: (done: number) => void) {
+  let done = 0;
+  for await (const batch of pairs) {
+    done += batch.length;
+    onProgress(done);
+    yield batch;
   }
-  return unequal<KeyPair>(before.pairs(), counted(), {
+}
+
+/** Both sides are in key order, and have no empty batch. */
+export function unequalPairs(before: AsyncGenerator<KeyPair[]>, after: AsyncGenerator<KeyPair[]>) {
+  return unequal<KeyPair>(before, after, {
     order: (a, b) => Buffer.compare(a.key, b.key),
     fields: (a, b) =>
       pairFields.filter((field) =>

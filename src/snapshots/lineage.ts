@@ -37,7 +37,7 @@ export const MARK_CHARS = 6;
 export const MARKED_MEMBERS_MAX = 5;
 
 /** A restore of etcd bumps the revision by at least this, as etcd's manual advises. It may keep the cluster's id. */
-const BUMP_MIN = 1_000_000_000;
+export const BUMP_MIN = 1_000_000_000;
 
 /** A short hash of some facts. */
 export function markOf(...facts: readonly unknown[]): string {

@@ -52,7 +52,7 @@ async function save(cluster: SnapshotOrigin, timeMs: number, download = download
     folder,
     { ...cluster, timeMs, isStale: false, before: await listBackups(folder) },
     download,
-    gzip,
+    { gzip },
   );
   const { warnings, ...rotation } = await removeExpired(folder, added, keepOne);
   return { path: added.path, name: basename(added.path), warning: added.warning ?? warnings[0], ...rotation };
@@ -161,7 +161,9 @@ describe('a run', () => {
   test('creates a private folder and a private file, compressed on request', async () => {
     const inner = join(folder, 'a/b');
     await prepareBackupFolder(inner);
-    const backup = await addBackup(inner, { ...prod, timeMs: 0, isStale: false, before: [] }, downloadOf(sound), true);
+    const backup = await addBackup(inner, { ...prod, timeMs: 0, isStale: false, before: [] }, downloadOf(sound), {
+      gzip: true,
+    });
     expect(basename(backup.path)).toMatch(/^raftctl-aa-19700101T000000\.000Z-n1-\S+\.snap\.gz$/);
     expect([inner, backup.path].map((path) => fs.statSync(path).mode & 0o777)).toEqual([0o700, 0o600]);
     expect(gunzipSync(fs.readFileSync(backup.path))).toEqual(sound);

@@ -106,7 +106,7 @@ test('the report names the cause, fits 80 columns, and cuts no name in a pipe', 
   add(Buffer.from('\xff\x1b[2J', 'latin1'), 10, 500);
   const database = { name: 'infra1', bytes: 50 * 2 ** 20, inUseBytes: 48 * 2 ** 20, quotaBytes: 2 ** 31 };
   const report = async (width?: number) => {
-    const usage = { ...tally.usage(), revision: 5530, oldestRevision: 1 };
+    const usage = { ...tally.usage(), kubernetes: null, revision: 5530, oldestRevision: 1 };
     const origin = { source: 'cluster', prefix: '', database, needsMaintenance: true } as const;
     const { text } = storedOutput(usage, origin, { headers: true, width, isUtf8: true });
     return typeof text === 'string' ? text : text();

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { binary } from '../harness/binary.js';
-import { checkout } from '../harness/environment.js';
 
 /** The setting of a page’s examples. Shell code runs in the page's shell, and can use the functions of its .sh files. */
 export interface Setting {
@@ -206,7 +205,10 @@ export const settings: Readonly<Record<string, Setting>> = {
     },
   },
   'docs/slow.md': { excused: { 'raftctl doctor': 'test/on-call makes the faults, and prints this finding' } },
-  'docs/what-happened.md': { follows: null, given: `cp '${checkout}'/test/logs/recorded/etcd-3.7/*.gz .` },
+  'docs/what-happened.md': {
+    follows: null,
+    given: 'cp "$(dirname "$(readlink "$SITE/raftctl")")"/../test/logs/recorded/etcd-3.7/*.gz .',
+  },
   'docs/performance.md': {
     excused: { 'check disk': 'its exit code depends on the speed of the disk; check-commands.test.ts runs it' },
   },

@@ -51,7 +51,7 @@ async function read(file: Buffer): Promise<void> {
   const current = (await Array.fromAsync(keys.changes())).flat().filter(({ isCurrent }) => isCurrent);
   await Array.fromAsync(keys.pairs({ start: Buffer.from('app/') }, keys.compactedRevision));
   const differences = [
-    await Array.fromAsync(unequalPairs(keys, keys)),
+    await Array.fromAsync(unequalPairs(keys.pairs(), keys.pairs())),
     await Array.fromAsync(unequalLeases(keys, keys)),
   ];
   deepStrictEqual(differences, [[], []]);

@@ -23,6 +23,8 @@ export function cleanEnvironment(home: string): NodeJS.ProcessEnv {
     PATH: process.env['PATH'],
     HOME: home,
     RAFTCTL_WINDOW: '0',
+    // On a control-plane host, a command without endpoints would find the real etcd.
+    RAFTCTL_HOST_ROOT: home,
     NODE_OPTIONS: `--require=${JSON.stringify(guard)}`,
   };
 }

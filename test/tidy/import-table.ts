@@ -36,7 +36,13 @@ export const areas: readonly Area[] = [
   { path: 'src/wire', imports: 'base gen', packages: `${protobuf} node:buffer node:zlib`, forbids: pure },
   { path: 'src/proposals', imports: 'base gen wire', packages: 'node:crypto' },
   { path: 'src/model', imports: 'base', types: 'gen', packages: 'node:crypto' },
-  { path: 'src/input', imports: 'base', packages: 'yaml node:*' },
+  { path: 'src/input', imports: 'base', packages: 'age-encryption yaml node:*' },
+  {
+    path: 'src/kubernetes',
+    imports: 'input',
+    packages: `${protobuf} @noble/ciphers yaml node:crypto`,
+    forbids: outside,
+  },
   { path: 'src/output', imports: 'base', types: 'model', packages: 'chalk cli-table3 node:*' },
   { path: 'src/rpc', imports: 'base gen wire', packages: grpc },
   {
@@ -82,7 +88,8 @@ export const areas: readonly Area[] = [
   { path: 'src/logs', imports: 'base input', packages: 'node:path', forbids: outside },
   {
     path: 'src/offline',
-    imports: 'base gen input kv/machine machine-loader node planning/recovery raft snapshots storage upgrade wire',
+    imports:
+      'base gen input kubernetes kv/machine machine-loader node planning/recovery raft snapshots storage upgrade wire',
     packages: 'node:*',
   },
   {
@@ -111,7 +118,7 @@ export const areas: readonly Area[] = [
   { path: 'src/diagnosis', imports: 'base model planning/members', forbids: pure.replace('Date', '') },
   {
     path: 'src/clusters',
-    imports: 'base base/poll.ts credentials gen input planning/members planning/recovery rpc snapshots',
+    imports: 'base base/poll.ts credentials gen input kubernetes planning/members planning/recovery rpc snapshots',
     types: 'client clusters/raftctl model',
     packages: grpc,
   },
@@ -137,11 +144,18 @@ export const areas: readonly Area[] = [
     path: 'src/operations',
     imports: 'base client clusters credentials diagnosis input model output planning/members snapshots',
     types: 'clusters/raftctl',
+    onDemand: 'operations/drill/own-copy.ts',
     packages: 'yaml node:*',
+  },
+  // The drill loads this file on demand.
+  {
+    path: 'src/operations/drill/own-copy.ts',
+    imports: 'base client clusters credentials daemon machine-loader offline operations planning/recovery',
+    packages: 'node:*',
   },
   {
     path: 'src/cli',
-    imports: `${ofCommands} base/poll.ts clusters/raftctl credentials planning/members rpc`,
+    imports: `${ofCommands} base/poll.ts clusters/raftctl credentials kubernetes planning/members rpc`,
     types: 'daemon logs offline',
     packages: '@oclif/core modern-tar yaml node:*',
   },

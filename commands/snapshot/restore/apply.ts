@@ -6,6 +6,7 @@ import {
   dataDirFlag,
   fileArg,
   fileFlag,
+  identityFlags,
   memberFlag,
 } from '../../../src/cli/command/flags.js';
 import { readSealed } from '../../../src/cli/recovery/plan-command.js';
@@ -29,6 +30,7 @@ export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRes
     id: memberFlag({ description: 'id of this node; required if the directory is empty', completes: undefined }),
     'backup-dir': backupDirFlag,
     confirm: confirmFlag,
+    ...identityFlags,
   };
   static override kind = 'RestoreApply';
   static override mutating = true;
@@ -56,6 +58,10 @@ export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRes
     }).finally(() => bar[Symbol.dispose]());
     this.identity = { id: plan.clusterId, name: plan.clusterName, incarnation: node.incarnation };
     const data = { ...node, others: plan.members.map(({ id }) => id).filter((id) => id !== node.id) };
-    return { data, text: restoredText(data, { plan: planFile, snapshot: file }), names: [`node/${node.id}`] };
+    return {
+      data,
+      text: restoredText(data, { plan: planFile, snapshot: file }, plan.stateMachine === 'kv'),
+      names: [`node/${node.id}`],
+    };
   }
 }

@@ -1,6 +1,13 @@
 import { Flags } from '@oclif/core';
 import { ofFlag } from '../../../src/cli/command/errors.js';
-import { fileArg, nameFlag, numberFlag, riskFlag, zonedAddressFlag } from '../../../src/cli/command/flags.js';
+import {
+  fileArg,
+  identityFlags,
+  nameFlag,
+  numberFlag,
+  riskFlag,
+  zonedAddressFlag,
+} from '../../../src/cli/command/flags.js';
 import {
   checkOldMembers,
   newCluster,
@@ -52,6 +59,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
       dependsOn: ['same-cluster'],
     }),
     'data-dir': memberDirFlag,
+    ...identityFlags,
     'accept-risk': riskFlag({
       description: 'accept this risk',
       options: [UNIDENTIFIED_NODE, WRONG_CLOCK, OVERSIZED_KEYS, Risk.running, Risk.unreachable],
@@ -92,6 +100,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
     const data = {
       ...plan,
       preferredZone: facts.preferredZone ?? null,
+      encryptionKeys: facts.encryptionKeys?.length ? facts.encryptionKeys : undefined,
       certificates: certificatesCommand(plan, facts.members),
       file: out,
     };

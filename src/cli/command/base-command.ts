@@ -3,6 +3,7 @@ import { Command } from '@oclif/core/command';
 import { type RaftctlError, usageError } from '../../base/errors.js';
 import type { Context } from '../../clusters/access/choice.js';
 import { clusterVariables } from '../../clusters/access/variables.js';
+import { useIdentity } from '../../input/age.js';
 import type { Output, Warning } from '../../output/result.js';
 import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../../output/style.js';
 import { fitMessage, type TableOptions } from '../../output/table.js';
@@ -75,6 +76,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     this.values = flags;
     this.args = args as typeof this.args;
     await this.#printAs(flags);
+    useIdentity(this.values['identity'] as string | undefined);
     // Node replaces invalid bytes by this character, so two different keys would become the same.
     if (this.argv.some((word) => word.includes('\ufffd'))) {
       const hint = String.raw`give such values in a file or on standard input, and such keys as "a\xff" to raftctl kv txn`;

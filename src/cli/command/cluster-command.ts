@@ -24,7 +24,7 @@ import { BaseCommand } from './base-command.js';
 import { identityOf, originOf, sourceOf } from './documents.js';
 import { ofFlag } from './errors.js';
 import { connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
-import { typedConnection } from './hints.js';
+import { foundText, typedConnection } from './hints.js';
 
 /**
  * Base class of commands that talk to a cluster. A command reaches it by `cluster`, for any kind, or by `nodes`, for what
@@ -46,6 +46,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
       ...(this.values as Readonly<Record<string, unknown>> & ConnectionFlags),
       ignoresDates: this.ignoresDates,
     }),
+    mayChange: () => this.mutating && this.values['dry-run'] !== true,
     isTyped: (flag) => this.raw.some((token) => token.type === 'flag' && token.flag === flag),
     nodes: (options) => this.nodes(options),
     warn: (code, message) => this.caution({ code, message }),
@@ -72,6 +73,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   protected async chosenCluster(): Promise<ChosenCluster> {
     const chosen = await this.connector.choose();
+    if (chosen.found) this.#tell(foundText(chosen));
     if (chosen.isDefault) this.#tell(`no endpoints are given: using ${chosen.urls}, ${chosen.source}`);
     return chosen;
   }

@@ -91,6 +91,10 @@ export const fileFlag = flagType('FILE', parseFile, { completes: 'files' });
 /** A file that is read once, or `-` for standard input. */
 export const inputFlag = flagType('FILE|-', String, { completes: 'files' });
 export const dirFlag = flagType('DIR', String, { completes: 'folders' });
+/** For each command that reads a snapshot. The base command passes it on to the readers. */
+export const identityFlags = {
+  identity: fileFlag({ description: 'private key of age, for an encrypted snapshot', env: 'RAFTCTL_IDENTITY' }),
+};
 export const contextArg = argType({ completes: 'contexts' });
 export const fileArg = argType({ completes: 'files' });
 /** Any text, with its own `completes`. */

@@ -1,7 +1,7 @@
 import type { Interfaces } from '@oclif/core';
 import { normalizeAddress } from '../../base/address.js';
 import { shellWord } from '../../base/shell-word.js';
-import { type Context, credentialFlags } from '../../clusters/access/choice.js';
+import { type ChosenCluster, type Context, credentialFlags } from '../../clusters/access/choice.js';
 import { clusterVariables } from '../../clusters/access/variables.js';
 import { escapeControl } from '../../output/style.js';
 import { commandPattern, quotedPattern } from '../../output/table.js';
@@ -66,9 +66,14 @@ export function lacksConnection(text: string): boolean {
 
 function needsConnection(command: string): boolean {
   // These commands ask no cluster, or name their nodes themselves.
-  if (/ (?:--help|-e|--endpoints|--context|--snapshot|bootstrap)(?: |$)/.test(command.replace(quotedPattern, '')))
+  if (/ (?:--help|-e|--endpoints|--context|kv .*--snapshot|bootstrap)(?: |$)/.test(command.replace(quotedPattern, '')))
     return false;
   return Object.entries(verbMethods).some(
     ([verb, method]) => method !== undefined && `${command} `.startsWith(`raftctl ${verb} `),
   );
+}
+
+/** Says which cluster a command has found on this machine. */
+export function foundText({ urls, source }: ChosenCluster): string {
+  return `using ${urls}, from ${source}`;
 }

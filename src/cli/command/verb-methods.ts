@@ -108,6 +108,7 @@ export const verbMethods: Readonly<Record<string, string | undefined>> = {
   'register write': 'RegisterService/Write',
   'snapshot decode': undefined,
   'snapshot diff': undefined,
+  'snapshot drill': undefined,
   'snapshot export': undefined,
   'snapshot inspect': undefined,
   'snapshot list': 'SnapshotService/ListSnapshots',

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { configFiles, listContexts } from '../../clusters/choosing/contexts.js';
+import { selfArguments } from '../self.js';
 import { complete, type Sources } from './complete.js';
 import { answerText, shellNames } from './shells.js';
 import { splitLine } from './words.js';
@@ -34,7 +35,7 @@ export async function printAnswer(argv: readonly string[], root: string): Promis
  */
 function askCluster<Value>(root: string, entry: string, connection: readonly string[]): Value[] {
   const timeouts = [`--timeout=${MEMBERS_WAIT_MS}ms`, `--dial-timeout=${dialTimeoutMs}ms`];
-  const args = [join(root, 'bin/raftctl.js'), entry, '--json', ...timeouts, ...connection];
+  const args = [...selfArguments(join(root, 'bin/raftctl.js')), entry, '--json', ...timeouts, ...connection];
   const { stdout } = spawnSync(process.execPath, args, {
     stdio: ['ignore', 'pipe', 'ignore'],
     encoding: 'utf8',

@@ -16,11 +16,13 @@ import {
 import { readOpenSecret, readSecret, readTls } from '../../clusters/access/credential-files.js';
 import { clusterVariables } from '../../clusters/access/variables.js';
 import { kindsWith } from '../../clusters/choosing/contexts.js';
+import { readHosted } from '../../clusters/choosing/hosted.js';
 import { otherKinds } from '../../clusters/choosing/kinds.js';
 import { chooseCluster } from '../../clusters/choosing/resolve.js';
 
 /** The flags of `context add`. */
 export interface Typed extends Omit<ClusterName, 'context'>, ContextSettings {
+  readonly from?: string | undefined;
   readonly insecure?: boolean;
   readonly protected?: boolean;
   readonly 'cluster-id'?: string | undefined;
@@ -48,7 +50,14 @@ const nouns = { 'token-file': 'token', 'password-file': 'password', cacert: 'cer
  */
 export async function newContext(request: Request) {
   const { typed, env, warn } = request;
-  const { kind, urls, source, settings: exported, contents, leftOut } = await exportedFor(typed, env);
+  const {
+    kind,
+    urls,
+    source,
+    settings: exported,
+    contents,
+    leftOut,
+  } = typed.from === undefined ? await exportedFor(typed, env) : await hostedIn(typed.from, typed, env);
   refuseContents(contents, request);
   const settings = await withCheckedFiles({ ...exported, ...withoutBlanks(typed) }, warn);
   refuseContradictions(typed, kind, urls, settings);
@@ -68,12 +77,21 @@ export async function newContext(request: Request) {
     kind,
     endpoints: urls.map(withAbsoluteSocket),
     region: settings.region,
+    distribution: settings.distribution,
+    dataDir: settings.dataDir,
     clusterId: typed['cluster-id'],
     tls: withoutBlanks(tls),
     auth: withoutBlanks(auth),
     protected: typed.protected ? 'true' : undefined,
   });
   return { fields, source };
+}
+
+/** The settings of a member name the cluster, so no variable counts. */
+async function hostedIn(file: string, { endpoints }: Typed, env: NodeJS.ProcessEnv): Promise<Exported> {
+  const { kind, urls, credentials, distribution, dataDir } = await readHosted(file, env);
+  const place = endpoints === undefined ? { urls, source: file } : { urls: endpoints, source: '--endpoints' };
+  return { kind, ...place, settings: { ...credentials, distribution, dataDir }, contents: [], leftOut: [] };
 }
 
 /** Variables count only if they name the cluster, or one of the typed endpoints. */

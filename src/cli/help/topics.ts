@@ -66,6 +66,8 @@ function environmentText(): string {
   );
   const others: Row[] = [
     ['RAFTCTL_CONFIG', 'the only configuration file that is read'],
+    ['RAFTCTL_IDENTITY', 'sets --identity, for encrypted snapshots'],
+    ['RAFTCTL_HOST_ROOT', "where the host's files are, as in a debug pod"],
     ['RAFTCTL_NODE_*', 'set the flags of node start: RAFTCTL_NODE_DATA_DIR'],
     ['NO_COLOR', 'no colour, whatever its value is'],
     ['RAFTCTL_NO_COLOR', 'sets --no-color, unless it is 0, false or no'],
@@ -87,6 +89,7 @@ The first of these that is set chooses the cluster:
   4. currentContext in the configuration file
   5. credentials in ETCDCTL_*, for 127.0.0.1:2379
   6. VAULT_*, BAO_*, NOMAD_* or CONSUL_*; for several, choose with --kind
+  7. the etcd of kubeadm, k3s or RKE2 on this host, unless the command changes it
 
 A command asks the endpoints which product they are, unless --kind, the context
 or line 6 says it. An endpoint with https:// is always dialled with TLS.
@@ -192,7 +195,8 @@ required or off; tls.serverName sets the name to expect in node certificates.
 kind is raftctl, etcd, vault, openbao, nomad or consul. Without it, commands
 detect the kind. These fields need it: auth.user and auth.passwordFile (etcd,
 Nomad, Consul), region (Nomad), tls.caFolder (Vault, OpenBao, Nomad, Consul),
-and tls.skipVerify (those four, and etcd). With kind: etcd, the token is a JWT.
+and tls.skipVerify (those four, and etcd). With kind: etcd, the token is a JWT,
+and distribution (kubeadm, k3s or rke2) and dataDir choose the steps of plans.
 
 A .raftctl.yaml in the working directory may set currentContext, and no more.`;
 

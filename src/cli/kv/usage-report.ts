@@ -1,11 +1,13 @@
 /** The output of `kv usage`. */
 
+import { RaftctlError } from '../../base/errors.js';
 import { formatShare } from '../../base/units.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
 import { type Figures, figuresOf, totalBytes } from '../../clusters/keys/usage/figures.js';
 import type { StoredUsage } from '../../clusters/keys/usage/measure.js';
 import type { PrefixRow } from '../../clusters/keys/usage/prefix-tree.js';
 import type { Usage } from '../../clusters/keys/usage/tally.js';
+import { type CensusResult, REWRITE_SECRETS, type SecretCount } from '../../kubernetes/census.js';
 import { barMarks, stackedBar } from '../../output/bars.js';
 import type { Output } from '../../output/result.js';
 import { factsText } from '../../output/style.js';
@@ -40,6 +42,8 @@ const causeShare = 0.25;
 /** Less history is not worth a verdict. */
 const causeBytesMin = 1024 * 1024;
 const nameColumnsMin = 20;
+/** JSON has all. */
+const namespacesShown = 10;
 
 /** The report on the stored keys. */
 export function storedOutput(usage: StoredUsage, origin: Origin, layout: Layout): Output {
@@ -59,8 +63,35 @@ export function storedOutput(usage: StoredUsage, origin: Origin, layout: Layout)
       ...{ id: leaseText(name), keys, liveBytes },
       ...nameData('prefix', common),
     })),
+    ...(usage.kubernetes && { kubernetes: kubernetesData(usage.kubernetes, source) }),
   };
   return { data, text: () => storedReport(usage, origin, layout), names: prefixNames(usage) };
+}
+
+/** A cluster does not tell the values in its history. */
+function kubernetesData({ namespaces, secrets }: CensusResult, source: Origin['source']) {
+  return {
+    namespaces,
+    secrets: secrets.map((count) => ({ ...count, ...(source === 'cluster' && { oldRevisions: null }) })),
+  };
+}
+
+/** The error of `--require-encryption`. */
+export function plainSecretsError({ kubernetes }: StoredUsage): RaftctlError | undefined {
+  if (kubernetes === null)
+    return new RaftctlError('E_NOT_FOUND', 'no key holds an object of Kubernetes, so nothing is checked');
+  const { secrets = 0, oldRevisions = 0 } =
+    kubernetes.secrets.find(({ encryptionKey }) => encryptionKey === null) ?? {};
+  if (secrets + oldRevisions === 0) return undefined;
+  const found = [
+    secrets > 0 && amount(secrets, 'Secret'),
+    oldRevisions > 0 && `${amount(oldRevisions, 'old revision')} of Secrets`,
+  ];
+  const hint =
+    secrets > 0
+      ? `with an EncryptionConfiguration, run: ${REWRITE_SECRETS}`
+      : 'save again after the API server has compacted, in about 10 minutes; older backups keep them';
+  return new RaftctlError('E_UNHEALTHY', `not encrypted: ${found.filter(Boolean).join(' and ')}`, { hint });
 }
 
 /** The report on the writes of a period. The tally has each write as an old revision. */
@@ -76,6 +107,7 @@ export function writesOutput(usage: Usage, prefix: string, periodMs: number, lay
 
 function storedReport(usage: StoredUsage, origin: Origin, layout: Layout): string {
   const { total, leased } = usage;
+  const { namespaces = [], secrets = [] } = usage.kubernetes ?? {};
   const isLive = origin.source === 'cluster';
   const history = ({ historyBytes }: Figures) =>
     historyBytes === 0 ? '-' : `${isLive ? '~' : ''}${formatBytes(historyBytes)}`;
@@ -97,6 +129,24 @@ function storedReport(usage: StoredUsage, origin: Origin, layout: Layout): strin
       { KEYS: keys, LIVE: live, LEASE: ({ name }) => leaseText(name) },
       [`PREFIX (${amount(leased.keys, 'key')} with a lease)`, ({ common }) => nameText(common) || '-'],
       usage.leases,
+      layout,
+    ),
+    table(
+      { KEYS: keys, LIVE: live, HISTORY: history },
+      [
+        namespaces.length > namespacesShown ? `NAMESPACE (the largest of ${digits(namespaces.length)})` : 'NAMESPACE',
+        ({ namespace }) => storedText(namespace ?? '(none)'),
+      ],
+      namespaces.slice(0, namespacesShown),
+      layout,
+    ),
+    table<SecretCount>(
+      {
+        SECRETS: (count) => digits(count.secrets),
+        ...(!isLive && { 'OLD REVISIONS': (count) => digits(count.oldRevisions) }),
+      },
+      ['ENCRYPTION KEY', ({ encryptionKey }) => storedText(encryptionKey ?? '(not encrypted)')],
+      secrets,
       layout,
     ),
     sentences([...(isLive ? liveLimits : []), ...partialNote(usage)], layout),

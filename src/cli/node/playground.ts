@@ -21,6 +21,7 @@ import { clusterVariables } from '../../clusters/access/variables.js';
 import { openNodes } from '../../clusters/choosing/connector.js';
 import { canAsk } from '../../output/confirm.js';
 import { outputVariable } from '../command/flags.js';
+import { selfArguments } from '../self.js';
 import { withoutNodeVariables } from './start-flags.js';
 
 /** The folder of the playground. The default is in the user's state directory. */
@@ -93,10 +94,16 @@ export function nodeIds(dir: string, count: number): number[] {
   return [...ids].sort((a, b) => a - b);
 }
 
+/** How the user can start this program in another terminal. */
+function programWord(): string {
+  const [script] = selfArguments();
+  if (script === undefined) return process.argv0.includes('/') ? shellWord(process.execPath) : process.argv0;
+  return basename(script) === 'raftctl' ? 'raftctl' : `node ${shellWord(relative(process.cwd(), script))}`;
+}
+
 /** Commands to try next, ready to paste into another terminal. */
 export function nextSteps(cluster: LocalCluster, nodes: readonly LocalNode[]): string {
-  const script = process.argv[1] ?? '';
-  const program = basename(script) === 'raftctl' ? 'raftctl' : `node ${shellWord(relative(process.cwd(), script))}`;
+  const program = programWord();
   const last = nodes.at(-1)?.id ?? 0;
   const added = [cluster.describe(last + 1), cluster.describe(last + 2)];
   const kept = nodes.filter(({ id }) => id !== 2).map(({ id }) => id);
@@ -230,7 +237,7 @@ export class LocalCluster {
     const log = openSync(node.logFile, 'a', 0o600);
     const { program, flags } = this.options;
     const identity = ['--id', String(id), '--name', `n${id}`, '--data-dir', node.dataDir, '--listen', node.address];
-    const args = [resolve(program), 'node', 'start', ...identity, ...(flags?.(id) ?? [])];
+    const args = [...selfArguments(program), 'node', 'start', ...identity, ...(flags?.(id) ?? [])];
     // In a separate process group, Ctrl-C reaches only the parent, which then stops the nodes cleanly.
     const child = spawn(process.execPath, args, {
       stdio: ['ignore', 'pipe', log, 'ipc'],

@@ -14,6 +14,7 @@ import { refuseExisting, writeDocumentFile } from '../../output/write-file.js';
 import { type Documents, openDocument } from '../../planning/recovery/index.js';
 import { BaseCommand } from '../command/base-command.js';
 import { confirmFlag, dirFlag, fileFlag, reasonFlag, wholeClusterFlags } from '../command/flags.js';
+import { foundText } from '../command/hints.js';
 import { manualPlanText, recoveryOf } from './manual-plan.js';
 import { probeFlags } from './old-members.js';
 
@@ -71,6 +72,7 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
       const recovery = await recoveryOf(connector, kind, files, this.id?.replaceAll(':', ' ') ?? '');
       if (recovery === undefined && dataDir === undefined) return undefined;
       if (recovery === undefined) throw usageError('--data-dir is only for etcd', 'leave it out, or add --kind etcd');
+      if (connector.chosen?.found) this.progress(foundText(connector.chosen));
       const refused = ownFlags.find(isTyped);
       if (refused !== undefined) {
         const hint = "leave it out; for a cluster of raftctl's nodes, add --kind raftctl";

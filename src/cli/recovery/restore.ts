@@ -2,6 +2,8 @@ import { hostOf } from '../../base/address.js';
 import { shellWord } from '../../base/shell-word.js';
 import { formatIds } from '../../base/units.js';
 import { counted, nameOrDefault } from '../../base/words.js';
+import { identityPath } from '../../input/age.js';
+import { neededKeysText } from '../../kubernetes/encryption.js';
 import { escapeControl, factsText, type Style } from '../../output/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../../output/table.js';
 import { fatalZone } from '../../planning/members/placement/distances.js';
@@ -40,6 +42,7 @@ interface RestorePlanData extends RestorePlan {
   readonly file: string | null;
   /** The snapshot's preferred zone, which the restored cluster keeps. */
   readonly preferredZone: string | null;
+  readonly encryptionKeys?: readonly string[] | undefined;
   /** See `certificatesCommand`. */
   readonly certificates: string | null;
 }
@@ -114,6 +117,7 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
     ['  lost', 'all that was written after the snapshot was taken'],
     ['  old cluster', oldCluster],
     ['  certs', certificatesText(data)],
+    ...(data.encryptionKeys ? [['  Kubernetes', neededKeysText(data.encryptionKeys)] as const] : []),
   ]);
   const rows = members.map(({ id, name, role, address, zone = '-' }) => [String(id), name, role, address, zone]);
   const heads = ['ID', 'NAME', 'ROLE', 'ADDRESS', ...(members.some(({ zone }) => zone) ? ['ZONE'] : [])];
@@ -177,15 +181,21 @@ interface RestoreFiles {
   readonly snapshot: string;
 }
 
+function snapshotFlags({ snapshot }: RestoreFiles): string {
+  const identity = identityPath();
+  return `--snapshot ${shellWord(snapshot)}${identity === undefined ? '' : ` --identity ${shellWord(identity)}`}`;
+}
+
 /** The command to run on each of these nodes. */
 export function applySteps(ids: readonly number[], files: RestoreFiles, condition = ''): string[] {
-  const command = `raftctl snapshot restore apply ${shellWord(files.plan)} --snapshot ${shellWord(files.snapshot)}`;
+  const command = `raftctl snapshot restore apply ${shellWord(files.plan)} ${snapshotFlags(files)}`;
   // With --id, the command accepts an empty directory and refuses that of another node.
   return ids.map((id) => `next: on node ${id}${condition}:\n  ${command} --id ${id} --data-dir DIR`);
 }
 
-/** The result of `snapshot restore apply`, and the next steps. */
-export function restoredText(data: RestoredData, files: RestoreFiles): string {
+/** The result of `snapshot restore apply`, and the next steps. @param hasKeys whether the result can be compared by its keys */
+export function restoredText(data: RestoredData, files: RestoreFiles, hasKeys = false): string {
+  const check = hasKeys ? `cluster verify ${snapshotFlags(files)}` : 'status';
   const { id, role, address, already, incarnation, index, term, backup, others } = data;
   const what = already ? 'already restored' : 'restored';
   const copy = backup === null ? [] : [`keep this copy until the cluster is healthy:\n  ${escapeControl(backup)}`];
@@ -193,6 +203,6 @@ export function restoredText(data: RestoredData, files: RestoreFiles): string {
     `node ${id}: ${what}; a ${role} of incarnation ${incarnation},\n  from index ${index}, term ${term}`,
     ...copy,
     ...applySteps(others, files, ', unless it is done there'),
-    `next: when all are done, start them all, this one at ${address}, and run:\n  raftctl status -e ${shellWord(address)}`,
+    `next: when all are done, start them all, this one at ${address}, and run:\n  raftctl ${check} -e ${shellWord(address)}`,
   ].join('\n');
 }

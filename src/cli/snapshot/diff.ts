@@ -1,10 +1,13 @@
 import { isUtf8 } from 'node:buffer';
 import { counted } from '../../base/words.js';
-import { unequalLeases, unequalPairs } from '../../snapshots/key-differences.js';
+import { isSelected, placeOf, type Selection } from '../../kubernetes/keys.js';
+import { toRange } from '../../rpc/keys/messages.js';
+import { reportingPairs, unequalLeases, unequalPairs } from '../../snapshots/key-differences.js';
 import type { KeyFile, KeyPair, OnProgress } from '../../snapshots/key-file.js';
 import { recordName } from '../../snapshots/key-groups.js';
-import type { diffSnapshots, KeyDifference } from '../../snapshots/raftctl/contents.js';
+import type { diffSnapshots, KeyDifference as RecordDifference } from '../../snapshots/raftctl/contents.js';
 import { leaseText, storedText } from '../kv/values.js';
+import type { CompareValues, ObjectDifference } from './object-diff.js';
 
 /** A document lists this many differences, and only counts the rest. */
 const LISTED_MAX = 1000;
@@ -14,12 +17,35 @@ type Compared =
   | { readonly clusterId: string; readonly index: number; readonly term: number }
   | ({ readonly clusterId: null; readonly index: null; readonly term: null } & Pick<KeyFile, 'format' | 'revision'>);
 
+export type KeyDifference = RecordDifference & { readonly object?: ObjectDifference };
+
+/** The keys to compare. */
+export interface Filter extends Selection {
+  readonly prefix?: string | undefined;
+}
+
+export function isFiltered({ prefix, namespace, resource }: Filter): boolean {
+  return (prefix ?? namespace ?? resource) !== undefined;
+}
+
+function objectAt(key: string | Uint8Array): Pick<KeyDifference, 'object'> {
+  const place = placeOf(key);
+  return place === undefined
+    ? {}
+    : { object: { resource: place.resource, namespace: place.namespace, name: place.name } };
+}
+
 /** Yields the differences, and returns what was compared. */
 export type Differences = AsyncGenerator<KeyDifference, Record<'before' | 'after', Compared>>;
 
 /** All records in which two of our own snapshots differ. */
 export async function* recordDifferences(found: ReturnType<typeof diffSnapshots>): Differences {
-  const summaries = yield* found;
+  await using differences = found;
+  let step = await differences.next();
+  for (; step.done !== true; step = await differences.next()) {
+    yield { ...step.value, ...(step.value.type === 'kv' && objectAt(step.value.name)) };
+  }
+  const summaries = step.value;
   const compared = (side: 'before' | 'after') => {
     const { header, info } = summaries[side];
     return { clusterId: header.clusterId, index: info.index, term: info.term };
@@ -28,17 +54,34 @@ export async function* recordDifferences(found: ReturnType<typeof diffSnapshots>
 }
 
 /** The current keys and the leases in which two files of any format differ. */
-export async function* keyDifferences(before: KeyFile, after: KeyFile, onProgress: OnProgress): Differences {
+export async function* keyDifferences(
+  before: KeyFile,
+  after: KeyFile,
+  { compareValues, onProgress, ...filter }: Filter & { compareValues: CompareValues; onProgress: OnProgress },
+): Differences {
   const changeOf = (old: unknown, now: unknown) => (old ? (now ? 'changed' : 'removed') : 'added');
   const sizeOf = (pair: KeyPair | undefined) => (pair ? pair.key.length + pair.value.length : null);
-  for await (const { before: old, after: now, fields } of unequalPairs(before, after, onProgress)) {
+  const { key: start, rangeEnd: end } = toRange({ prefix: filter.prefix ?? '' });
+  const bounds = filter.prefix ? { start, end } : {};
+  const right = reportingPairs(after.pairs(bounds), (done) => onProgress(done, after.keys));
+  for await (const { before: old, after: now, fields } of unequalPairs(before.pairs(bounds), right)) {
     const { key } = (old ?? now)!;
+    if (!isSelected(placeOf(key), filter)) continue;
+    const { object } = objectAt(key);
+    const values = object && old && now && fields.includes('value') ? await compareValues(old, now) : {};
     const name = { name: recordName(key), ...(!isUtf8(key) && { nameEncoding: 'hex' as const }) };
     const names = fields.map((field) => (field === 'version' ? 'puts' : field));
     const sizes = { bytesBefore: sizeOf(old), bytesAfter: sizeOf(now) };
-    yield { change: changeOf(old, now), type: 'kv', ...name, ...sizes, fields: names };
+    yield {
+      change: changeOf(old, now),
+      type: 'kv',
+      ...name,
+      ...sizes,
+      fields: names,
+      ...(object && { object: { ...object, ...values } }),
+    };
   }
-  for await (const { before: old, after: now, fields } of unequalLeases(before, after)) {
+  for await (const { before: old, after: now, fields } of isFiltered(filter) ? [] : unequalLeases(before, after)) {
     const name = (old ?? now)!.id;
     yield { change: changeOf(old, now), type: 'kv-lease', name, bytesBefore: null, bytesAfter: null, fields };
   }

@@ -19,15 +19,18 @@ interface SnapshotFile {
   readonly source?: string | undefined;
   /** In a folder: whether a restore has replaced its series. */
   readonly replaced?: boolean | undefined;
+  /** It was encrypted after its checks, and this command cannot read it back. */
+  readonly isEncrypted?: boolean;
 }
 
 /** `data` of `snapshot save`, and of each file of `snapshot verify`. */
-export function snapshotFileData({ path, snapshot, stale, source, replaced }: SnapshotFile) {
+export function snapshotFileData({ path, snapshot, stale, source, replaced, isEncrypted }: SnapshotFile) {
   return {
     path,
     ...snapshotData(snapshot),
     verified: true,
     stale,
+    ...(isEncrypted && { encrypted: true }),
     ...(source && { from: source }),
     ...(replaced !== undefined && { replaced }),
   };
@@ -39,7 +42,7 @@ function snapshotData(snapshot: InFormat<VerifiedSnapshot>) {
 }
 
 export function snapshotFileText(
-  { path, snapshot, stale, source, replaced }: SnapshotFile,
+  { path, snapshot, stale, source, replaced, isEncrypted }: SnapshotFile,
   done: string,
   width?: number,
 ): string {
@@ -49,6 +52,7 @@ export function snapshotFileText(
     ...(members.length > 0 ? [`members ${members.map(({ id, name }) => name ?? id).join(', ')}`] : []),
     `sha256 ${sha256}`,
     ...checkLines(snapshot),
+    ...(isEncrypted ? ['encrypted with age after these checks; only its identity can show that it opens'] : []),
     ...(stale ? ['stale: newer writes may be missing'] : []),
     ...(replaced ? ['replaced: the cluster was restored after it; its series stays until you move it away'] : []),
   ];
@@ -57,7 +61,20 @@ export function snapshotFileText(
   );
 }
 
-function checkLines({ checked, notChecked }: VerifiedSnapshot): string[] {
+/** The output for an encrypted backup whose identity is not given. */
+export function lockedFileOutput(file: Pick<SnapshotFile, 'path' | 'replaced'>, bytes: number, width?: number) {
+  const checks = {
+    checked: ['the date in its name', 'the header of age'],
+    notChecked: [{ check: 'its content', reason: 'it is encrypted; add --identity FILE' }],
+  };
+  const lines = [formatBytes(bytes), ...checkLines(checks)].map((line) => fitSentence(`  ${line}`, width, '    '));
+  return {
+    data: { ...file, bytes, encrypted: true, verified: false, ...checks },
+    text: [`not verified  ${file.path}`, ...lines].join('\n'),
+  };
+}
+
+function checkLines({ checked, notChecked }: Pick<VerifiedSnapshot, 'checked' | 'notChecked'>): string[] {
   return [
     `checked: ${checked.join(', ')}`,
     ...notChecked.map(({ check, reason }) => `not checked: ${check}: ${reason}`),

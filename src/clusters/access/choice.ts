@@ -1,4 +1,5 @@
 /** The cluster that a command means, and its credentials. No file of credentials has been read yet. */
+import type { Stats } from 'node:fs';
 import { normalizeAddress } from '../../base/address.js';
 import type { Client } from '../../client/index.js';
 import type { Cluster, Target } from '../model.js';
@@ -25,6 +26,30 @@ export interface OtherKind extends Kind {
   recognises(access: Access): Promise<boolean>;
   /** The endpoints and the TLS files, without a token or a password. */
   withoutSecrets(access: Access): Promise<Target>;
+  /** Present if a server of this product may run on this machine, with settings at a known place. */
+  readonly hosted?: {
+    /** The usual places. */
+    readonly files: readonly string[];
+    /** The values of `distribution` in a context. */
+    readonly distributions: readonly string[];
+    /** @param root where the machine's files are, as in a container @throws RaftctlError E_USAGE */
+    read(file: string, root: string, check?: (stats: Stats) => void): Promise<HostedCluster>;
+  };
+}
+
+/** How the members of a cluster are run. Advice and plans have the steps for it. */
+export interface Site {
+  /** Such as `kubeadm`. */
+  readonly distribution?: string | undefined;
+  /** On the members' machines. */
+  readonly dataDir?: string | undefined;
+}
+
+/** A cluster as the settings of one of its members name it. */
+export interface HostedCluster extends Site {
+  readonly file: string;
+  readonly urls: readonly string[];
+  readonly credentials: Credentials;
 }
 
 /** The variables of a product's own tool. Each call throws E_USAGE with the name of a faulty one. */
@@ -49,10 +74,10 @@ export interface SharedVariables {
 }
 
 /** A field of a context that only some products can follow. */
-export type ProductField = 'user' | 'region' | 'caFolder' | 'skipVerify';
+export type ProductField = 'user' | 'region' | 'caFolder' | 'skipVerify' | 'distribution' | 'dataDir';
 
 /** The settings of a context beside its endpoints. Those with a flag have its name. */
-export interface ContextSettings extends Credentials {
+export interface ContextSettings extends Credentials, Site {
   readonly user?: string | undefined;
   readonly 'password-file'?: string | undefined;
   readonly region?: string | undefined;
@@ -127,6 +152,8 @@ export interface ChosenCluster {
   readonly source: string;
   /** Whether the endpoint is the default of a product's tool. */
   readonly isDefault?: boolean;
+  /** Set if nothing has named a cluster, and this one was found on this machine. */
+  readonly found?: HostedCluster;
   /** The name of its kind. Undefined if the endpoints must be asked. */
   readonly kind: string | undefined;
   /** The kind to assume if no endpoint shows one. Default: raftctl's own nodes. */
@@ -151,7 +178,7 @@ export interface ChosenCluster {
 }
 
 /** A named cluster in the configuration file. */
-export interface Context {
+export interface Context extends Site {
   readonly name: string;
   /** Undefined if the endpoints must be asked. */
   readonly kind?: string | undefined;

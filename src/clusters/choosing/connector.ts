@@ -25,6 +25,8 @@ interface Host extends Pick<Access, 'warn' | 'withhold'> {
   /** If set, this is the cluster. No variable counts, and the user is never asked. */
   readonly only?: Context;
   flags(): ConnectionFlags;
+  /** Whether the command may change the cluster. Default: no. */
+  mayChange?(): boolean;
   isTyped(flag: string): boolean;
   /** The client that the command uses if the endpoints are raftctl's own nodes. Default: a plain one. */
   nodes?(options: Options): Promise<Client>;
@@ -124,7 +126,10 @@ export class Connector {
 
   async #choose(): Promise<ChosenCluster> {
     const { only } = this.host;
-    const resolved = only ? isolatedCluster(only) : await chooseCluster(this.host.flags());
+    const flags = this.host.flags();
+    const find = async () =>
+      (await import('./hosted.js')).findHosted(flags, process.env, this.host.mayChange?.() ?? false);
+    const resolved = only ? isolatedCluster(only) : await chooseCluster(flags, process.env, undefined, find);
     this.#useTimeouts(kindNamed(resolved.kind));
     this.chosen = await withSharedVariables(this.#access(resolved));
     return this.chosen;

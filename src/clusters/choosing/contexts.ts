@@ -146,7 +146,7 @@ export function kindsWith(field: ProductField): string[] {
 /** Checks the fields of one context in a file. */
 export function toContext(name: string, value: unknown, file: string, refuse: Refuse): FiledContext {
   const place = ['contexts', name];
-  const known = ['endpoints', 'kind', 'region', 'clusterId', 'tls', 'auth', 'protected'];
+  const known = ['endpoints', 'kind', 'region', 'distribution', 'dataDir', 'clusterId', 'tls', 'auth', 'protected'];
   const fields = fieldsOf(value, known, place, refuse);
   const kind = textOf(fields['kind'], [...place, 'kind'], refuse)?.toLowerCase();
   if (kind !== undefined && !kinds.some(({ name }) => name === kind))
@@ -160,6 +160,8 @@ export function toContext(name: string, value: unknown, file: string, refuse: Re
     kind,
     endpoints: endpointsOf(fields['endpoints'] ?? [], [...place, 'endpoints'], refuse),
     region: textOf(fields['region'], [...place, 'region'], refuse),
+    distribution: distributionOf(fields['distribution'], [...place, 'distribution'], refuse),
+    dataDir: textOf(fields['dataDir'], [...place, 'dataDir'], refuse),
     // Every product writes its hexadecimal ids in lower case.
     clusterId: textOf(fields['clusterId'], [...place, 'clusterId'], refuse)?.replace(/^[\dA-F-]+$/i, (id) =>
       id.toLowerCase(),
@@ -173,9 +175,15 @@ export function toContext(name: string, value: unknown, file: string, refuse: Re
 }
 
 /** Another kind would ignore these fields. */
-function refuseForeignFields({ kind = '', region, user, tls }: Context, place: Place, refuse: Refuse): void {
+function refuseForeignFields(
+  { kind = '', region, user, tls, distribution, dataDir }: Context,
+  place: Place,
+  refuse: Refuse,
+): void {
   const uses = [
     [region, 'region'],
+    [distribution, 'distribution'],
+    [dataDir, 'dataDir'],
     [user, 'user', 'auth'],
     [tls.caFolder, 'caFolder', 'tls'],
     [tls.skipVerify, 'skipVerify', 'tls'],
@@ -187,6 +195,14 @@ function refuseForeignFields({ kind = '', region, user, tls }: Context, place: P
         `${field} needs the field kind, with one of: ${kindsWith(field).join(', ')}`,
       );
   }
+}
+
+function distributionOf(value: unknown, place: Place, refuse: Refuse): string | undefined {
+  const name = textOf(value, place, refuse)?.toLowerCase();
+  const known = otherKinds.flatMap(({ hosted }) => hosted?.distributions ?? []);
+  return name === undefined || known.includes(name)
+    ? name
+    : refuse(place, `distribution must be one of ${known.join(', ')}`);
 }
 
 function isTrue(value: unknown, place: Place, refuse: Refuse): boolean {

@@ -18,19 +18,25 @@ import { otherKinds, ownKind } from './kinds.js';
 
 /**
  * Flags override variables, and variables override the configuration file.
+ * @param findUnnamed is asked only if none of them names a cluster
  * @throws RaftctlError E_USAGE if no cluster or several are named, or the endpoints are not the context's; E_DNS
  */
 export async function chooseCluster(
   typed: ClusterName & Credentials,
   env: NodeJS.ProcessEnv = process.env,
   files: ConfigFiles = configFiles(env, currentFolder()),
+  findUnnamed?: () => Promise<ChosenCluster | undefined>,
 ): Promise<ChosenCluster> {
   const products = otherKinds
     .filter(({ name }) => (typed.kind ?? name) === name)
     .map((kind) => ({ kind: kind.name, ...kind.fromEnvironment(env) }));
   const ofProduct = (cluster: ChosenCluster) => ({ ...cluster, unused: exportedNames(env) });
   const isTyped = typed.context !== undefined || typed.endpoints !== undefined;
-  if (typed.kind !== undefined && !isTyped && products[0]) return ofProduct(await products[0].cluster(typed));
+  const [only] = typed.kind !== undefined && !isTyped ? products : [];
+  if (only !== undefined) {
+    const found = only.names.length === 0 && !only.shared?.namedBy ? await findUnnamed?.() : undefined;
+    return ofProduct(found ?? (await only.cluster(typed)));
+  }
 
   const shared = products.filter((product) => product.shared);
   const mayClaim = typed.context === undefined && (isTyped || !isClusterNamed(typed, env));
@@ -45,6 +51,8 @@ export async function chooseCluster(
   const meant = set.find((product) => product.shared) ?? (set.length === 1 ? set[0] : undefined);
   if (meant !== undefined) return ofProduct(await meant.cluster(typed));
   if (set.length === 0) {
+    const found = named.context === undefined ? await findUnnamed?.() : undefined;
+    if (found !== undefined) return ofProduct(found);
     const hint = 'give -e HOST:PORT,…, set RAFTCTL_ENDPOINTS, or see raftctl help contexts';
     throw usageError('no endpoints are given', hint);
   }

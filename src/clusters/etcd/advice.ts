@@ -3,6 +3,7 @@ import { cutHint, mayBeCutOff, startOrReconnect } from '../../base/lost-quorum.j
 import { memberWord } from '../../base/member-id.js';
 import { shellWord } from '../../base/shell-word.js';
 import type { Advice, Member } from '../../model/observation.js';
+import type { Distribution } from './distributions.js';
 
 export const advice: Advice = {
   start: ({ name, address = '', error }) => [startOrReconnect({ name, address, error })],
@@ -48,6 +49,21 @@ export const advice: Advice = {
   // The findings about a divergence and about the alarm CORRUPT say more.
   refine: (finding) => (finding.id === 'data-problem' ? undefined : finding),
 };
+
+/** The advice for members that a distribution of Kubernetes runs. It adds and removes them with their hosts. */
+export function adviceUnder({ start, restart, renew, join, service }: Distribution): Advice {
+  return {
+    ...advice,
+    start: (member, seen) => [...advice.start(member, seen), ...start.map((step) => `on its host: ${step}`)],
+    replace({ id }, { members }) {
+      const remove = service ? 'kubectl delete node NODE' : `raftctl member remove ${memberWord(id, members)}`;
+      return [`gone for good? ${remove}`, `then on a new host: ${join}`];
+    },
+    grow: () => [`on a new host: ${join}`],
+    renew: (certificate, owner) => (certificate.use === 'authority' ? advice.renew(certificate, owner) : renew),
+    restart: `ssh {host} '${restart}'`,
+  };
+}
 
 /** Whether a voter that this client and its peers have lost may run on the other side of a cut. */
 function mayRun({ state, liveness, address = '', error }: Member): boolean {

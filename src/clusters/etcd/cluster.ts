@@ -6,11 +6,13 @@
  *     connection.ts ─► survey.ts, channel.ts       finds the members, logs in, and checks which member has answered
  */
 
+import type { Site } from '../access/choice.js';
 import type { Cluster } from '../model.js';
-import { advice } from './advice.js';
+import { advice, adviceUnder } from './advice.js';
 import type { EtcdOptions } from './channel.js';
 import { etcdClaims } from './claims.js';
 import { EtcdConnection } from './connection.js';
+import { distributionNamed } from './distributions.js';
 import { EtcdKeys } from './keys.js';
 import { look } from './look.js';
 import { etcdMembership } from './membership.js';
@@ -23,7 +25,8 @@ import { stateHashesOf } from './state-hashes.js';
 import { transferLeader } from './transfer.js';
 
 /** An etcd cluster. It connects on the first call. */
-export function openCluster(options: EtcdOptions): Cluster {
+export function openCluster(options: EtcdOptions, site: Site = {}): Cluster {
+  const distribution = distributionNamed(site.distribution);
   const connection = new EtcdConnection(options);
   const ports = new PeerPorts(options);
   const observe: Cluster['observe'] = ({ isThorough } = {}) =>
@@ -31,7 +34,7 @@ export function openCluster(options: EtcdOptions): Cluster {
   const forKeys = new EtcdConnection({ ...options, needsStatus: false });
   // A renewal runs beside the looks, and must not change what they have seen.
   const forClaims = new EtcdConnection(options);
-  const recovery = async () => (await import('./recovery/recovery.js')).etcdRecovery(connection, ports);
+  const recovery = async () => (await import('./recovery/recovery.js')).etcdRecovery(connection, ports, site);
   return {
     observe,
     async listNames() {
@@ -42,7 +45,7 @@ export function openCluster(options: EtcdOptions): Cluster {
         role: isLearner ? 'learner' : 'voter',
       }));
     },
-    advice,
+    advice: distribution ? adviceUnder(distribution) : advice,
     meter: etcdMeter(connection),
     leadership: { transfer: (to, maxLag) => transferLeader(connection, to?.toString(), maxLag) },
     membership: etcdMembership(connection, observe),

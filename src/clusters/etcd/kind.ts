@@ -6,12 +6,22 @@ export const etcd: OtherKind = {
   title: 'an etcd cluster',
   fromEnvironment: (env) => etcdctlVariables(env, async (access) => (await import('./access.js')).settle(access)),
   exportedSettings: etcdctlSettings,
-  contextFields: ['user', 'skipVerify'],
+  contextFields: ['user', 'skipVerify', 'distribution', 'dataDir'],
+  hosted: {
+    files: [
+      '/etc/kubernetes/manifests/etcd.yaml',
+      ...['k3s', 'rke2'].map((name) => `/var/lib/rancher/${name}/server/db/etcd/config`),
+    ],
+    distributions: ['kubeadm', 'k3s', 'rke2'],
+    read: async (...file) => (await import('./control-plane.js')).readControlPlane(...file),
+  },
   recognises: async (access) => (await import('./access.js')).recognises(access),
   withoutSecrets: async (access) => (await import('./access.js')).withoutSecrets(access),
   async open(opening) {
     const target = await (await import('./access.js')).targetOf(opening);
-    return (await import('./cluster.js')).openCluster({ ...target, timeoutMs: opening.timeoutMs ?? target.timeoutMs });
+    const { found, context } = opening.chosen;
+    const { openCluster } = await import('./cluster.js');
+    return openCluster({ ...target, timeoutMs: opening.timeoutMs ?? target.timeoutMs }, found ?? context);
   },
   otherTool: (command) => hintFor(command, otherTools) ?? 'etcdctl --help',
 };

@@ -37,7 +37,7 @@ const BACKUP_NAME = new RegExp(
   String.raw`^(?<cluster>[a-z]+-[0-9a-f]{1,16})-(?<time>\d{8}T\d{6}\.\d{3}Z)` +
     String.raw`(?:-n(?<run>${count})-s(?<family>${mark})\.(?<generation>${count})-r(?<position>${count})` +
     `(?:-w(?<lastWrite>${mark})(?<content>${mark})?)?(?:-f(?<founding>${mark}))?-m(?<members>(?:${mark})*))?` +
-    String.raw`\.snap(?:\.gz)?$`,
+    String.raw`\.snap(?:\.gz)?(?:\.age)?$`,
 );
 
 /** `PRODUCT-ID`. It shows the beginning of an id that is in hex. */
@@ -50,9 +50,10 @@ export function clusterLabel(product: string, id: string): string {
 export function backupName(
   { cluster, timeMs, place }: Omit<BackupName, 'place'> & { readonly place?: Place | 'suspect' | undefined },
   isCompressed: boolean,
+  isEncrypted = false,
 ): string {
   const parts = [cluster, timeText(timeMs), ...(typeof place === 'object' ? placeParts(place) : [place])];
-  return `${parts.filter(Boolean).join('-')}.snap${isCompressed ? '.gz' : ''}`;
+  return `${parts.filter(Boolean).join('-')}.snap${isCompressed ? '.gz' : ''}${isEncrypted ? '.age' : ''}`;
 }
 
 function placeParts({

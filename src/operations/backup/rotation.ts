@@ -14,7 +14,7 @@ import { verifySnapshot } from '../../snapshots/readers.js';
 import { type BackupFile, CLOCK_SKEW_MS_MAX, fileNamesIn, listBackups } from './backup-folder.js';
 import { type BackupName, backupName, clusterLabel, parseBackupName, seriesOf } from './backup-name.js';
 import { expiredBackups, type Retention } from './retention.js';
-import { type SavedSnapshot, saveSnapshotFile } from './save.js';
+import { type SavedSnapshot, type SaveOptions, saveSnapshotFile } from './save.js';
 import {
   earlierInSeries,
   isInSeries,
@@ -67,16 +67,17 @@ export async function addBackup(
   folder: string,
   run: BackupRun,
   download: Download,
-  gzip: boolean,
+  { gzip = false, encrypt }: Pick<SaveOptions, 'gzip' | 'encrypt'>,
 ): Promise<AddedBackup> {
   const { product, id, timeMs, before } = run;
   const pathOf = (name: Omit<Parameters<typeof backupName>[0], 'timeMs'>) =>
-    join(folder, backupName({ ...name, timeMs }, gzip));
+    join(folder, backupName({ ...name, timeMs }, gzip, encrypt !== undefined));
   const cluster = clusterLabel(product, id ?? '0');
   let placement: Placement | undefined;
   let path = pathOf({ cluster });
   const saved = await saveSnapshotFile(path, download, {
     gzip,
+    encrypt,
     revisions: before.map(positionOf),
     async finalPath({ snapshot, mismatch }, partial) {
       placement = mismatch?.isSuspect ? undefined : await choosePlace(folder, run, snapshot, partial);
@@ -183,7 +184,12 @@ export async function removeExpired(folder: string, added: AddedBackup, retentio
   };
   const warnings = [
     ...keeping('W_FUTURE_BACKUP', future, 'with a future date', 'check the clock'),
-    ...keeping('W_OTHER_BACKUP', doubtful, 'that this one may not continue', 'move such files away'),
+    ...keeping(
+      'W_OTHER_BACKUP',
+      doubtful,
+      path.endsWith('.age') ? 'that cannot be compared with an encrypted one' : 'that this one may not continue',
+      'move such files away',
+    ),
   ];
   return { removed, warnings, error: failures.length > 0 ? notRemoved(backup, failures) : undefined };
 }

@@ -1,10 +1,12 @@
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import type { FileHandle } from 'node:fs/promises';
-import { pipeline, type Writable } from 'node:stream';
+import { PassThrough, pipeline, type Writable } from 'node:stream';
 import { constants, createGzip } from 'node:zlib';
 import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError, reasonOf, usageError } from '../../base/errors.js';
 import type { Download, Mismatch } from '../../clusters/snapshots.js';
+import type { Encrypt } from '../../input/age.js';
 import { binaryFormatOf, peek, raftArchive } from '../../input/formats.js';
 import { type OnProgress, openSnapshot, recogniseSnapshot, type SnapshotInput } from '../../input/snapshot-input.js';
 import { progressBar } from '../../output/progress-bar.js';
@@ -16,6 +18,8 @@ import { type InFormat, verifySnapshot } from '../../snapshots/readers.js';
 export interface SaveOptions {
   /** Compress the file, unless its source has done that. */
   readonly gzip?: boolean;
+  /** The plain bytes then reach no file that has a name. */
+  readonly encrypt?: Encrypt | undefined;
   /** See `verifySnapshot`. */
   readonly revisions?: readonly number[];
   /** See `writeWholeFile`. */
@@ -28,9 +32,12 @@ export interface SavedSnapshot {
   readonly mismatch?: Mismatch | undefined;
 }
 
-/** Saves a snapshot atomically. It gets its name after it has been read back and verified. */
+/** Saves a snapshot atomically. It gets its name after it has been verified: read back, or before its encryption. */
 export function saveSnapshotFile(path: string, download: Download, options: SaveOptions = {}) {
   const fill = async (file: FileHandle, partial: string) => {
+    if (options.encrypt !== undefined) {
+      return passThrough(download, (bytes) => file.appendFile(bytes).catch(cannotWriteSnapshot), options);
+    }
     const chunks = asAnnounced(download);
     for await (const chunk of options.gzip ? gzipped(chunks) : chunks) {
       await file.appendFile(chunk).catch(cannotWriteSnapshot);
@@ -44,7 +51,7 @@ export function saveSnapshotFile(path: string, download: Download, options: Save
   return writeWholeFile(path, 0o600, fill, options.finalPath);
 }
 
-async function* gzipped(input: AsyncGenerator<Buffer>): AsyncGenerator<Buffer> {
+async function* gzipped(input: AsyncIterator<Buffer>): AsyncGenerator<Buffer> {
   const { head, chunks } = await peek(input);
   if (binaryFormatOf(head) === raftArchive) return yield* chunks;
   // The source holds its snapshot until the last byte, so speed counts for more than size.
@@ -55,25 +62,52 @@ async function* gzipped(input: AsyncGenerator<Buffer>): AsyncGenerator<Buffer> {
 
 /** More than the hash at the end of a file, so that the bytes that are written are never a whole database. */
 const WITHHELD_BYTES = 64;
+const PASSED_BYTES_MAX = 1024 * 1024;
 
 /** Streams a snapshot. Its end is written only after all of it is verified, so a damaged one arrives cut short. */
-export async function streamSnapshot(out: Writable, download: Download) {
-  const write = (bytes: Buffer) =>
+export function streamSnapshot(out: Writable, download: Download, options: SaveOptions = {}) {
+  const write = (bytes: Uint8Array) =>
     new Promise<void>((resolve, reject) => {
       out.write(bytes, (error) => (error ? reject(error) : resolve()));
     }).catch(cannotWriteSnapshot);
+  return passThrough(download, write, options);
+}
+
+/** Verifies a download while it is packed and written. */
+async function passThrough(download: Download, write: (bytes: Uint8Array) => Promise<void>, options: SaveOptions) {
+  const { gzip, encrypt, revisions } = options;
+  const plain = new PassThrough({ highWaterMark: PASSED_BYTES_MAX });
+  const packed = gzip ? gzipped(plain[Symbol.asyncIterator]()) : plain;
+  const written = (async () => {
+    for await (const bytes of encrypt ? encrypt(packed) : packed) await write(bytes);
+  })();
+  // A failed write must also end a wait for room in the buffer.
+  const failed = new AbortController();
+  written.catch((thrown: unknown) => failed.abort(thrown));
   let withheld = Buffer.alloc(0);
   async function* copied() {
     for await (const chunk of asAnnounced(download)) {
       yield chunk;
       const unwritten = Buffer.concat([withheld, chunk]);
-      await write(unwritten.subarray(0, -WITHHELD_BYTES));
       withheld = unwritten.subarray(-WITHHELD_BYTES);
+      if (!plain.write(unwritten.subarray(0, -WITHHELD_BYTES))) await once(plain, 'drain', failed).catch(() => written);
     }
   }
-  const snapshot = await verifyDownload(download, recogniseSnapshot(nameOf(download), copied()));
-  await write(withheld);
-  return compared(snapshot, download);
+  try {
+    const snapshot = await verifyDownload(
+      download,
+      recogniseSnapshot(nameOf(download), copied()),
+      undefined,
+      revisions,
+    );
+    plain.end(withheld);
+    await written;
+    return await compared(snapshot, download);
+  } finally {
+    // An encrypted stream must not get its last block, which would say that it is whole.
+    plain.destroy();
+    await written.catch(() => undefined);
+  }
 }
 
 async function compared(snapshot: InFormat<VerifiedSnapshot>, download: Download): Promise<SavedSnapshot> {

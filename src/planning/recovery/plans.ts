@@ -69,7 +69,7 @@ export interface PlannedSurvivor extends RestoredMember {
 export interface RestorePlan extends Plan {
   readonly snapshot: Omit<
     SnapshotFacts,
-    'clusterName' | 'stateMachine' | 'configuration' | 'members' | 'preferredZone'
+    'clusterName' | 'stateMachine' | 'configuration' | 'members' | 'preferredZone' | 'encryptionKeys'
   >;
   readonly members: readonly RestoredMember[];
   /** Members in the snapshot that the restored cluster does not have. */
@@ -96,6 +96,8 @@ export interface SnapshotFacts extends Pick<CollectedNode, 'clusterId' | 'cluste
   readonly configuration: ConfigurationAt;
   /** The zone to which the leadership returns, also after the restore. */
   readonly preferredZone?: string | undefined;
+  /** The keys with which Kubernetes has encrypted current values, such as `aescbc:key1`. */
+  readonly encryptionKeys?: readonly string[];
   /** Set for the snapshot of another product. It has no members, its cluster id is empty, and its index is 0. */
   readonly imported?: ImportedKeys;
 }

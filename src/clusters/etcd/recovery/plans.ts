@@ -6,6 +6,7 @@ import { majority } from '../../../base/majority.js';
 import { findMember } from '../../../base/member-id.js';
 import { shellWord } from '../../../base/shell-word.js';
 import { counted } from '../../../base/words.js';
+import { neededKeysText } from '../../../kubernetes/encryption.js';
 import {
   type ManualPlan,
   type NewMember,
@@ -48,7 +49,7 @@ export function restorePlan(
     id: Risk.running,
     message: 'members of the old cluster are running',
     facts: inState('running', [...found.old, ...found.endpoints]),
-    hint: 'stop them; to keep their newer data, see raftctl recover plan --help; to plan while they run',
+    hint: 'stop them; to keep their newer data, see raftctl recover plan --help; to test the file, see raftctl snapshot drill --help; to plan while they run',
   };
   // A file without members is an export of raftctl's own nodes, and that move loses nothing.
   const keepsRevisions = base.members.length === 0;
@@ -113,16 +114,19 @@ function finish(
   }
   const members = decision.members.map(({ name, peerAddresses }) => ({ name, peerAddresses }));
   const dropped = old.filter((member) => !members.some((one) => sharesAddress(one, member))).map(({ name }) => name);
+  const { encryptionKeys = [] } = decision.base;
   const { steps, notes } = stepsOf(decision, options);
   return {
     sources: sources.map((source) => {
       const { name, type, revision, index, problem } = source;
       return { name, type, revision, index, problem, isChosen: source === decision.base };
     }),
+    ...(encryptionKeys.length > 0 && { encryptionKeys }),
     oldMembers: old,
     members,
     mayBeLost,
     notes: [
+      ...(encryptionKeys.length > 0 ? [neededKeysText(encryptionKeys)] : []),
       ...notes,
       ...(dropped.length === 0
         ? []

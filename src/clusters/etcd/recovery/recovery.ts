@@ -9,6 +9,7 @@
 import { isAbsolute } from 'node:path';
 import { orError, RaftctlError, usageError } from '../../../base/errors.js';
 import { memberName } from '../../../base/member-id.js';
+import type { Site } from '../../access/choice.js';
 import type { PlanOptions, Recovery } from '../../recovery.js';
 import type { EtcdConnection } from '../connection.js';
 import type { PeerPorts } from '../peer-ports.js';
@@ -17,7 +18,13 @@ import { probeEndpoints, probeMembers } from './old-members.js';
 import { parsePeers, recoveryPlan, restorePlan, sharesAddress, unknownRoles } from './plans.js';
 import { memberSources, newestFirst, readSource, type Source } from './sources.js';
 
-export function etcdRecovery(connection: EtcdConnection, ports: PeerPorts): Recovery {
+export function etcdRecovery(connection: EtcdConnection, ports: PeerPorts, site: Site): Recovery {
+  const onSite = (options: PlanOptions) => ({
+    ...options,
+    distribution: site.distribution,
+    dataDir: options.dataDir ?? site.dataDir,
+  });
+
   /** The files come first. They take long, and the state of the members must be fresh. */
   async function gather(paths: readonly string[], { dataDir, asksEndpoints, onProgress }: PlanOptions) {
     if (dataDir !== undefined && !isAbsolute(dataDir)) throw usageError('--data-dir: must be an absolute path');
@@ -51,7 +58,12 @@ export function etcdRecovery(connection: EtcdConnection, ports: PeerPorts): Reco
       const mayLackNames = (live[0] ?? base).mayLackNames === true;
       const started = current.filter(({ role, name }) => role === 'voter' && (name !== null || mayLackNames));
       const voters = old.filter(({ id }) => started.some((one) => one.id === id));
-      return restorePlan({ sources: newestFirst([base, ...live]), old, endpoints }, base, wanted ?? voters, options);
+      return restorePlan(
+        { sources: newestFirst([base, ...live]), old, endpoints },
+        base,
+        wanted ?? voters,
+        onSite(options),
+      );
     },
 
     async planRecovery(request, options) {
@@ -59,7 +71,7 @@ export function etcdRecovery(connection: EtcdConnection, ports: PeerPorts): Reco
       if (survey !== undefined) refuseLeader(survey);
       const sources = newestFirst([...files, ...live]);
       const old = await probeMembers(sources[0]?.members ?? [], survey, ports);
-      return recoveryPlan({ sources, old, endpoints }, request, options);
+      return recoveryPlan({ sources, old, endpoints }, request, onSite(options));
     },
   };
 }

@@ -4,6 +4,7 @@ import { stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { optional, orError, RaftctlError, usageError } from '../../../base/errors.js';
 import { memberName } from '../../../base/member-id.js';
+import { identityPath } from '../../../input/age.js';
 import { etcdSnapshot, ownSnapshot } from '../../../input/formats.js';
 import { inputChunks } from '../../../input/read-input.js';
 import {
@@ -18,8 +19,9 @@ import { Contents, Database } from '../../../snapshots/etcd/database.js';
 import type { SnapshotMember } from '../../../snapshots/key-file.js';
 import type { PlanSource } from '../../recovery.js';
 import type { EtcdConnection } from '../connection.js';
+import type { Distribution } from '../distributions.js';
 import { findDataProblems } from '../divergence.js';
-import { isKubernetesKey, servesKubernetes } from '../kubernetes.js';
+import { KubernetesSigns, servedDistribution, servesKubernetes } from '../kubernetes.js';
 import type { Survey } from '../survey.js';
 import { type LogEnd, readLogEnd } from './wal.js';
 
@@ -32,10 +34,11 @@ export interface Source extends Omit<PlanSource, 'isChosen'> {
   readonly version: string | undefined;
   /** Undefined if a member does not let this client read. */
   readonly hasKubernetesKeys: boolean | undefined;
+  readonly distribution?: Distribution | undefined;
+  /** Those of its current values. Only a file tells them. */
+  readonly encryptionKeys?: readonly string[];
   /** Undefined for a member. */
-  readonly file?:
-    | { readonly path: string; readonly sha256: string; readonly packing: SnapshotInput['packing'] }
-    | undefined;
+  readonly file?: StoredFile | undefined;
   readonly log?: LogEnd | undefined;
   /** The types of its alarms. */
   readonly alarms: readonly string[];
@@ -43,6 +46,13 @@ export interface Source extends Omit<PlanSource, 'isChosen'> {
   readonly mayLackNames?: boolean;
   /** The file has one valid meta page, which may be that of the commit before the last. */
   readonly hasBadMetaPage?: boolean;
+}
+
+interface StoredFile extends Pick<SnapshotInput, 'packing'> {
+  readonly path: string;
+  readonly sha256: string;
+  /** The identity that has decrypted it. */
+  readonly identity?: string | undefined;
 }
 
 /** Verifies a snapshot, a database, or the database of a data directory. @throws RaftctlError E_USAGE, E_CORRUPT */
@@ -62,9 +72,9 @@ export async function readSource(name: string, onProgress?: OnProgress): Promise
   await using file = await asFile(input);
   const database = new Database(input, file, (await file.stat()).size, isSurvivor);
   const contents = new Contents();
-  let hasKubernetesKeys = false;
+  const signs = new KubernetesSigns();
   for await (const versions of database.verifying(contents)) {
-    hasKubernetesKeys ||= versions.some(({ key }) => isKubernetesKey(key));
+    for (const version of versions) signs.add(version);
   }
   const log = isDirectory ? await readLogEnd(join(name, 'member', 'wal')) : undefined;
   const { revision, members, settings, sha256 } = contents;
@@ -78,8 +88,10 @@ export async function readSource(name: string, onProgress?: OnProgress): Promise
     clusterId: log?.clusterId,
     members,
     version: settings.clusterVersion,
-    hasKubernetesKeys,
-    file: { path, sha256, packing: input.packing },
+    hasKubernetesKeys: signs.hasKeys,
+    distribution: signs.distribution,
+    encryptionKeys: signs.needed.labels(),
+    file: { path, sha256, packing: input.packing, identity: input.isEncrypted ? identityPath() : undefined },
     log,
     alarms: [...contents.alarms],
     mayLackNames: contents.mayHaveOldRecords,
@@ -128,6 +140,7 @@ export async function memberSources(connection: EtcdConnection, survey: Survey):
         version: status.version,
         alarms: status.alarms.map(({ type }) => type),
         hasKubernetesKeys: await optional(servesKubernetes(connection, id)),
+        distribution: await optional(servedDistribution(connection, id)),
       },
     ];
   });

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Subcode } from '../../../base/error-codes.js';
 import { orError, RaftctlError } from '../../../base/errors.js';
 import type { ReadOptions } from '../../../client/index.js';
+import { Census, type CensusResult } from '../../../kubernetes/census.js';
 import { toRange } from '../../../rpc/keys/messages.js';
 import type { KeyFile, KeyPair, OnProgress } from '../../../snapshots/key-file.js';
 import { bytesOf, KeyPager, keyAfter } from '../key-pager.js';
@@ -15,6 +16,8 @@ export interface StoredUsage extends Usage {
   readonly revision: number;
   /** The oldest revision that can be read. */
   readonly oldestRevision: number;
+  /** Null if no key holds an object of Kubernetes. */
+  readonly kubernetes: CensusResult | null;
 }
 
 /** How often one page may find that the history has been compacted again. */
@@ -25,18 +28,21 @@ export async function measureFile(file: KeyFile, options: TallyOptions): Promise
   const tally = new Tally(options);
   const prefix = Buffer.from(options.prefix);
   for (;;) {
+    const census = new Census();
     for await (const changes of file.changes()) {
       for (const change of changes) {
         if (prefix.length > 0 && !prefix.equals(change.key.subarray(0, prefix.length))) continue;
         const bytes = bytesOf(change);
-        if (change.isCurrent) tally.add(change.key, current(bytes, 0), change.lease);
-        else tally.add(change.key, old(bytes));
+        const figures = change.isCurrent ? current(bytes, 0) : old(bytes);
+        tally.add(change.key, figures, change.isCurrent ? change.lease : undefined);
+        census.add(change, figures);
       }
     }
-    if (!tally.isPartial) break;
+    const oldestRevision = Math.max(1, file.compactedRevision);
+    if (!tally.isPartial)
+      return { ...tally.usage(), revision: file.revision, oldestRevision, kubernetes: census.result() };
     tally.restart();
   }
-  return { ...tally.usage(), revision: file.revision, oldestRevision: Math.max(1, file.compactedRevision) };
 }
 
 /**
@@ -52,6 +58,7 @@ export async function measureCluster(
   const tally = new Tally({ ...options, isSorted: true });
   const query = { ...toRange({ prefix: options.prefix }), consistency: options.consistency };
   const history = new History(keys, query);
+  const census = new Census();
   let total: number | undefined;
   let [done, revision, startMs] = [0, 0, performance.now()];
   for await (const { kvs, count, more, header } of new KeyPager((...page) => keys.range(...page)).pages(query)) {
@@ -59,14 +66,18 @@ export async function measureCluster(
     const oldRevisionsOf = await history.counter(kvs, revision);
     const busyMs = performance.now() - startMs;
     const rest = more && sleep(busyMs);
-    for (const pair of kvs) tally.add(pair.key, current(bytesOf(pair), oldRevisionsOf(pair)), pair.lease);
+    for (const pair of kvs) {
+      const figures = current(bytesOf(pair), oldRevisionsOf(pair));
+      tally.add(pair.key, figures, pair.lease);
+      census.add(pair, figures);
+    }
     done += kvs.length;
     total ??= count;
     onProgress?.(done, total);
     await rest;
     startMs = performance.now();
   }
-  return { ...tally.usage(), revision, oldestRevision: history.oldest };
+  return { ...tally.usage(), revision, oldestRevision: history.oldest, kubernetes: census.result() };
 }
 
 /** Counts the writes of a period as old revisions. The period begins when the cluster has accepted the watch. */

@@ -1,0 +1,114 @@
+/** Files that are encrypted with age (https://age-encryption.org/v1). The library is loaded on first use. */
+import type { Stats } from 'node:fs';
+import { messageOf, RaftctlError, usageError } from '../base/errors.js';
+import { readInputText } from './read-file.js';
+import { CREDENTIAL_BYTES_MAX, inputChunks } from './read-input.js';
+
+const library = () => import('age-encryption');
+
+/** The identity file of the running command. It is read once, because it may be a pipe. */
+let identity: { readonly path: string; keys?: Promise<string[]> } | undefined;
+
+/** Sets the identity for all snapshots that this command opens, however deep in the code. */
+export function useIdentity(path: string | undefined): void {
+  identity = path ? { path } : undefined;
+}
+
+/** The path of that file. */
+export function identityPath(): string | undefined {
+  return identity?.path;
+}
+
+/** The lines of a file of `age-keygen`, or of a list of recipients, without comments. */
+async function keyLines(path: string, wanted: string): Promise<string[]> {
+  const text = await readInputText(path, wanted, { bytesMax: CREDENTIAL_BYTES_MAX });
+  const lines = text.split(/[\r\n]+/).map((line) => line.trim());
+  const keys = lines.filter((line) => line !== '' && !line.startsWith('#'));
+  if (keys.length === 0) throw usageError(`${path} has no key`);
+  return keys;
+}
+
+/**
+ * Decrypts as it reads. No byte is yielded before its block is authenticated.
+ * @throws RaftctlError E_USAGE without a fitting identity; E_CORRUPT
+ */
+export async function* decrypted(name: string, chunks: AsyncIterableIterator<Buffer>): AsyncGenerator<Buffer> {
+  try {
+    if (identity === undefined) {
+      throw usageError(`${name} is encrypted with age`, 'add --identity FILE, with the private key');
+    }
+    const { path } = identity;
+    identity.keys ??= keyLines(path, 'an identity of age');
+    const decrypter = new (await library()).Decrypter();
+    for (const key of await identity.keys) {
+      try {
+        decrypter.addIdentity(key);
+      } catch {
+        // The library's message could show a part of the key.
+        throw usageError(
+          `${path} has a line that is not an identity of age`,
+          'name a file of age-keygen; keys of SSH and plugins are not read',
+        );
+      }
+    }
+    const plain = await decrypter.decrypt(ReadableStream.from(chunks)).catch((cause: unknown) => {
+      if (!messageOf(cause).includes('no identity matched')) throw cause;
+      throw usageError(`${name} is not encrypted to the identity in ${path}, or its header is damaged`);
+    });
+    for await (const bytes of plain) yield Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  } catch (cause) {
+    if (cause instanceof RaftctlError) throw cause;
+    throw new RaftctlError('E_CORRUPT', `${name}: the age file is damaged or cut short: ${messageOf(cause)}`, {
+      cause,
+    });
+  } finally {
+    await chunks.return?.();
+  }
+}
+
+/** Encrypts a stream as it is read. An error of the input passes through. */
+export type Encrypt = (chunks: AsyncIterable<Buffer>) => AsyncGenerator<Uint8Array>;
+
+/** Undefined without recipients. @throws RaftctlError E_USAGE */
+export async function encryptionTo(typed: readonly string[] = [], file?: string): Promise<Encrypt | undefined> {
+  const recipients = [...typed, ...(file === undefined ? [] : await keyLines(file, 'a list of recipients'))];
+  if (recipients.length === 0) return undefined;
+  const encrypter = new (await library()).Encrypter();
+  try {
+    for (const recipient of recipients) encrypter.addRecipient(recipient);
+    // This refuses a mix of post-quantum and other recipients, before any download.
+    await encrypter.encrypt('');
+  } catch (cause) {
+    // A private key that was given by mistake must not be shown.
+    const isKey = recipients.every((recipient) => recipient.startsWith('age1'));
+    const message = isKey
+      ? `the recipients cannot be used: ${messageOf(cause)}`
+      : 'a recipient does not begin with age1';
+    throw usageError(message, 'age-keygen -y FILE prints the recipient of an identity; keys of SSH are not supported');
+  }
+  return async function* (chunks) {
+    yield* await encrypter.encrypt(ReadableStream.from(chunks));
+  };
+}
+
+const [NONCE_BYTES, TAG_BYTES, BLOCK_BYTES] = [16, 16, 64 * 1024];
+
+/** A header of a thousand post-quantum recipients fits. */
+const HEADER_BYTES_MAX = 2 * 1024 * 1024;
+
+/** Makes the few checks that need no identity. Returns the size of the file. @throws RaftctlError E_CORRUPT, E_USAGE */
+export async function checkLocked(path: string): Promise<number> {
+  let [head, bytes] = ['', 0];
+  const noteSize = ({ size }: Stats) => {
+    bytes = size;
+  };
+  for await (const chunk of inputChunks(path, noteSize)) {
+    head += chunk.toString('latin1');
+    if (head.length > HEADER_BYTES_MAX) break;
+  }
+  const header = /^age-encryption\.org\/v1\n(?:[ -~]*\n)+?--- [A-Za-z0-9+/]{43}\n/.exec(head)?.[0];
+  if (header === undefined) throw new RaftctlError('E_CORRUPT', `${path} is damaged: it lacks the header of age`);
+  const payloadBytes = bytes - header.length - NONCE_BYTES;
+  if ((payloadBytes - 1) % (BLOCK_BYTES + TAG_BYTES) >= TAG_BYTES) return bytes;
+  throw new RaftctlError('E_CORRUPT', `${path} is damaged: it is cut short`);
+}

@@ -1,0 +1,80 @@
+/** Makes an object fit for `kubectl apply`, and prints it. */
+import { Document, Scalar, visit } from 'yaml';
+import { isObject, partOf } from './objects.js';
+import type { JsonObject } from './protobuf.js';
+
+/** An owner that is created again gets a new uid. With the old one, the garbage collector would delete the object. */
+const serverMetadata = [
+  ...['uid', 'resourceVersion', 'generation', 'selfLink', 'managedFields', 'ownerReferences'],
+  ...['creationTimestamp', 'deletionTimestamp', 'deletionGracePeriodSeconds'],
+];
+const jobLabels = ['controller-uid', 'batch.kubernetes.io/controller-uid'];
+
+/** By API version and kind: further fields that refer to the old object, or that the server has assigned. */
+const cleaners: Readonly<Record<string, (object: JsonObject) => void>> = {
+  'v1.Service'(service) {
+    const spec = partOf(service, 'spec');
+    if (spec['clusterIP'] !== 'None') drop(spec, ['clusterIP', 'clusterIPs']);
+  },
+  // With the old uid, the volume would count as released, and its data could be deleted.
+  'v1.PersistentVolume': (volume) => drop(partOf(volume, 'spec', 'claimRef'), ['uid', 'resourceVersion']),
+  'v1.PersistentVolumeClaim': (claim) =>
+    drop(partOf(claim, 'metadata', 'annotations'), [
+      'pv.kubernetes.io/bind-completed',
+      'pv.kubernetes.io/bound-by-controller',
+    ]),
+  // The server issues a new token. With the old uid of the account, it would delete the Secret.
+  'v1.Secret'(secret) {
+    if (secret['type'] !== 'kubernetes.io/service-account-token') return;
+    drop(secret, ['data']);
+    drop(partOf(secret, 'metadata', 'annotations'), ['kubernetes.io/service-account.uid']);
+  },
+  'batch/v1.Job'(job) {
+    const spec = partOf(job, 'spec');
+    if (spec['manualSelector'] === true) return;
+    drop(spec, ['selector']);
+    for (const parent of [job, partOf(spec, 'template')]) drop(partOf(parent, 'metadata', 'labels'), jobLabels);
+  },
+};
+
+function drop(object: JsonObject, fields: readonly string[]): void {
+  for (const field of fields) delete object[field];
+}
+
+/** Removes the fields that the server owns. */
+export function dropServerFields(object: JsonObject): void {
+  drop(object, ['status']);
+  drop(partOf(object, 'metadata'), serverMetadata);
+  drop(partOf(object, 'metadata', 'annotations'), ['kubectl.kubernetes.io/last-applied-configuration']);
+  cleaners[`${object['apiVersion']}.${object['kind']}`]?.(object);
+}
+
+/** Whether a controller creates the object again by itself. */
+export function isMadeByController(object: JsonObject): boolean {
+  const { ownerReferences, name, annotations, labels } = partOf(object, 'metadata');
+  if (Array.isArray(ownerReferences) && ownerReferences.some((owner) => isObject(owner) && owner['controller']))
+    return true;
+  if (object['apiVersion'] !== 'v1') return false;
+  if (object['kind'] === 'Endpoints') return isObject(labels) && 'endpoints.kubernetes.io/managed-by' in labels;
+  if (object['kind'] === 'ConfigMap') return name === 'kube-root-ca.crt';
+  const isBare = Object.keys(object).length === 3 && !annotations && !labels;
+  return object['kind'] === 'ServiceAccount' && name === 'default' && isBare;
+}
+
+/** A terminal obeys these characters, or kubectl's parser takes them for line breaks or refuses them. */
+const unsafe = /[\u007f-\u009f\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff\ufffe\uffff]/g;
+
+/** One YAML document. kubectl reads YAML 1.1, in which `on` and `010` need quotes too. */
+export function manifestText(object: JsonObject): string {
+  const document = new Document(object, { compat: 'yaml-1.1', aliasDuplicateObjects: false, sortMapEntries: true });
+  visit(document, {
+    Scalar(_, scalar) {
+      const { value } = scalar;
+      // kubectl's parser also takes `<<` for a merge, and refuses some blocks that begin with white space.
+      if (typeof value === 'string' && (/^\s|^<<$/.test(value) || value.search(unsafe) >= 0))
+        scalar.type = Scalar.QUOTE_DOUBLE;
+    },
+  });
+  const text = document.toString({ lineWidth: 0, indentSeq: false, doubleQuotedAsJSON: true, singleQuote: false });
+  return text.replace(unsafe, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}
