@@ -39,7 +39,7 @@ once('compiling', 'dist/.compiled', digestOfFiles([...sourcesBelow(folders), ...
 });
 
 const product = [...sourcesBelow(['src', 'commands']), ...filesBelow('proto')];
-const packers = ['.ci/bundle.js', '.ci/library-files.js', 'man/generate.js'];
+const packers = ['.ci/bundle.js', '.ci/library-files.js', '.ci/licences.js', 'man/generate.js'];
 once('bundling', 'dist/.bundled', digestOfFiles([...product, ...settings, ...packers]), () => {
   run(process.execPath, ['.ci/bundle.js']);
   run(process.execPath, ['.ci/library-files.js']);

@@ -6,6 +6,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { build } from 'rolldown';
 import { tableOf } from '../dist/src/cli/completion/table.js';
+import { licenceOf } from './licences.js';
 
 process.chdir(`${import.meta.dirname}/..`);
 
@@ -49,25 +50,9 @@ writeFileSync('dist/bundle/completion.json', JSON.stringify([...tableOf(new Map(
 
 const modules = [...program.output, ...node.output].flatMap(({ moduleIds = [] }) => moduleIds);
 const packages = new Set(modules.flatMap((id) => id.match(/^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/)?.[0] ?? []));
-writeFileSync('dist/bundle/LICENSES.txt', [...new Set([...packages].map(licenceOf))].sort().join('\n'));
-
-/** The licence and notices of a bundled package. Its licence requires that they accompany each copy. */
-function licenceOf(folder) {
-  const read = (file) => readFileSync(`${folder}/${file}`, 'utf8');
-  const { name, version, license } = JSON.parse(read('package.json'));
-  const texts = readdirSync(folder)
-    .filter((file) => /^(licen[cs]e|copying|notice)/i.test(file))
-    .map(read);
-  if (texts.length === 0) texts.push(...copyrightHeaders(folder));
-  if (texts.length === 0) throw new Error(`${name} has no licence text: add it to the external packages`);
-  return `==== ${name} ${version}${license ? `: ${license}` : ''}\n\n${texts.join('\n').trim()}\n`;
-}
-
-/** For a package without a licence file. The Apache licence that such headers refer to is in LICENSE. */
-function copyrightHeaders(folder) {
-  const sources = modules.filter((id) => id.startsWith(`${folder}/`)).map((id) => readFileSync(id, 'utf8'));
-  return new Set(sources.flatMap((source) => source.match(/^\/\/ Copyright.*\n(\/\/.*\n)*/m)?.[0] ?? []));
-}
+const licences = new Set([...packages].map((folder) => licenceOf(folder, modules)));
+const own = licenceOf('.');
+writeFileSync('dist/bundle/LICENSES.txt', [own, ...[...licences].sort()].join('\n'));
 
 function bundle(entries, output) {
   return build({

@@ -2,18 +2,29 @@
 // Packs a built checkout, and uses the package outside it: the program, a node, the library and its types.
 // By default it needs no network, and links the checkout's dependencies. With `--install tarball` or
 // `--install git`, npm installs the tarball or the last commit: globally, and as a dependency.
+// `--install executable` makes the single executable instead, and uses it with no Node on the path.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 
 const { install } = parseArgs({ options: { install: { type: 'string' } } }).values;
-assert.ok([undefined, 'tarball', 'git'].includes(install), '--install takes tarball or git');
+assert.ok([undefined, 'tarball', 'git', 'executable'].includes(install), '--install takes tarball, git or executable');
 const checkout = dirname(import.meta.dirname);
 const { version, exports, dependencies, files } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
 const work = realpathSync(mkdtempSync(join(tmpdir(), 'raftctl-package-')));
@@ -23,6 +34,12 @@ const isolated = { PATH: process.env.PATH, HOME: work };
 const quiet = ['--no-audit', '--no-fund', '--prefer-offline'];
 
 try {
+  await (install === 'executable' ? checkExecutable() : checkPackage());
+} finally {
+  remove('.');
+}
+
+async function checkPackage() {
   const [packed] = JSON.parse(run('npm', ['pack', checkout, '--json', '--ignore-scripts']));
   const paths = packed.files.map(({ path }) => path);
   checkContent(paths);
@@ -40,8 +57,37 @@ try {
   process.stdout.write(
     `${packed.filename} works on Node ${process.version}: ${paths.length} files, ${packed.size} bytes\n`,
   );
-} finally {
-  remove('.');
+}
+
+async function checkExecutable() {
+  const built = join(checkout, run('npm', ['--prefix', checkout, 'run', '-s', 'binary']).trim());
+  execFileSync('sha256sum', ['--check', `${built}.sha256`], { cwd: dirname(built) });
+  const program = join(work, 'raftctl');
+  copyFileSync(built, program);
+  // No other program is on the path, and there is no temporary folder.
+  Object.assign(isolated, { PATH: work, TMPDIR: join(work, 'missing') });
+  const raftctl = (line, env) => run('raftctl', line.split(' '), { ...isolated, ...env });
+  assert.match(raftctl('playground --port 17400'), /healthy/);
+  assert.match(raftctl('version --licenses'), /^==== Node\.js.*^==== LMDB.*^==== lmdb .*^==== raftctl .*^==== yaml /ms);
+  await checkProgram(program, (address) => {
+    assert.match(run(program, ['__complete', 'bash', `raftctl -e ${address} leader transfer `], isolated), /\bn?1\b/);
+    raftctl(`snapshot save backup.snap -e ${address}`);
+    assert.match(raftctl('snapshot drill backup.snap', { TMPDIR: tmpdir() }), /^restored and compared/);
+  });
+  writeFileSync(
+    join(work, 'machine.js'),
+    "export default { name: 'echo', apply: (txn, command) => command, read() {} };",
+  );
+  const started = spawn(
+    program,
+    'node start --id 1 --data-dir data --listen 127.0.0.1:0 --log-level error --state-machine machine.js'.split(' '),
+    { cwd: work, env: isolated, stdio: ['ignore', 'pipe', 'inherit'] },
+  );
+  const exited = once(started, 'exit');
+  await Promise.race([once(started.stdout, 'data'), exited]);
+  started.kill();
+  assert.deepEqual(await exited, [0, null]);
+  process.stdout.write(`${basename(built)} works without Node: ${statSync(built).size} bytes\n`);
 }
 
 function run(command, args, env = process.env) {
@@ -90,7 +136,7 @@ function unpack(tarball) {
   return join(installed, 'bin/raftctl.js');
 }
 
-async function checkProgram(program) {
+async function checkProgram(program, whileItRuns) {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = `127.0.0.1:${server.address().port}`;
@@ -106,6 +152,7 @@ async function checkProgram(program) {
     raftctl(`cluster bootstrap --peer 1=${address} --timeout 60s`);
     raftctl(`kv put colour green -e ${address} --timeout 60s`);
     assert.equal(raftctl(`kv get colour -e ${address} --timeout 60s`).trim(), 'green');
+    whileItRuns?.(address);
   } finally {
     node.kill();
     await exited;

@@ -1,3 +1,4 @@
+import { Flags } from '@oclif/core';
 import { BaseCommand } from '../src/cli/command/base-command.js';
 
 export default class Version extends BaseCommand<typeof Version> {
@@ -7,11 +8,16 @@ export default class Version extends BaseCommand<typeof Version> {
     'raftctl version -q',
     "raftctl version --json | jq -r '.data.version'",
   ];
+  static override flags = { licenses: Flags.boolean({ description: 'print the licences of all that it contains' }) };
   static override kind = 'Version';
 
   async execute() {
     const { version } = this.config;
     const data = { version, node: process.version, platform: `${process.platform}-${process.arch}` };
+    if (this.flags.licenses) {
+      const licenses = await (await import('../src/cli/self.js')).readLicences();
+      return { data: { ...data, licenses }, text: '', content: licenses };
+    }
     return { data, text: `raftctl ${version}   node ${data.node}   ${data.platform}`, names: [`version/${version}`] };
   }
 }

@@ -1,4 +1,4 @@
-# Saves a backup every hour, and removes the expired ones. See docs/kubernetes.md.
+# Saves a backup every hour, and removes the expired ones. See docs/nodes-in-pods.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

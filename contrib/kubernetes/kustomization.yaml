@@ -1,4 +1,4 @@
-# See docs/kubernetes.md.
+# See docs/nodes-in-pods.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [settings.yaml, nodes.yaml, admin.yaml]

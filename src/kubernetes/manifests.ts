@@ -64,14 +64,16 @@ export function isMadeByController(object: JsonObject): boolean {
 /** A terminal obeys these characters, or kubectl's parser takes them for line breaks or refuses them. */
 const unsafe = /[\u007f-\u009f\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff\ufffe\uffff]/g;
 
+/** kubectl's parser also reads `1_0e1_0` as a number and `<<` as a merge, and refuses some blocks that begin with a tab. */
+const ambiguous = /^[-+.\d][-+.\d_a-fox]*$|^<<$|^\s/i;
+
 /** One YAML document. kubectl reads YAML 1.1, in which `on` and `010` need quotes too. */
 export function manifestText(object: JsonObject): string {
   const document = new Document(object, { compat: 'yaml-1.1', aliasDuplicateObjects: false, sortMapEntries: true });
   visit(document, {
     Scalar(_, scalar) {
       const { value } = scalar;
-      // kubectl's parser also takes `<<` for a merge, and refuses some blocks that begin with white space.
-      if (typeof value === 'string' && (/^\s|^<<$/.test(value) || value.search(unsafe) >= 0))
+      if (typeof value === 'string' && (ambiguous.test(value) || value.search(unsafe) >= 0))
         scalar.type = Scalar.QUOTE_DOUBLE;
     },
   });

@@ -51,7 +51,37 @@ function decode(bytes: Uint8Array, wasEncrypted: boolean): Decoded | Unreadable 
   if (!isObject(object) || typeof object['kind'] !== 'string' || typeof object['apiVersion'] !== 'string')
     return undefined;
   if (isDeeperThan(LEVELS_MAX, object)) return { problem: `the object has over ${LEVELS_MAX} levels` };
+  if (object['apiVersion'] === 'apiextensions.k8s.io/v1beta1') upgradeDefinition(object);
   return { object, unknownFields, wasEncrypted };
+}
+
+/** The API server stores a CustomResourceDefinition in a version that it no longer serves. This converts it to v1. */
+function upgradeDefinition(definition: JsonObject): void {
+  const {
+    version: _,
+    validation: schema,
+    subresources,
+    additionalPrinterColumns,
+    selectableFields,
+    preserveUnknownFields,
+    ...spec
+  } = partOf(definition, 'spec');
+  const objectsIn = (list: Json | undefined) => (Array.isArray(list) ? list.filter(isObject) : undefined);
+  const defined = (object: JsonObject) =>
+    Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined));
+  // v1beta1 has at the top what all versions share.
+  spec['versions'] = objectsIn(spec['versions'])?.map((own) => {
+    const version: JsonObject = { schema, subresources, additionalPrinterColumns, selectableFields, ...own };
+    const columns = objectsIn(version['additionalPrinterColumns'])?.map(({ JSONPath: jsonPath, ...column }) =>
+      defined({ ...column, jsonPath }),
+    );
+    return defined({ ...version, additionalPrinterColumns: columns });
+  });
+  const { webhookClientConfig: clientConfig, conversionReviewVersions, ...conversion } = partOf(spec, 'conversion');
+  if (clientConfig !== undefined)
+    spec['conversion'] = { ...conversion, webhook: defined({ clientConfig, conversionReviewVersions }) };
+  definition['apiVersion'] = 'apiextensions.k8s.io/v1';
+  definition['spec'] = defined({ ...spec, preserveUnknownFields: preserveUnknownFields || undefined });
 }
 
 export function isObject(value: Json | undefined): value is JsonObject {

@@ -14,6 +14,7 @@ import { answerBytesMax } from '../../src/clusters/probing/http.js';
 import { documentBytesMax } from '../../src/input/read-file.js';
 import { CREDENTIAL_BYTES_MAX } from '../../src/input/read-input.js';
 import * as yaml from '../../src/input/yaml-file.js';
+import { CENSUS_ROWS_MAX } from '../../src/kubernetes/census.js';
 import { TOTAL_OPS_MAX } from '../../src/kv/machine/requests.js';
 import { COPIED_BYTES_MAX, RANGE_CHUNK_BYTES } from '../../src/kv/store.js';
 import { defaultWatchLimits as watch } from '../../src/kv/watches/watch-hub.js';
@@ -104,6 +105,7 @@ const topics: Record<string, Record<string, string>> = {
     'a value, a line of a batch': `${size(payloadBytesMax)}; the limit of a write applies too`,
     'a file with certificates, a key or tokens': size(CREDENTIAL_BYTES_MAX),
     '`kv usage`': `${USAGE_DEPTH_MAX} parts and the first ${size(USAGE_NAME_BYTES_MAX)} of a key; it follows about the ${count(USAGE_NAMES_MAX)} heaviest prefixes, keys and leases`,
+    'namespaces of Kubernetes in `kv usage`': `${count(CENSUS_ROWS_MAX)}; further ones share a row`,
     'a snapshot of etcd': `records of ${size(RECORD_BYTES_MAX)}; up to ${count(COUNTED_KEYS_MAX)} keys are counted`,
     'an answer of Vault, Nomad or Consul': `${size(answerBytesMax)}, and ${serversMax} servers`,
     'a pause while Vault, Nomad or Consul sends a snapshot': `${time(DOWNLOAD_PAUSE_MS)}, or a longer \`--timeout\``,

@@ -1,13 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { binary } from '../harness/binary.js';
+import { encryptionFile } from '../kubernetes/recorded.js';
 
 /** The setting of a page’s examples. Shell code runs in the page's shell, and can use the functions of its .sh files. */
 export interface Setting {
   /** The page whose examples run first, or null for none. The default, docs/install.md, gives three nodes with TLS. */
   readonly follows?: string | null;
   /** The page is skipped if this program is not installed. */
-  readonly needs?: 'etcd' | 'vault' | 'nomad' | 'consul';
+  readonly needs?: 'etcd' | 'vault' | 'nomad' | 'consul' | 'age';
   /** Shell code that creates the situation that the page begins with. */
   readonly given?: string;
   /** Shell code for steps that the page gives in prose. It runs before the first example that contains the key. */
@@ -81,11 +82,11 @@ export const settings: Readonly<Record<string, Setting>> = {
     given: `machines n1 n2 n3; ${unitFile}`,
     before: { bootstrap: 'listening 10.0.0.{1,2,3}:7400' },
     excused: {
-      'npm install -g': 'it needs root and a registry; `npm run verify` checks the content of the package',
+      'npm run -s binary': 'it needs root; the gate makes the executable, and runs it',
       docker: 'it needs Docker; .ci/deploy/container tries the image',
     },
   },
-  'docs/kubernetes.md': { excused: { '': '.ci/deploy/kubernetes runs the whole page' } },
+  'docs/nodes-in-pods.md': { excused: { '': '.ci/deploy/kubernetes runs the whole page' } },
   'docs/etcd.md': {
     follows: null,
     needs: 'etcd',
@@ -103,6 +104,19 @@ export const settings: Readonly<Record<string, Setting>> = {
       '# no quorum': 'crash infra3 infra4',
     },
     check: "prints 'answer 43' env ETCDCTL_ENDPOINTS=10.0.0.1:2379 etcdctl get answer --consistency s",
+  },
+  'docs/etcd-under-kubernetes.md': {
+    follows: null,
+    needs: 'etcd',
+    given: `etcd_member 1 new 1; export RAFTCTL_HOST_ROOT=$PWD; mkdir -p /etc/kubernetes/manifests
+      echo '{kind: Pod, spec: {containers: [{name: etcd, command: [--listen-client-urls=http://10.0.0.1:2379]}]}}' \\
+        >/etc/kubernetes/manifests/etcd.yaml
+      echo '${encryptionFile()}' >keys.yaml
+      gzip -dc "$(dirname "$(readlink "$SITE/raftctl")")"/../test/kubernetes/recorded.json.gz | jq -r '.pairs[] | "\\(.key) \\(.value)"' |
+        while read -r key value; do
+          eventually sh -c "echo $value | base64 -d | etcdctl --endpoints 10.0.0.1:2379 put $key" >/dev/null
+        done`,
+    check: "grep -q '^kind: Secret' shop.yaml",
   },
   'docs/vault.md': {
     follows: null,
@@ -156,7 +170,7 @@ export const settings: Readonly<Record<string, Setting>> = {
   'docs/monitoring.md': { before: { '/readyz': 'nodes restart n1 n2 n3; raftctl wait healthy' } },
   'docs/upgrade.md': {
     given: write,
-    excused: { 'npm install -g': 'it needs root and a registry; docs/rolling-restart.md runs the restart' },
+    excused: { '/usr/local/bin': 'it needs root; docs/rolling-restart.md runs the restart' },
     check: read,
   },
   'docs/fewer-rights.md': {
@@ -173,6 +187,7 @@ export const settings: Readonly<Record<string, Setting>> = {
     check: 'grep slow-disk history.json',
   },
   'docs/backup.md': {
+    needs: 'age',
     given: `${write}; machines backup`,
     before: {
       'snapshot diff': 'cp prod.snap monday.snap; raftctl kv put answer 43; raftctl snapshot save tuesday.snap',

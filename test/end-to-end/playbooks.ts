@@ -28,7 +28,7 @@ export const readOnly = `audit list, audit tail, auth can-i, auth whoami, bench 
   cluster verify, context list, help, history, kv get, kv list, kv usage, kv watch, leader show, log list, member change list,
   member change status, member change watch, member diff, member list, member show, node list, node ok-to-stop,
   node ready, node show, offline entries, offline fsck, offline hash, offline info, progress, recover verify,
-  register read, snapshot decode, snapshot diff, snapshot inspect, snapshot list, snapshot verify, status, top, version,
+  register read, snapshot decode, snapshot diff, snapshot drill, snapshot inspect, snapshot list, snapshot verify, status, top, version,
   wait, watch, what-if`.split(/,\s+/);
 
 const fields = (names: string) => `grep -E '"(${names})":'`;

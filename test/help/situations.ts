@@ -150,10 +150,10 @@ export const preparations: readonly (readonly [RegExp, string])[] = [
   [/recover plan/, collect],
   [/recover verify/, 'cp data/rec.json .'],
   [
-    /snapshot (decode|diff|export|inspect|restore|verify)/,
+    /snapshot (decode|diff|drill|export|inspect|restore|verify)/,
     'tee {prod,prod-1,monday}.snap <data/prod.snap >tuesday.snap',
   ],
-  [/verify backups/, 'raftctl snapshot save --dir backups'],
+  [/(verify|drill) backups/, 'raftctl snapshot save --dir backups'],
   [/restore apply/, `${restorePlan} --same-cluster`],
   [/context (list|use|remove|add lab)|--all-contexts/, 'raftctl context add lab -e 10.0.0.1:7400'],
   [/context add prod/, 'rm config.yaml'],

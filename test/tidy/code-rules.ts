@@ -102,6 +102,7 @@ export const wallClockFiles: Readonly<Record<string, string>> = {
   'commands/snapshot/save.ts': 'the name of a backup has its date',
   'src/operations/backup/backup-folder.ts': 'age of a backup',
   'src/operations/backup/rotation.ts': 'age of a leftover, and backups with a future date',
+  'src/operations/drill/private-folder.ts': 'age of a leftover',
   'src/clusters/access/credential-files.ts': 'validity of a certificate',
   'src/client/library/client.ts': 'validity of a certificate',
   'src/client/routing/connection.ts': 'gRPC takes deadlines by the wall clock',

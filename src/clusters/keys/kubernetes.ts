@@ -38,7 +38,7 @@ export async function isKeyInUse(keys: Keys, key: string | Uint8Array, { prefix 
 const pagerOf = (keys: Keys) => new KeyPager((...page) => keys.range(...page));
 
 /** A diagnosis must not add much load. */
-export const DIAGNOSIS_SECRET_BYTES_MAX = 64 * 1024 * 1024;
+const DIAGNOSIS_SECRET_BYTES_MAX = 64 * 1024 * 1024;
 const countCommand = (root: string) => `raftctl kv usage --prefix ${root}secrets/`;
 
 /** For `doctor`. A cluster whose keys cannot be read is not known to serve Kubernetes, and gets no line. */

@@ -5,6 +5,7 @@ import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { manualPlanText } from '../../../src/cli/recovery/manual-plan.js';
+import { distributionNamed } from '../../../src/clusters/etcd/distributions.js';
 import { parsePeers, recoveryPlan, restorePlan } from '../../../src/clusters/etcd/recovery/plans.js';
 import { newestFirst, type Source } from '../../../src/clusters/etcd/recovery/sources.js';
 import { logEndOf } from '../../../src/clusters/etcd/recovery/wal.js';
@@ -208,6 +209,30 @@ describe("etcd's log", () => {
         expect(logEndOf(damaged, 8)).toBeDefined();
       }),
       { numRuns: 500 },
+    );
+  });
+});
+
+describe('a plan under Kubernetes', () => {
+  const planOf = (name: string, more: Partial<Source> = {}) => {
+    const base = file('old.db', 6, { distribution: distributionNamed(name), encryptionKeys: ['aescbc:key1'], ...more });
+    const old = five().slice(0, 2);
+    return restorePlan({ sources: [base], old, endpoints: [] }, base, old, options());
+  };
+
+  test.each(['kubeadm', 'k3s', 'rke2'])('of %s has its steps, which a shell can parse', async (name) => {
+    const plan = planOf(name);
+    for (const line of plan.steps.flatMap(({ machines }) => machines.flatMap((one) => one.commands))) {
+      expect(spawnSync('sh', ['-n', '-c', line]).status, line).toBe(0);
+    }
+    await expect(
+      await manualPlanText('RESTORE PLAN', plan, plainStyle, { headers: true, width: 80 }),
+    ).toMatchFileSnapshot(`plans/${name}.txt`);
+  });
+
+  test('gives a database its hash, because k3s restores none without', () => {
+    expect(commands(planOf('k3s', { type: 'database' })).join('\n')).toMatch(
+      /sha256sum -c\n.*openssl dgst.*\n.*>>restore.*\n.*cluster-reset/,
     );
   });
 });

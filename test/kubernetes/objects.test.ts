@@ -1,0 +1,231 @@
+import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
+import * as fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { rootsReachedBy } from '../../src/clusters/keys/kubernetes.js';
+import { fieldChanges } from '../../src/kubernetes/changes.js';
+import { NeededKeys } from '../../src/kubernetes/encryption.js';
+import { isSelected, placeOf, ROOTS } from '../../src/kubernetes/keys.js';
+import { dropServerFields, manifestText } from '../../src/kubernetes/manifests.js';
+import { type Decoded, jsonText, readObject } from '../../src/kubernetes/objects.js';
+import type { JsonObject } from '../../src/kubernetes/protobuf.js';
+import { readRecorded } from './recorded.js';
+
+const { pairs, served } = readRecorded();
+const keys = new Map(
+  ['aescbc', 'aesgcm', 'secretbox'].map((name) => [
+    `${name}:first`,
+    [Buffer.alloc(32), Buffer.from(name.padEnd(32, '.'))],
+  ]),
+);
+const storedAt = (key: string) => pairs.find((pair) => pair.key === key)!.value;
+
+describe('a stored value', () => {
+  test('decodes to the object that a real API server has sent, with each cipher', () => {
+    const decoded = pairs.map(({ key, value, version }) => {
+      const object = JSON.parse(jsonText((readObject(key, value, keys) as Decoded).object));
+      return { ...object, metadata: { ...object.metadata, resourceVersion: String(version) } };
+    });
+    const byUid = (objects: typeof served) => new Map(objects.map((object) => [object.metadata.uid, object]));
+    expect(byUid(decoded)).toEqual(byUid(served));
+    expect(served.length).toBeGreaterThan(20);
+  });
+
+  test('names the key that it needs, and is not decrypted under another name or with a wrong key', () => {
+    const key = '/registry/secrets/default/aesgcm';
+    expect(readObject(key, storedAt(key), new Map())).toEqual({
+      problem: 'the encryption key aesgcm:first is needed',
+      needsKey: true,
+    });
+    expect(readObject(`${key}2`, storedAt(key), keys)).toMatchObject({
+      problem: expect.stringContaining('does not decrypt'),
+    });
+    expect(readObject(key, Buffer.from('k8s:enc:kms:v2:vault:abc'), keys)).toEqual({
+      problem: 'only the API server can decrypt with kms:vault',
+    });
+  });
+
+  test('reports a field and a kind that the table lacks', () => {
+    const field = (number: number, bytes: Uint8Array | string) =>
+      new BinaryWriter().tag(number, WireType.LengthDelimited).bytes(Buffer.from(bytes)).finish();
+    const stored = (kind: string, ...fields: Uint8Array[]) =>
+      readObject(
+        '',
+        Buffer.concat([
+          Buffer.from('k8s\0'),
+          field(1, Buffer.concat([field(1, 'v1'), field(2, kind)])),
+          field(2, Buffer.concat(fields)),
+        ]),
+        keys,
+      );
+    expect(stored('ConfigMap', field(98, ''), field(99, 'new'))).toMatchObject({
+      unknownFields: [
+        { name: 'v1.ConfigMap field 98', isZero: true },
+        { name: 'v1.ConfigMap field 99', isZero: false },
+      ],
+    });
+    expect(stored('Novelty')).toEqual({ problem: expect.stringMatching(/^the kind v1.Novelty is not in Kubernetes/) });
+  });
+
+  test('with any damage gives an object that can be printed, or a problem', () => {
+    const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 });
+    fc.assert(
+      fc.property(fc.constantFrom(...pairs), damage, fc.nat(3), ({ key, value }, changes, cut) => {
+        const bytes = Buffer.from(value.subarray(0, value.length - cut));
+        for (const [at, byte] of changes) bytes[at % bytes.length] = byte;
+        const read = readObject(key, bytes, keys);
+        if ('object' in read) dropServerFields(read.object);
+        expect('problem' in read ? read.problem : manifestText(read.object)).not.toBe('');
+      }),
+      { numRuns: 500 },
+    );
+  });
+});
+
+test('a manifest keeps any text, in both versions of YAML, and has no character that a terminal obeys', () => {
+  const parts = fc.constantFrom(
+    '\n',
+    ' ',
+    '\t',
+    '#',
+    ': ',
+    '-',
+    'on',
+    '0',
+    '1_',
+    'e',
+    '.',
+    '"',
+    "'",
+    '\\',
+    '\x1b',
+    '\x85',
+    '\u2028',
+    '\u202e',
+    '---',
+    '~',
+    '<<',
+    '\r',
+  );
+  const text = fc.oneof(fc.string({ unit: parts }), fc.string({ unit: 'grapheme' }));
+  fc.assert(
+    fc.property(fc.dictionary(text, text), (data) => {
+      const yaml = manifestText({ data });
+      for (const version of ['1.1', '1.2'] as const) expect(parse(yaml, { version })).toEqual({ data });
+      expect(yaml.replaceAll(/[\n\t]/g, '')).not.toMatch(/[\p{Cc}\u2028\u202e]/u);
+    }),
+    { numRuns: 300 },
+  );
+});
+
+test('a manifest refers to no uid of the old objects', () => {
+  const uid = { uid: 'old' };
+  const objects: JsonObject[] = [
+    { kind: 'PersistentVolume', spec: { claimRef: { name: 'data', ...uid } } },
+    { kind: 'ConfigMap', metadata: { ...uid, ownerReferences: [uid] } },
+    {
+      kind: 'Secret',
+      type: 'kubernetes.io/service-account-token',
+      data: { token: 'old' },
+      metadata: { annotations: { 'kubernetes.io/service-account.uid': 'old' } },
+    },
+  ].map((object) => ({ apiVersion: 'v1', ...object }));
+  for (const object of objects) dropServerFields(object);
+  expect(JSON.stringify(objects)).not.toContain('old');
+});
+
+test.each([
+  ['/registry/minions/cp1', 'nodes', null, 'node'],
+  ['/registry/services/specs/shop/web', 'services', 'shop', 'Service'],
+  ['/registry/ingress/shop/web', 'ingresses', 'shop', 'ingress'],
+  ['/registry/networkpolicies/shop/web', 'networkpolicies', 'shop', 'networkpolicy'],
+  ['/registry/example.com/widgets/shop/one', 'widgets.example.com', 'shop', 'widgets'],
+  ['/kubernetes.io/example.com/gadgets/a.b', 'gadgets.example.com', null, 'gadgets.example.com'],
+])('%s holds one of the %s', (key, resource, namespace, word) => {
+  expect(placeOf(Buffer.from(key))).toMatchObject({ resource, namespace });
+  expect([word, 'pods'].map((one) => isSelected(placeOf(key), { resource: [one] }))).toEqual([true, false]);
+});
+
+test('a range reaches a root exactly if it can hold a key under it', () => {
+  const bound = fc.constantFrom(
+    '',
+    '\0',
+    '/',
+    '/k',
+    '/kubernetes.io/',
+    '/kubernetes.io0',
+    '/registry',
+    '/registry/',
+    '/registry/a',
+    '/registry/b',
+    '/registry0',
+    'z',
+  );
+  fc.assert(
+    fc.property(bound, bound, (key, end) => {
+      fc.pre(end === '' || end === '\0' || key < end);
+      const holds = (one: string) => (end === '' ? one === key : one >= key && (end === '\0' || one < end));
+      expect(rootsReachedBy({ key, end })).toEqual(
+        ROOTS.filter((root) => [root, key].some((one) => one.startsWith(root) && holds(one))),
+      );
+      expect(rootsReachedBy({ prefix: key })).toEqual(
+        ROOTS.filter((root) => root.startsWith(key) || key.startsWith(root)),
+      );
+    }),
+    { numRuns: 300 },
+  );
+});
+
+describe('the changes of an object', () => {
+  const changes = (before: JsonObject, after: JsonObject, wasEncrypted = false, showsSecrets = false) =>
+    fieldChanges(
+      { object: before, unknownFields: [], wasEncrypted },
+      { object: after, unknownFields: [], wasEncrypted },
+      showsSecrets,
+    );
+
+  test('follow the items of a list by their names', () => {
+    const [a, b] = [
+      { name: 'a', image: '1' },
+      { name: 'b', image: '1' },
+    ];
+    expect(
+      changes({ list: [b] }, { list: [a, { ...b, image: '2' }] }).map(({ path, change }) => `${path} ${change}`),
+    ).toEqual(['list[b].image changed', 'list[a].name added', 'list[a].image added']);
+  });
+
+  test('are empty exactly if it is the same, and show no value of a Secret or an encrypted object unasked', () => {
+    const value = fc.letrec((tie) => ({
+      any: fc.oneof(
+        { maxDepth: 3 },
+        fc.constantFrom('hush1', 'hush2', null),
+        fc.array(tie('any'), { maxLength: 2 }),
+        fc.dictionary(fc.constantFrom('a', 'b'), tie('any')),
+      ),
+    })).any;
+    fc.assert(
+      fc.property(value, value, (one, other) => {
+        const [before, after] = [one, other].map(
+          (data) => ({ data, metadata: { annotations: { data } } }) as JsonObject,
+        ) as [JsonObject, JsonObject];
+        const shown = changes(before, after, true, true);
+        if (shown.length === 0) expect(after).toEqual(before);
+        else expect(after).not.toEqual(before);
+        expect(
+          JSON.stringify([
+            changes(before, after, true),
+            changes({ ...before, kind: 'Secret' }, { ...after, kind: 'Secret' }),
+          ]),
+        ).not.toContain('hush');
+      }),
+    );
+  });
+});
+
+test('a restore needs the keys of the current values, and not those of the history', () => {
+  const needed = new NeededKeys();
+  const versions = [['a', 'old'], ['b', 'gone'], ['c', 'plain'], ['a', 'new'], ['b'], ['c']];
+  for (const [key = '', name] of versions)
+    needed.add({ key: Buffer.from(key), value: Buffer.from(name ? `k8s:enc:aescbc:v1:${name}:…` : '') });
+  expect(needed.labels()).toEqual(['aescbc:new']);
+});
