@@ -13,6 +13,8 @@ const shared = {
   expect: { poll: { timeout: 45_000 } },
   disableConsoleIntercept: true,
   pool: 'forks' as const,
+  // As in `node start`, which has the reason.
+  execArgv: ['--no-turbo-fast-api-calls'],
   // Many tests wait for timers or the disk, so it takes three workers to keep two cores busy.
   maxWorkers: 3,
   // Test files share a process. Loading the imports again for each file would take as long as the tests.

@@ -1,4 +1,5 @@
 import { Flags } from '@oclif/core';
+import { counted } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import {
   durationFlag,
@@ -67,7 +68,14 @@ export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> 
     });
     const error = comparisonError(data, 'the cluster', inputName(path));
     this.fail(error?.with({ hint: 'if no client has changed these keys since, the restore has not worked' }));
-    const text = `the cluster has the data of ${escapeControl(inputName(path))}\n  ${comparisonText(data)}`;
+    const later = this.flags['as-saved'] ? data.revision - data.fileRevision : 0;
+    const text = [
+      `the cluster ${later > 0 ? 'had' : 'has'} the data of ${escapeControl(inputName(path))}`,
+      comparisonText(data),
+      ...(later > 0
+        ? [`not compared: ${counted(later, 'later revision')}; a cluster that was not restored passes too`]
+        : []),
+    ].join('\n  ');
     return { data: { ...data, same: error === undefined }, text: error ? '' : text };
   }
 }

@@ -54,8 +54,12 @@ export default class KvGet extends KeysCommand<typeof KvGet> {
   /** The pair, or the error for a missing key. */
   async #read(key: string) {
     const { snapshot, rev: revision, consistency } = this.flags;
-    if (snapshot !== undefined)
-      return (await import('../../src/cli/kv/snapshot-file.js')).getFromFile(snapshot, key, revision);
+    if (snapshot !== undefined) {
+      const keys = this.flags['encryption-config'];
+      const kept = (['raw', 'manifest', 'full'] as const).filter((name) => this.flags[name]).map((name) => `--${name}`);
+      if (keys !== undefined) kept.push('--encryption-config', keys);
+      return (await import('../../src/cli/kv/snapshot-file.js')).getFromFile(snapshot, key, revision, kept);
+    }
     const pair = await this.withKeys((keys) => keys.get(key, { revision, consistency }));
     this.warnOfOldData();
     return pair ?? noSuchKey(key, revision);

@@ -37,6 +37,9 @@ export default class NodeStart extends BaseCommand<typeof NodeStart> {
     const { flags } = this;
     const { 'tls-cert': cert, 'tls-key': key, 'tls-ca': ca } = flags;
     const { runDaemon } = await import('../../src/daemon/index.js');
+    // V8 aborts if a collection inside a fast call, such as zlib.crc32 of a small array, discards the caller's code.
+    // The flag comes after the import, because cached code is valid only for the flags that it was compiled with.
+    (await import('node:v8')).setFlagsFromString('--no-turbo-fast-api-calls');
     await runDaemon({
       ...flags,
       dataDir: flags['data-dir'],

@@ -11,6 +11,9 @@ let identity: { readonly path: string; keys?: Promise<string[]> } | undefined;
 
 /** Sets the identity for all snapshots that this command opens, however deep in the code. */
 export function useIdentity(path: string | undefined): void {
+  // Messages and hints show the path.
+  if (path?.includes('AGE-SECRET-KEY-'))
+    throw usageError('--identity takes the name of a file, and not the key itself');
   identity = path ? { path } : undefined;
 }
 

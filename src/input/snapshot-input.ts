@@ -280,6 +280,6 @@ export function cannotRead({ name }: NamedChunks, cause: unknown): never {
 }
 
 function cannotCopy(cause: unknown): never {
-  const hint = 'set TMPDIR to a folder with enough space, or name an uncompressed file';
+  const hint = 'set TMPDIR to a writable folder with enough space; a plain file needs no copy';
   throw new RaftctlError('E_DISK', `the snapshot cannot be copied to ${tmpdir()}: ${reasonOf(cause)}`, { cause, hint });
 }

@@ -48,22 +48,63 @@ function textOf(key: string | Uint8Array): string {
 
 /** The objects that the user has asked for. */
 export interface Selection {
-  /** Plural or singular, with or without the group. */
+  /** As kubectl takes them: plural, singular or short, with or without the group. */
   readonly resource?: readonly string[] | undefined;
   readonly namespace?: string | undefined;
 }
 
-export function isResourceSelected({ resource }: Pick<Place, 'resource'>, { resource: words }: Selection): boolean {
-  const [plural = ''] = resource.split('.');
-  const names = [resource, plural, ...[/s$/, /es$/].map((end) => plural.replace(end, '')), plural.replace(/ies$/, 'y')];
-  return words?.some((word) => names.includes(word.toLowerCase())) ?? true;
+const shortNames = new Map(
+  Object.entries({
+    ...{ cj: 'cronjobs', cm: 'configmaps', crd: 'customresourcedefinitions', deploy: 'deployments', ds: 'daemonsets' },
+    ...{ ep: 'endpoints', ev: 'events', hpa: 'horizontalpodautoscalers', ing: 'ingresses', netpol: 'networkpolicies' },
+    ...{ no: 'nodes', ns: 'namespaces', pdb: 'poddisruptionbudgets', po: 'pods', pv: 'persistentvolumes' },
+    ...{ pvc: 'persistentvolumeclaims', rs: 'replicasets', sa: 'serviceaccounts', sc: 'storageclasses' },
+    ...{ sts: 'statefulsets', svc: 'services' },
+  }),
+);
+
+/** The keys of built-in resources lack their group. */
+const builtInGroup = /^(?:apps|autoscaling|batch|policy|[a-z]+\.k8s\.io|(?:flowcontrol|rbac)\.[a-z]+\.k8s\.io)$/;
+
+function isNameOf(resource: string, word: string): boolean {
+  const [plural = '', group = ''] = resource.split(/\.(.*)/);
+  const [name = '', typedGroup = group] = word.toLowerCase().split(/\.(.*)/);
+  const names = [plural, ...[/s$/, /es$/].map((end) => plural.replace(end, '')), plural.replace(/ies$/, 'y')];
+  const isInGroup = typedGroup === group || (group === '' && builtInGroup.test(typedGroup));
+  return isInGroup && names.includes(shortNames.get(name) ?? name);
 }
 
-/** The object of a namespace counts as a part of it. */
-export function isSelected(place: Place | undefined, selection: Selection): boolean {
-  if (place === undefined) return selection.resource === undefined && selection.namespace === undefined;
-  const namespace = place.resource === 'namespaces' ? place.name : place.namespace;
-  return (selection.namespace ?? namespace) === namespace && isResourceSelected(place, selection);
+/** Applies a selection, and notices the names of resources that the data lacks, as after a typing error. */
+export class Selector {
+  readonly unmatched: Set<string>;
+  /** Keys come in order, so the next one mostly has the same resource. */
+  #last = { resource: '', isSelected: false };
+
+  constructor(private readonly selection: Selection) {
+    this.unmatched = new Set(selection.resource);
+  }
+
+  hasResource({ resource }: Pick<Place, 'resource'>): boolean {
+    if (resource === this.#last.resource) return this.#last.isSelected;
+    const words = this.selection.resource?.filter((word) => isNameOf(resource, word));
+    for (const word of words ?? []) this.unmatched.delete(word);
+    this.#last = { resource, isSelected: words?.length !== 0 };
+    return this.#last.isSelected;
+  }
+
+  /** The object of a namespace counts as a part of it. */
+  has(place: Place | undefined): boolean {
+    const { resource, namespace: wanted } = this.selection;
+    if (place === undefined) return resource === undefined && wanted === undefined;
+    const namespace = place.resource === 'namespaces' ? place.name : place.namespace;
+    return this.hasResource(place) && (wanted ?? namespace) === namespace;
+  }
+
+  /** Once all keys have been seen. */
+  get warnings() {
+    const message = `no key belongs to the resource ${[...this.unmatched].join(', ')}; kv usage lists the resources`;
+    return this.unmatched.size === 0 ? [] : [{ code: 'W_NO_RESOURCE', message }];
+  }
 }
 
 /** The API server's own records. They have the form of objects, but its API does not serve them. */

@@ -1,7 +1,7 @@
 /** Makes an object fit for `kubectl apply`, and prints it. */
 import { Document, Scalar, visit } from 'yaml';
 import { isObject, partOf } from './objects.js';
-import type { JsonObject } from './protobuf.js';
+import type { Json, JsonObject } from './protobuf.js';
 
 /** An owner that is created again gets a new uid. With the old one, the garbage collector would delete the object. */
 const serverMetadata = [
@@ -14,8 +14,13 @@ const jobLabels = ['controller-uid', 'batch.kubernetes.io/controller-uid'];
 const cleaners: Readonly<Record<string, (object: JsonObject) => void>> = {
   'v1.Service'(service) {
     const spec = partOf(service, 'spec');
-    if (spec['clusterIP'] !== 'None') drop(spec, ['clusterIP', 'clusterIPs']);
+    // An address that a client has chosen, as for kube-dns, may be known elsewhere.
+    const isChosen = listOf(partOf(service, 'metadata')['managedFields']).some((manager) =>
+      Object.keys(partOf(manager, 'fieldsV1', 'f:spec')).some((field) => field.startsWith('f:clusterIP')),
+    );
+    if (spec['clusterIP'] !== 'None' && !isChosen) drop(spec, ['clusterIP', 'clusterIPs']);
   },
+  'v1.Pod': (pod) => drop(partOf(pod, 'spec'), ['ephemeralContainers']),
   // With the old uid, the volume would count as released, and its data could be deleted.
   'v1.PersistentVolume': (volume) => drop(partOf(volume, 'spec', 'claimRef'), ['uid', 'resourceVersion']),
   'v1.PersistentVolumeClaim': (claim) =>
@@ -37,23 +42,38 @@ const cleaners: Readonly<Record<string, (object: JsonObject) => void>> = {
   },
 };
 
+function listOf(value: Json | undefined): JsonObject[] {
+  return Array.isArray(value) ? value.filter(isObject) : [];
+}
+
 function drop(object: JsonObject, fields: readonly string[]): void {
   for (const field of fields) delete object[field];
 }
 
 /** Removes the fields that the server owns. */
 export function dropServerFields(object: JsonObject): void {
+  cleaners[typeOf(object)]?.(object);
   drop(object, ['status']);
   drop(partOf(object, 'metadata'), serverMetadata);
   drop(partOf(object, 'metadata', 'annotations'), ['kubectl.kubernetes.io/last-applied-configuration']);
-  cleaners[`${object['apiVersion']}.${object['kind']}`]?.(object);
+}
+
+export function typeOf(object: JsonObject): string {
+  return `${object['apiVersion']}.${object['kind']}`;
+}
+
+/** Without its status, such an object would do its work again. */
+export function hasFinished(object: JsonObject): boolean {
+  const { phase, conditions } = partOf(object, 'status');
+  if (typeOf(object) === 'v1.Pod') return phase === 'Succeeded' || phase === 'Failed';
+  const hasEnded = ({ type, status }: JsonObject) => (type === 'Complete' || type === 'Failed') && status === 'True';
+  return typeOf(object) === 'batch/v1.Job' && listOf(conditions).some(hasEnded);
 }
 
 /** Whether a controller creates the object again by itself. */
 export function isMadeByController(object: JsonObject): boolean {
   const { ownerReferences, name, annotations, labels } = partOf(object, 'metadata');
-  if (Array.isArray(ownerReferences) && ownerReferences.some((owner) => isObject(owner) && owner['controller']))
-    return true;
+  if (listOf(ownerReferences).some((owner) => owner['controller'])) return true;
   if (object['apiVersion'] !== 'v1') return false;
   if (object['kind'] === 'Endpoints') return isObject(labels) && 'endpoints.kubernetes.io/managed-by' in labels;
   if (object['kind'] === 'ConfigMap') return name === 'kube-root-ca.crt';

@@ -1,6 +1,6 @@
 /**
  * The keys in a snapshot file, in terms that fit every format that has keys. To open one, call
- * `openKeyFile(await openSnapshot(path), onProgress)` of `snapshot-formats.ts`, which verifies the whole file first.
+ * `openKeyFile(await openSnapshot(path), onProgress)` of `readers.ts`, which verifies the whole file first.
  */
 import { RaftctlError } from '../base/errors.js';
 import { Spill } from '../input/temporary-file.js';

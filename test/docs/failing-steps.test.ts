@@ -18,7 +18,7 @@ const standIns = `PATH=/nowhere
 ssh() { local seen; printf . >>calls; read -r seen <calls || true; [ \${#seen} != "$FAILING" ]; }
 scp() { ssh; }
 cd() { :; }
-for program in raftctl npm mkdir cp sed node; do eval "$program() { echo 1; }"; done`;
+for program in raftctl ./raftctl npm mkdir cp sed node; do eval "$program() { echo 1; }"; done`;
 
 /** Runs a block in a shell without `set -e`. Without `--norc`, bash reads ~/.bashrc, because its stdin is a socket. */
 function run(block: string, failing: number) {

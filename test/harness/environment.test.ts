@@ -13,6 +13,7 @@ test("a test has its own home folder, none of a product's variables, and a fixed
   expect(homedir().startsWith(tmpdir())).toBe(true);
   expect(Object.keys(process.env).filter((name) => /^(RAFTCTL|ETCDCTL|VAULT|NOMAD|CONSUL|XDG)_/.test(name))).toEqual([
     'RAFTCTL_WINDOW',
+    'RAFTCTL_HOST_ROOT',
   ]);
   expect(fc.readConfigureGlobal().seed).toBe(seed);
 });

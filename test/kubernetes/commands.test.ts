@@ -80,6 +80,14 @@ describe.each(['', ' --snapshot first.snap'])('objects as YAML%s', (source) => {
     ).toContain('9007199254740993');
   });
 
+  test('a resource has the names of kubectl, and an unknown one is reported', async () => {
+    const { stdout, stderr } = await raftctl(
+      `kv list --manifest -n shop --resource deployments.apps,svc,pots${source}`,
+    );
+    expect(namesIn(stdout)).toEqual(['Deployment/web', 'Service/peers', 'Service/web']);
+    expect(stderr).toContain('no key belongs to the resource pots;');
+  });
+
   test('output that lacks an object, or is empty, fails and says why', async () => {
     const needsKey = expect.stringMatching(/the encryption key aescbc:first is needed.*--encryption-config/s);
     expect(await raftctl(`kv list --manifest -n shop${source}`)).toMatchObject({ exitCode: 12, stderr: needsKey });
@@ -148,10 +156,41 @@ test('plain Secrets are found live, and in the history of a snapshot; a diff hid
   expect(stdout).not.toContain('/registry/events');
   for (const format of ['json', 'yaml', 'ndjson', 'wide'])
     expect((await raftctl(`${diff} -o ${format}`)).stdout).not.toContain(btoa('plain-text'));
+  expect((await raftctl(`${diff} --resource deploy --detailed-exitcode`)).exitCode).toBe(0);
+  expect((await raftctl(`${diff} --resource secrts --detailed-exitcode`)).exitCode).toBe(1);
   expect((await raftctl(`${diff} --show-secrets`)).stdout).toContain(btoa('plain-text'));
   expect((await raftctl(`${diff} --resource events -n shop -q`)).stdout).toMatch(
     /^(?:\/registry\/events\/shop\/.*\n)+$/,
   );
+});
+
+test('the revision for a deleted namespace is one at which it has all its objects', async () => {
+  const key = '/registry/namespaces/gone';
+  const put = (metadata: object) =>
+    nodes?.kv.put(
+      key,
+      JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'gone', ...metadata } }),
+    );
+  await put({});
+  await nodes?.kv.put('/registry/configmaps/gone/settings', stored('configmaps/shop/settings'));
+  await put({ deletionTimestamp: '2027-01-01T00:00:00Z' });
+  await nodes?.kv.delete('/registry/configmaps/gone/settings');
+  await put({ deletionTimestamp: '2027-01-01T00:00:00Z', finalizers: [] });
+  const during = await raftctl('kv list --manifest -n gone');
+  await nodes?.kv.delete(key);
+  await raftctl('snapshot save third.snap');
+
+  const { stderr } = await raftctl(`kv get ${key} --manifest --snapshot third.snap`);
+  const [, hint = '', revision] = /raftctl (kv get .*(--rev \d+).*)/.exec(stderr) ?? [];
+  expect(during).toMatchObject({ exitCode: 12, stderr: expect.stringContaining(`${revision}\n`) });
+  expect(namesIn((await raftctl(hint)).stdout)).toEqual(['Namespace/gone']);
+  const { stdout } = await raftctl(`kv list --manifest -n gone --snapshot third.snap ${revision}`);
+  expect(namesIn(stdout)).toEqual(['Namespace/gone', 'ConfigMap/settings']);
+});
+
+test('a private key in place of its file is not shown', async () => {
+  const { exitCode, stderr } = await raftctl('snapshot verify first.snap --identity AGE-SECRET-KEY-1HIDDEN');
+  expect([exitCode, stderr.includes('HIDDEN')]).toEqual([2, false]);
 });
 
 describe.each(['k3s', 'rke2'])('on a server of %s', (name) => {

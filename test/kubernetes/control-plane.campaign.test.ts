@@ -124,6 +124,25 @@ test('a deleted namespace comes back by one pipe from an encrypted backup', asyn
   await holds('[ $(kubectl get pods -n shop -o name | wc -l) = 2 ]');
 });
 
+test('a retained volume binds its claim again by the printed command', async () => {
+  const size = '"accessModes": ["ReadWriteOnce"], "storageClassName": ""';
+  const objects = [
+    `"kind": "PersistentVolume", "spec": {${size}, "capacity": {"storage": "1Gi"}, "hostPath": {"path": "/none"}}`,
+    `"kind": "PersistentVolumeClaim", "spec": {${size}, "resources": {"requests": {"storage": "1Gi"}}}`,
+  ];
+  for (const rest of objects)
+    await host.sh(`echo '{"apiVersion": "v1", "metadata": {"name": "data"}, ${rest}}' | kubectl create -f -`);
+  const isVolume = (phase: string) => holds(`kubectl get pv data | grep -q ${phase}`);
+  await holds('kubectl get pvc data | grep -q Bound');
+  const { stderr } = await host.run('raftctl kv list --manifest --resource pvc >claim.yaml');
+  await host.sh(
+    `kubectl delete pvc data --wait=false; kubectl patch pvc data -p '{"metadata":{"finalizers":null}}' || :`,
+  );
+  await isVolume('Released');
+  await host.sh(`kubectl apply -f claim.yaml; ${/kubectl patch .*/.exec(stderr)?.[0]}`);
+  await isVolume('Bound');
+});
+
 test('a diff names the changed fields, and hides Events and the values of Secrets', async () => {
   await host.sh(`raftctl snapshot save before.db; kubectl set image -n shop deployment/web web=nginx:1.28
     kubectl patch secret -n shop login -p '{"stringData":{"password":"hunter3"}}'`);

@@ -5,8 +5,8 @@ import { parse } from 'yaml';
 import { rootsReachedBy } from '../../src/clusters/keys/kubernetes.js';
 import { fieldChanges } from '../../src/kubernetes/changes.js';
 import { NeededKeys } from '../../src/kubernetes/encryption.js';
-import { isSelected, placeOf, ROOTS } from '../../src/kubernetes/keys.js';
-import { dropServerFields, manifestText } from '../../src/kubernetes/manifests.js';
+import { placeOf, ROOTS, Selector } from '../../src/kubernetes/keys.js';
+import { dropServerFields, hasFinished, manifestText } from '../../src/kubernetes/manifests.js';
 import { type Decoded, jsonText, readObject } from '../../src/kubernetes/objects.js';
 import type { JsonObject } from '../../src/kubernetes/protobuf.js';
 import { readRecorded } from './recorded.js';
@@ -69,7 +69,7 @@ describe('a stored value', () => {
 
   test('with any damage gives an object that can be printed, or a problem', () => {
     const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    void fc.assert(
       fc.property(fc.constantFrom(...pairs), damage, fc.nat(3), ({ key, value }, changes, cut) => {
         const bytes = Buffer.from(value.subarray(0, value.length - cut));
         for (const [at, byte] of changes) bytes[at % bytes.length] = byte;
@@ -108,7 +108,7 @@ test('a manifest keeps any text, in both versions of YAML, and has no character 
     '\r',
   );
   const text = fc.oneof(fc.string({ unit: parts }), fc.string({ unit: 'grapheme' }));
-  fc.assert(
+  void fc.assert(
     fc.property(fc.dictionary(text, text), (data) => {
       const yaml = manifestText({ data });
       for (const version of ['1.1', '1.2'] as const) expect(parse(yaml, { version })).toEqual({ data });
@@ -123,6 +123,7 @@ test('a manifest refers to no uid of the old objects', () => {
   const objects: JsonObject[] = [
     { kind: 'PersistentVolume', spec: { claimRef: { name: 'data', ...uid } } },
     { kind: 'ConfigMap', metadata: { ...uid, ownerReferences: [uid] } },
+    { kind: 'Pod', spec: { ephemeralContainers: [{ name: 'old' }] } },
     {
       kind: 'Secret',
       type: 'kubernetes.io/service-account-token',
@@ -134,16 +135,41 @@ test('a manifest refers to no uid of the old objects', () => {
   expect(JSON.stringify(objects)).not.toContain('old');
 });
 
+test('a Service keeps its address only if a client has chosen it', () => {
+  const addressWith = (fields: JsonObject) => {
+    const metadata = { managedFields: [{ fieldsV1: { 'f:spec': fields } }] };
+    const service = { apiVersion: 'v1', kind: 'Service', metadata, spec: { clusterIP: '10.96.0.10' } };
+    dropServerFields(service);
+    return service.spec.clusterIP;
+  };
+  expect([addressWith({ 'f:clusterIP': {} }), addressWith({ 'f:ports': {} })]).toEqual(['10.96.0.10', undefined]);
+});
+
+test.each([
+  ['Job', { conditions: [{ type: 'Complete', status: 'True' }] }, true],
+  ['Job', { conditions: [{ type: 'Failed', status: 'True' }] }, true],
+  ['Job', { conditions: [{ type: 'Suspended', status: 'True' }] }, false],
+  ['Pod', { phase: 'Succeeded' }, true],
+  ['Pod', { phase: 'Running' }, false],
+])('a %s with the status %j has finished: %s', (kind, status, expected) => {
+  expect(hasFinished({ apiVersion: kind === 'Job' ? 'batch/v1' : 'v1', kind, status })).toBe(expected);
+});
+
 test.each([
   ['/registry/minions/cp1', 'nodes', null, 'node'],
   ['/registry/services/specs/shop/web', 'services', 'shop', 'Service'],
+  ['/registry/services/specs/shop/web', 'services', 'shop', 'svc'],
+  ['/registry/deployments/shop/web', 'deployments', 'shop', 'deployment.apps'],
+  ['/registry/roles/shop/web', 'roles', 'shop', 'roles.rbac.authorization.k8s.io'],
   ['/registry/ingress/shop/web', 'ingresses', 'shop', 'ingress'],
   ['/registry/networkpolicies/shop/web', 'networkpolicies', 'shop', 'networkpolicy'],
   ['/registry/example.com/widgets/shop/one', 'widgets.example.com', 'shop', 'widgets'],
   ['/kubernetes.io/example.com/gadgets/a.b', 'gadgets.example.com', null, 'gadgets.example.com'],
 ])('%s holds one of the %s', (key, resource, namespace, word) => {
   expect(placeOf(Buffer.from(key))).toMatchObject({ resource, namespace });
-  expect([word, 'pods'].map((one) => isSelected(placeOf(key), { resource: [one] }))).toEqual([true, false]);
+  expect(
+    [word, 'pods', `${resource}.knative.dev`].map((one) => new Selector({ resource: [one] }).has(placeOf(key))),
+  ).toEqual([true, false, false]);
 });
 
 test('a range reaches a root exactly if it can hold a key under it', () => {
@@ -161,7 +187,7 @@ test('a range reaches a root exactly if it can hold a key under it', () => {
     '/registry0',
     'z',
   );
-  fc.assert(
+  void fc.assert(
     fc.property(bound, bound, (key, end) => {
       fc.pre(end === '' || end === '\0' || key < end);
       const holds = (one: string) => (end === '' ? one === key : one >= key && (end === '\0' || one < end));
@@ -203,7 +229,7 @@ describe('the changes of an object', () => {
         fc.dictionary(fc.constantFrom('a', 'b'), tie('any')),
       ),
     })).any;
-    fc.assert(
+    void fc.assert(
       fc.property(value, value, (one, other) => {
         const [before, after] = [one, other].map(
           (data) => ({ data, metadata: { annotations: { data } } }) as JsonObject,

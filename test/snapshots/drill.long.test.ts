@@ -113,7 +113,9 @@ describe.runIf(hasPrograms('etcd', 'etcdutl', 'age'))('backups of etcd', () => {
   test('the comparison after a restore fails for old data, and passes as saved', async () => {
     await (await cluster()).etcdctl(['put', 'a', 'later']);
     expect(await sh('raftctl cluster verify --snapshot plain.db')).toMatch(/^13 .*changed: a/s);
-    expect(await sh('raftctl cluster verify --snapshot plain.db --as-saved')).toMatch(/^0 the cluster has the data/);
+    expect(await sh('raftctl cluster verify --snapshot plain.db --as-saved')).toMatch(
+      /^0 the cluster had the data.*1 later revision/s,
+    );
   });
 
   test('a drill names what a login has kept it from reading', async () => {

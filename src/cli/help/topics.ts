@@ -89,7 +89,7 @@ The first of these that is set chooses the cluster:
   4. currentContext in the configuration file
   5. credentials in ETCDCTL_*, for 127.0.0.1:2379
   6. VAULT_*, BAO_*, NOMAD_* or CONSUL_*; for several, choose with --kind
-  7. the etcd of kubeadm, k3s or RKE2 on this host, unless the command changes it
+  7. the etcd of kubeadm, k3s or RKE2 on this host, but not to change it
 
 A command asks the endpoints which product they are, unless --kind, the context
 or line 6 says it. An endpoint with https:// is always dialled with TLS.
@@ -197,7 +197,6 @@ detect the kind. These fields need it: auth.user and auth.passwordFile (etcd,
 Nomad, Consul), region (Nomad), tls.caFolder (Vault, OpenBao, Nomad, Consul),
 and tls.skipVerify (those four, and etcd). With kind: etcd, the token is a JWT,
 and distribution (kubeadm, k3s or rke2) and dataDir choose the steps of plans.
-
 A .raftctl.yaml in the working directory may set currentContext, and no more.`;
 
 const output = `The result goes to stdout. Progress, prompts, warnings and errors go to stderr.

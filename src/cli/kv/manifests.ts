@@ -1,12 +1,14 @@
 /** `kv get --manifest` and `kv list --manifest`. The commands load this file on demand. */
 import { RaftctlError } from '../../base/errors.js';
+import { shellWord } from '../../base/shell-word.js';
 import { counted } from '../../base/words.js';
 import type { KvListOptions, KvPair } from '../../client/index.js';
 import type { KeyReader } from '../../clusters/keys/keys.js';
+import { isTerminating, lastWholeRevision } from '../../clusters/keys/namespaces.js';
 import { Spill } from '../../input/temporary-file.js';
 import { type EncryptionKeys, readEncryptionFile } from '../../kubernetes/decryption.js';
-import { isInternal, isResourceSelected, isSelected, placeOf, ROOTS, type Selection } from '../../kubernetes/keys.js';
-import { dropServerFields, isMadeByController, manifestText } from '../../kubernetes/manifests.js';
+import { isInternal, placeOf, ROOTS, type Selection, Selector } from '../../kubernetes/keys.js';
+import { dropServerFields, hasFinished, isMadeByController, manifestText, typeOf } from '../../kubernetes/manifests.js';
 import { jsonText, partOf, readObject } from '../../kubernetes/objects.js';
 import type { JsonObject } from '../../kubernetes/protobuf.js';
 import { tableVersion } from '../../kubernetes/type-table.js';
@@ -42,7 +44,12 @@ class Reasons extends Map<string, { count: number; key: string }> {
 export class Manifests {
   #printed = 0;
   #needsKey = false;
-  readonly #leftOut = { events: 0, controlled: 0 };
+  readonly #leftOut = { events: 0, controlled: 0, finished: 0 };
+  readonly #volumes: string[] = [];
+  /** Set by a list that has found its namespace half deleted. */
+  halfDeleted: RaftctlError | undefined;
+  /** Of a list. */
+  selector: Selector | undefined;
   readonly #unreadable = new Reasons();
   readonly #incomplete = new Reasons();
   readonly #zeroFields = new Set<string>();
@@ -70,6 +77,10 @@ export class Manifests {
     }
     const { object, unknownFields } = read;
     if (!keepsAll && isMadeByController(object)) return void this.#leftOut.controlled++;
+    if (!keepsAll && hasFinished(object)) return void this.#leftOut.finished++;
+    const { volumeName } = partOf(object, 'spec');
+    if (typeOf(object) === 'v1.PersistentVolumeClaim' && typeof volumeName === 'string' && !this.isFull)
+      this.#volumes.push(volumeName);
     const missing = new Set(unknownFields.flatMap(({ name, isZero }) => (isZero ? [] : name)));
     for (const name of missing) this.#incomplete.add(`${name} is not in Kubernetes ${tableVersion}`, key);
     for (const { name, isZero } of unknownFields) if (isZero && this.#zeroFields.size < 10) this.#zeroFields.add(name);
@@ -87,19 +98,27 @@ export class Manifests {
 
   /** For people. Empty if nothing was left out. */
   get leftOutText(): string {
-    const { events, controlled } = this.#leftOut;
+    const { events, controlled, finished } = this.#leftOut;
     const parts = [
       events > 0 && counted(events, 'Event'),
       controlled > 0 && `${counted(controlled, 'object')} that controllers create`,
+      finished > 0 && `${finished} of the Jobs and Pods, which would run again`,
     ];
-    return events + controlled === 0
+    return events + controlled + finished === 0
       ? ''
       : `left out: ${parts.filter(Boolean).join(' and ')}; to get them, name their --resource`;
   }
 
   get warnings(): Warning[] {
     const message = `empty fields that Kubernetes ${tableVersion} lacks are not printed: ${[...this.#zeroFields].join(', ')}`;
-    return this.#zeroFields.size === 0 ? [] : [{ code: 'W_UNKNOWN_FIELD', message }];
+    const [volume, ...others] = this.#volumes;
+    const patch = `kubectl patch pv ${others.length > 0 ? 'NAME' : shellWord(volume ?? '')} -p '{"spec":{"claimRef":{"uid":null}}}'`;
+    const released = `a claim that is created again stays Pending while its volume is Released; to bind it: ${patch}`;
+    return [
+      ...(this.#zeroFields.size === 0 ? [] : [{ code: 'W_UNKNOWN_FIELD', message }]),
+      ...(volume === undefined ? [] : [{ code: 'W_VOLUME', message: released }]),
+      ...(this.selector?.warnings ?? []),
+    ];
   }
 
   /** The error to end with, if the output is empty or lacks something. */
@@ -107,9 +126,10 @@ export class Manifests {
     const unreadable = this.#unreadable.values().reduce((sum, { count }) => sum + count, 0);
     const facts = [...this.#unreadable.lines(), ...this.#incomplete.lines()];
     if (facts.length === 0) {
-      const hint = 'kv usage shows the resources and the namespaces';
+      const hint =
+        'kv usage shows the resources and the namespaces; for one that is deleted, kv get /registry/namespaces/NAME --snapshot FILE names a --rev';
       return this.#printed > 0
-        ? undefined
+        ? this.halfDeleted
         : new RaftctlError('E_NOT_FOUND', 'no object of Kubernetes matches', { hint });
     }
     const message = unreadable > 0 ? `${counted(unreadable, 'object')} cannot be read` : 'some fields cannot be read';
@@ -163,13 +183,26 @@ export async function* listManifests(
   // The user may know another root, such as /openshift.io/.
   const isElsewhere = rootsOf(prefix).length === 0;
   const isNamed = resource !== undefined || [`${prefix}x`, `${prefix}/x`].some((key) => placeOf(key) !== undefined);
+  const selector = new Selector(query);
+  manifests.selector = selector;
   const isWanted = ({ key }: KvPair) => {
     const place = placeOf(key);
-    return key.startsWith(prefix) && isSelected(place, query) && (place ? isNamed || !isInternal(place) : isElsewhere);
+    return key.startsWith(prefix) && selector.has(place) && (place ? isNamed || !isInternal(place) : isElsewhere);
   };
   // Each list of a file is a pass over it.
-  const pages = reader.listAll?.(query) ?? (isElsewhere ? pairsOf(reader, query) : selectedPairs(reader, query));
-  for await (const pairs of pages) yield pairs.filter(isWanted).flatMap((pair) => manifests.of(pair, isNamed) ?? []);
+  const pages =
+    reader.listAll?.(query) ?? (isElsewhere ? pairsOf(reader, query) : selectedPairs(reader, query, selector));
+  let terminating: KvPair | undefined;
+  for await (const pairs of pages) {
+    const wanted = pairs.filter(isWanted);
+    if (query.namespace !== undefined) terminating ??= wanted.find(isTerminating);
+    yield wanted.flatMap((pair) => manifests.of(pair, isNamed) ?? []);
+  }
+  if (terminating === undefined) return;
+  const whole = await lastWholeRevision(reader, terminating.key, terminating.version - 1);
+  const hint = whole === undefined ? 'read an older snapshot' : `to read it as it was before, use --rev ${whole}`;
+  const message = `the namespace ${query.namespace} is being deleted, so its objects may be gone`;
+  manifests.halfDeleted = new RaftctlError('E_PARTIAL', message, { hint });
 }
 
 /** The parts of the roots that have a prefix. */
@@ -182,7 +215,7 @@ async function* pairsOf(reader: KeyReader, query: KvListOptions): AsyncGenerator
 }
 
 /** Jumps from resource to resource, so that a cluster sends hardly any values of other namespaces. */
-async function* selectedPairs(reader: KeyReader, query: Query): AsyncGenerator<KvPair[]> {
+async function* selectedPairs(reader: KeyReader, query: Query, selector: Selector): AsyncGenerator<KvPair[]> {
   const { namespace, consistency } = query;
   let { revision } = query;
   for (const root of rootsOf(query.prefix ?? '')) {
@@ -193,7 +226,7 @@ async function* selectedPairs(reader: KeyReader, query: Query): AsyncGenerator<K
       if (first === undefined) break;
       const place = placeOf(first.key);
       after = place ? Buffer.concat([Buffer.from(place.prefix), Buffer.of(0xff)]) : (first.rawKey ?? first.key);
-      if (place === undefined || !isResourceSelected(place, query)) continue;
+      if (place === undefined || !selector.hasResource(place)) continue;
       const part = namespace === undefined ? '' : place.resource === 'namespaces' ? namespace : `${namespace}/`;
       const prefix = root.startsWith(place.prefix + part) ? root : place.prefix + part;
       yield* pairsOf(reader, { prefix, revision, consistency });

@@ -5,8 +5,10 @@ import { shellWord } from '../../base/shell-word.js';
 import type { KvPair } from '../../client/index.js';
 import { lastDeletion, readerOf } from '../../clusters/keys/file-reader.js';
 import type { KeyReader } from '../../clusters/keys/keys.js';
+import { identityPath } from '../../input/age.js';
 import { inputName } from '../../input/read-input.js';
 import { openSnapshot } from '../../input/snapshot-input.js';
+import { placeOf } from '../../kubernetes/keys.js';
 import { progressBar } from '../../output/progress-bar.js';
 import type { KeyFile } from '../../snapshots/key-file.js';
 import { openKeyFile } from '../../snapshots/readers.js';
@@ -23,21 +25,38 @@ export function withFileReader<Result>(path: string, work: (keys: KeyReader) => 
   return withKeyFile(path, (file) => work(readerOf(file)));
 }
 
-/** The pair, or the error for a missing key. That names the revision which still has it. */
-export function getFromFile(path: string, key: string, revision?: number): Promise<KvPair | RaftctlError> {
+/**
+ * The pair, or the error for a missing key. That names the revision which still has it.
+ * @param kept the flags that the command of that hint needs too
+ */
+export function getFromFile(
+  path: string,
+  key: string,
+  revision: number | undefined,
+  kept: readonly string[],
+): Promise<KvPair | RaftctlError> {
   if (key === '') checkKey(key);
   return withKeyFile(path, async (file) => {
     const pair = await readerOf(file).get(key, { revision });
     if (pair !== undefined) return pair;
     const missing = noSuchKey(key, revision);
-    const source = `--snapshot ${shellWord(path)}`;
+    const identity = identityPath();
+    const source = ['--snapshot', path, ...(identity ? ['--identity', identity] : [])].map(shellWord).join(' ');
     const deleted = await lastDeletion(file, key);
     if (deleted === undefined) return missing.with({ hint: `raftctl kv list ${source}` });
     const fact = `it was deleted at revision ${deleted}`;
-    if (deleted <= file.compactedRevision) {
+    const last = deleted > file.compactedRevision ? await lastUsefulRevision(file, key, deleted - 1) : undefined;
+    if (last === undefined) {
       return missing.with({ facts: [`${fact}, and its history is compacted`], hint: 'try an older snapshot' });
     }
-    const read = `raftctl kv get ${source} --rev ${deleted - 1}${key.startsWith('-') ? ' --' : ''} ${shellWord(key)}`;
-    return missing.with({ facts: [`${fact}, and the file still has its last value`], hint: read });
+    const rest = [...kept, ...(key.startsWith('-') ? ['--'] : []), key].map(shellWord).join(' ');
+    const has = last === deleted - 1 ? 'its last value' : `it with all its objects, at revision ${last}`;
+    const hint = `raftctl kv get ${source} --rev ${last} ${rest}`;
+    return missing.with({ facts: [`${fact}, and the file still has ${has}`], hint });
   });
+}
+
+async function lastUsefulRevision(file: KeyFile, key: string, revision: number): Promise<number | undefined> {
+  if (placeOf(key)?.resource !== 'namespaces') return revision;
+  return (await import('../../clusters/keys/namespaces.js')).lastWholeRevision(readerOf(file), key, revision);
 }

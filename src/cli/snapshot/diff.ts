@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
+import { RaftctlError } from '../../base/errors.js';
 import { counted } from '../../base/words.js';
-import { isSelected, placeOf, type Selection } from '../../kubernetes/keys.js';
+import { placeOf, type Selection, type Selector } from '../../kubernetes/keys.js';
 import { toRange } from '../../rpc/keys/messages.js';
 import { reportingPairs, unequalLeases, unequalPairs } from '../../snapshots/key-differences.js';
 import type { KeyFile, KeyPair, OnProgress } from '../../snapshots/key-file.js';
@@ -57,16 +58,28 @@ export async function* recordDifferences(found: ReturnType<typeof diffSnapshots>
 export async function* keyDifferences(
   before: KeyFile,
   after: KeyFile,
-  { compareValues, onProgress, ...filter }: Filter & { compareValues: CompareValues; onProgress: OnProgress },
+  {
+    compareValues,
+    onProgress,
+    selector,
+    ...filter
+  }: Filter & { compareValues: CompareValues; onProgress: OnProgress; selector: Selector },
 ): Differences {
   const changeOf = (old: unknown, now: unknown) => (old ? (now ? 'changed' : 'removed') : 'added');
   const sizeOf = (pair: KeyPair | undefined) => (pair ? pair.key.length + pair.value.length : null);
   const { key: start, rangeEnd: end } = toRange({ prefix: filter.prefix ?? '' });
   const bounds = filter.prefix ? { start, end } : {};
+  // A resource without a difference exists all the same.
+  async function* noting(batches: AsyncIterable<KeyPair[]>) {
+    for await (const pairs of batches) {
+      if (selector.unmatched.size > 0) for (const { key } of pairs) selector.has(placeOf(key));
+      yield pairs;
+    }
+  }
   const right = reportingPairs(after.pairs(bounds), (done) => onProgress(done, after.keys));
-  for await (const { before: old, after: now, fields } of unequalPairs(before.pairs(bounds), right)) {
+  for await (const { before: old, after: now, fields } of unequalPairs(noting(before.pairs(bounds)), noting(right))) {
     const { key } = (old ?? now)!;
-    if (!isSelected(placeOf(key), filter)) continue;
+    if (!selector.has(placeOf(key))) continue;
     const { object } = objectAt(key);
     const values = object && old && now && fields.includes('value') ? await compareValues(old, now) : {};
     const name = { name: recordName(key), ...(!isUtf8(key) && { nameEncoding: 'hex' as const }) };
@@ -80,6 +93,10 @@ export async function* keyDifferences(
       fields: names,
       ...(object && { object: { ...object, ...values } }),
     };
+  }
+  if (filter.resource?.every((word) => selector.unmatched.has(word))) {
+    const message = `neither file has a key of the resource ${filter.resource.join(', ')}`;
+    throw new RaftctlError('E_NOT_FOUND', message, { hint: 'kv usage --snapshot FILE lists the resources' });
   }
   for await (const { before: old, after: now, fields } of isFiltered(filter) ? [] : unequalLeases(before, after)) {
     const name = (old ?? now)!.id;

@@ -1,5 +1,5 @@
 /** Finds a cluster by the settings of a member on this machine, as on a control-plane host of Kubernetes. */
-import { statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { codeOf, RaftctlError, usageError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
@@ -40,7 +40,9 @@ export async function findHosted(
     throw new RaftctlError('E_USAGE', message, { facts: [`found in ${file}`], hint: save(file) });
   }
   const found = await hosted
-    .read(file, rootOf(env), (stats) => refuseOthersFile(file, stats))
+    .read(file, rootOf(env), (stats) =>
+      refuseOthersFile(file, stats, isUserOf(kind, stats.uid, env) ? stats.uid : undefined),
+    )
     .catch((thrown: unknown) => {
       if (!(thrown instanceof RaftctlError) || codeOf(thrown.cause) !== 'EACCES') throw thrown;
       throw usageError(
@@ -57,6 +59,12 @@ export async function findHosted(
     asksForTls: false,
     unused: [],
   };
+}
+
+/** With a hardening profile, RKE2 gives its file to the user `etcd` at each start. */
+function isUserOf(product: string, uid: number, env: NodeJS.ProcessEnv): boolean {
+  const users = join(rootOf(env), 'etc/passwd');
+  return existsSync(users) && new RegExp(`^${product}:[^:\n]*:${uid}:`, 'm').test(readFileSync(users, 'utf8'));
 }
 
 /** A folder that only root may enter hides its files. */

@@ -64,7 +64,7 @@ export const startCopy: StartCopy = async (path, options) => {
   };
 };
 
-const spaceHint = 'set TMPDIR to a folder with space for twice the snapshot';
+const spaceHint = 'set TMPDIR to a folder with space for twice the snapshot, and 130 MB';
 
 async function findProgram(name: string, binDir: string | undefined): Promise<string> {
   for (const folder of binDir === undefined ? (process.env['PATH'] ?? '').split(delimiter).filter(Boolean) : [binDir]) {
@@ -114,10 +114,9 @@ function run(program: string, args: readonly string[], { folder, signal }: CopyO
       const lines = output.trimEnd().split('\n');
       const last =
         lines.findLast((line) => /^(?:Error|panic):|"level":"(?:fatal|panic)"/.test(line)) ?? lines.at(-1) ?? '';
-      const hint = output.includes('no space left')
-        ? spaceHint
-        : "use the programs of the cluster's version: --bin-dir DIR";
-      return new RaftctlError('E_UNHEALTHY', message, { facts: [last.slice(0, 500)], hint });
+      const isFull = output.includes('no space left');
+      const hint = isFull ? spaceHint : "use the programs of the cluster's version: --bin-dir DIR";
+      return new RaftctlError(isFull ? 'E_DISK' : 'E_UNHEALTHY', message, { facts: [last.slice(0, 500)], hint });
     },
     async [Symbol.asyncDispose]() {
       kill();

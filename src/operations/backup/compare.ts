@@ -67,7 +67,8 @@ async function* pairsAt(cluster: Pick<Keys, 'range'>, revision: number): AsyncGe
   for (;;) {
     const step = await orError(pages.next());
     if (step instanceof RaftctlError) {
-      const hint = 'save the cluster again, and compare the two files: raftctl snapshot diff --help';
+      const hint =
+        'it is too late for this proof; to see what differs now, save the cluster and use raftctl snapshot diff';
       throw step.subcode === Subcode.compacted ? step.with({ hint }) : step;
     }
     if (step.done) return;

@@ -36,6 +36,8 @@ interface Procedure {
   readonly afterCopy: readonly string[];
   readonly stop: readonly string[];
   readonly restore: readonly ManualStep[];
+  /** After the comparison. */
+  readonly rejoin: readonly ManualStep[];
   /** Whether the revision jumps. */
   readonly jumps: boolean;
   /** On each member, once the result is checked. */
@@ -74,7 +76,7 @@ export function stepsOf(decision: Decision, options: PlanOptions) {
     [...making, ...toEach(how.receivers, local, paths.file), ...how.afterCopy],
   );
   const compare = `raftctl cluster verify --snapshot ${local}${how.jumps ? '' : ' --as-saved'}`;
-  const last = {
+  const check = {
     title: `Compare the cluster with the data${how.resume.length > 0 ? ', and only then start Kubernetes' : ', with a new member among the endpoints'}`,
     machines: [
       { member: null, commands: ['raftctl wait healthy', compare] },
@@ -82,7 +84,12 @@ export function stepsOf(decision: Decision, options: PlanOptions) {
     ],
   };
   // During a replay, etcd dials the old members.
-  const steps: ManualStep[] = [...(needsReplay(base) ? [stop, replay, copy] : [copy, stop]), ...how.restore, last];
+  const steps: ManualStep[] = [
+    ...(needsReplay(base) ? [stop, replay, copy] : [copy, stop]),
+    ...how.restore,
+    check,
+    ...how.rejoin,
+  ];
   const notes = [
     `etcd's data directory must be ${paths.dataDir} on each machine; otherwise plan again with --data-dir`,
     ...how.notes,
@@ -147,6 +154,7 @@ function byEtcdutl(decision: Decision, { stamp, file, dataDir }: Paths, now: Dat
       restore,
       { title: 'Start etcd, with its usual flags', machines: onEach(namesOf(members), control.start) },
     ],
+    rejoin: [],
     jumps: bump.command !== undefined,
     resume: control.resume,
     notes: [
@@ -194,15 +202,13 @@ function byService(
   const rejoin = [`mv -T ${shellWord(folder)} ${shellWord(`${folder}-before-${stamp}`)}`, start];
   return {
     ...{ receivers: [first], afterCopy: [], stop, jumps: false, resume: [] },
-    restore: [
-      { title: 'Restore one server, and start it', machines: onEach([first.name], reset) },
-      ...(others.length > 0
-        ? [{ title: 'Let the others join it, one at a time', machines: onEach(others, rejoin) }]
-        : []),
-    ],
+    restore: [{ title: 'Restore one server, and start it', machines: onEach([first.name], reset) }],
+    rejoin:
+      others.length > 0 ? [{ title: 'Let the others join it, one at a time', machines: onEach(others, rejoin) }] : [],
     notes: [
       `the commands need root, and ${program} needs the server token from the time of the data`,
       `${program} reads only its config.yaml here: add any flags of its unit. ${first.name} must have no "server" setting, and the others need one`,
+      'compare within 5 minutes of the start, before the API server compacts the revision of the data',
       `${program} uses lost revisions again: afterwards restart its agents, and all controllers`,
     ],
   };
