@@ -41,6 +41,10 @@ export interface Download {
   /** The size and the SHA-256 in hex, if the source announces them. */
   readonly bytes?: number | undefined;
   readonly sha256?: string | undefined;
+  /** For the progress bar, if the chunks check their own size. */
+  readonly estimatedBytes?: number | undefined;
+  /** Its format can be verified while it arrives, without a file. */
+  readonly isReadInOrder?: boolean;
   /** Checks what this kind needs beyond a sound file. @throws RaftctlError E_CORRUPT */
   accept?(snapshot: VerifiedSnapshot): void;
   /** Compares the source with the other members, for a kind that stores no checksums. Call it after the last chunk. */

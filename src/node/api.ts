@@ -34,7 +34,7 @@ import type {
 } from '../gen/raftctl/v1/member.js';
 import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../gen/raftctl/v1/node.js';
 import type { CommandKind, Consistency, QueryResponse, Session } from '../gen/raftctl/v1/proposal.js';
-import type { AppliedMark, SnapshotSource, StateView } from './ports.js';
+import type { AppliedMark, SnapshotSource, SnapshotStream, StateView } from './ports.js';
 
 /** A client's proposal. */
 export interface Proposal {
@@ -210,6 +210,8 @@ export interface NodeApi {
   triggerSnapshot(keepEntries: number): Promise<{ snapshot: SnapshotInfo; logFirst: number }>;
   /** Takes a snapshot for download. Unless `stale`, it includes every write acknowledged before the call. */
   saveSnapshot(stale: boolean, options?: CallOptions): Promise<SnapshotSource>;
+  /** Like `saveSnapshot`, but it needs no file, and begins at once. */
+  streamSnapshot(stale: boolean, options?: CallOptions): Promise<SnapshotStream>;
   listSnapshots(): readonly SnapshotInfo[];
 
   logInfo(): { log: LogStatus; terms: TermRun[] };

@@ -5,6 +5,7 @@ import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import { forbidsTransfer } from '../planning/members/index.js';
 import { checkMessage } from '../raft/malformed.js';
 import type { SoftState } from '../raft/raft.js';
+import { Backups } from './calls/backups.js';
 import { Proposing } from './calls/proposing.js';
 import { Reading } from './calls/reading.js';
 import { StateHashing } from './calls/state-hashing.js';
@@ -40,6 +41,7 @@ export class NodeParts {
   readonly preferredZone: PreferredZone;
   readonly history: HistoryFeed;
   readonly snapshots: Snapshots;
+  readonly backups: Backups;
   readonly roster: Roster;
   readonly peers: KnownPeers;
   readonly updates: MemberUpdates;
@@ -75,6 +77,7 @@ export class NodeParts {
     this.failover = new Failover(context, (messages) => this.onMessages(messages));
     this.history = new HistoryFeed(context);
     this.recording = new HistoryRecording(context);
+    this.backups = new Backups(context);
     this.snapshots = new Snapshots(context, {
       onRedundantOffer: (message) => this.enqueue([message]),
       onSent: (to, snapshot, failure) => this.recording.onSnapshotSent(to, snapshot, failure),

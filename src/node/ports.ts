@@ -1,6 +1,8 @@
+import type { RaftctlError } from '../base/errors.js';
 import type { ConfState, Entry, HardState, Message, SnapshotMetadata } from '../gen/raft/v1/raft.js';
 import type { BootstrapSpec, LostEntries, PeerLink, SnapshotInfo, StorageStatus } from '../gen/raftctl/v1/cluster.js';
 import type { Member, NodeAbilities, PeerMembers, SpaceLevel } from '../gen/raftctl/v1/member.js';
+import type { SnapshotFileHeader } from '../gen/raftctl/v1/storage.js';
 import type { DeclineCause, EntryId, PeerAddress, PeerDistance, SpaceNeed } from '../gen/raftctl/v1/transport.js';
 import type { Storage } from '../raft/storage.js';
 import type { Bytes } from '../wire/index.js';
@@ -229,6 +231,26 @@ export interface SnapshotSource {
   chunks(reader?: 'passing'): AsyncIterable<Uint8Array>;
 }
 
+/** A snapshot that is made while one client reads it. It holds a past state until then. */
+export interface SnapshotStream extends AsyncDisposable {
+  /** Its size and checksum are complete after the last chunk. */
+  readonly info: SnapshotInfo;
+  readonly estimatedBytes: number;
+  readonly isHolding: boolean;
+  /** The file in chunks of at most 256 KiB. Each is valid until the next. */
+  chunks(): AsyncIterable<Uint8Array>;
+  /** Reads the rest into a file without a name, which ends the hold. @param requireSpace may throw before a write */
+  detach(requireSpace: (bytes: number) => void): void;
+  /** Ends the hold at once. The reader then gets this error. */
+  abort(reason: RaftctlError): void;
+}
+
+/** Records that are packed into one buffer. */
+export interface RecordRun {
+  readonly bytes: Uint8Array;
+  readonly records: number;
+}
+
 /** Snapshot files of this node. */
 export interface SnapshotStore {
   /** Complete snapshots, newest first. */
@@ -239,6 +261,8 @@ export interface SnapshotStore {
   readonly writtenBytes: number;
   /** Writes the flushed state to a file and flushes it. Concurrent calls share one snapshot. */
   create(): Promise<SnapshotInfo>;
+  /** A snapshot of the flushed state that needs no file. */
+  stream(): Promise<SnapshotStream>;
   /** Calls `onStart` before each snapshot, and its result afterwards. `onStart` may throw to prevent the snapshot. */
   onCreate(onStart: () => (created: SnapshotInfo) => void): void;
   /** Opens the newest snapshot if its index is at least `index`. */
@@ -247,6 +271,8 @@ export interface SnapshotStore {
   removeIdle(): void;
   /** Starts receiving a snapshot from a peer, and aborts any earlier transfer. */
   receive(metadata: SnapshotMetadata): Promise<SnapshotSink>;
+  /** Like `receive`, for records in key order that this process has verified. Only for a store that no node uses. */
+  stage(header: SnapshotFileHeader, chunks: AsyncIterable<readonly StateRecord[]>): Promise<void>;
 }
 
 /** The state at one moment. Release it soon: the database cannot reuse its pages while it is held. */
@@ -292,7 +318,10 @@ export interface LogStore extends Storage {
   /** The applied state, flushed or not. It is safe to read, since committed entries survive the loss of this disk. */
   view(): StateView;
   /** Freezes the current `view()` for a long read. */
-  hold(): HeldState;
+  hold(): HeldState & {
+    /** All records as `StateHash` takes them, read off the event loop. A run is valid until the next one. */
+    hashed(): AsyncIterable<RecordRun>;
+  };
   /** Compacts the log up to and including `index`, which must be applied. Space is freed in the background. */
   compact(index: number): Promise<void>;
   /** Approximate size of the log. */

@@ -149,7 +149,7 @@ export class RaftNode implements NodeApi {
 
   /** Holds the state machine's records for a backup. They include every write acknowledged before the call. */
   holdMachine(call: CallOptions): Promise<HeldState> {
-    return this.parts.snapshots.holdMachine(this.parts.reading.untilFlushed(call), call);
+    return this.parts.backups.holdMachine(this.parts.reading.untilFlushed(call), call);
   }
 
   // The rest routes each call to the part that serves it. `NodeApi` documents the calls.
@@ -218,7 +218,9 @@ export class RaftNode implements NodeApi {
     return this.parts.snapshots.take(keepEntries);
   };
   saveSnapshot: NodeApi['saveSnapshot'] = async (stale, call) =>
-    this.parts.snapshots.save(stale ? Promise.resolve() : this.parts.reading.untilFlushed(call));
+    this.parts.backups.save(stale ? Promise.resolve() : this.parts.reading.untilFlushed(call));
+  streamSnapshot: NodeApi['streamSnapshot'] = async (stale, call) =>
+    this.parts.backups.stream(stale ? Promise.resolve() : this.parts.reading.untilFlushed(call));
   listSnapshots: NodeApi['listSnapshots'] = () => this.options.store.snapshots.list();
 
   logInfo: NodeApi['logInfo'] = () => ({ log: logStatus(this.context), terms: termRuns(this.options.store) });

@@ -3,11 +3,10 @@ import type { Message } from '../gen/raft/v1/raft.js';
 import type { SnapshotInfo } from '../gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../gen/raftctl/v1/member.js';
 import type { Progress } from '../raft/tracker/progress.js';
-import type { CallOptions } from './api.js';
+import { snapshotsOf } from './calls/backups.js';
 import type { NodeContext } from './context.js';
-import type { HeldState, SnapshotSink, SnapshotSource } from './ports.js';
+import type { SnapshotSink, SnapshotSource } from './ports.js';
 import { isReliefDue, TRIMMED_BYTES_MIN, trimIndex } from './short-disks.js';
-import { KeyspacePrefix, scopedView } from './state/keyspace.js';
 
 const pauseAfterFailureMs = 30_000;
 /** A full follower gets a snapshot after the state has not shrunk for this long. */
@@ -113,7 +112,7 @@ export class Snapshots {
     keepEntries: number,
     commits: readonly number[] = [],
   ): Promise<{ snapshot: SnapshotInfo; logFirst: number }> {
-    const snapshot = await this.create();
+    const snapshot = await snapshotsOf(this.context).create();
     const matches = connectedPeers(this.context).flatMap(({ state, matched, pendingSnapshot }) => {
       if (state === 'snapshot') return pendingSnapshot;
       return state === 'replicate' ? matched : [];
@@ -165,11 +164,6 @@ export class Snapshots {
     this.context.space.requireForSnapshot(this.context.options.store.snapshots.stateBytes);
   }
 
-  private create(): Promise<SnapshotInfo> {
-    if (this.context.isBootstrapped) return this.context.options.store.snapshots.create();
-    throw new RaftctlError('E_NOT_BOOTSTRAPPED', 'this node belongs to no cluster yet: there is nothing to snapshot');
-  }
-
   /**
    * The log growth between two compactions of a large state; 0 for a small one. The log must outlast the transfer of a
    * snapshot. It may grow to twice the state, capped at `enoughLogBytes`, and always to half the state.
@@ -184,52 +178,6 @@ export class Snapshots {
     const { store, config } = this.context.options;
     const entryBytes = store.logBytes / (store.lastIndex() - store.firstIndex() + 1);
     return Math.min(config.keepEntries, Math.floor((config.snapshotLogBytes * keptShare) / entryBytes));
-  }
-
-  /**
-   * Takes a snapshot of the flushed state for download, without compacting the log.
-   * @param flushed resolves when the flushed state is new enough
-   */
-  async save(flushed: Promise<unknown>): Promise<SnapshotSource> {
-    const { store, logger } = this.context.options;
-    const { index } = await this.unlessDiskHangs(flushed.then(() => this.create())).catch((thrown: unknown) => {
-      if (!(thrown instanceof RaftctlError && thrown.code === 'E_NO_SPACE')) throw thrown;
-      throw thrown.with({ hint: 'free some space there, or save from another node: --from ID' });
-    });
-    const source = store.snapshots.open(index);
-    logger.info('a snapshot is read', { index });
-    if (source !== undefined) return source;
-    throw new RaftctlError('E_OVERLOADED', 'the snapshot was replaced by another one at once', { retryable: true });
-  }
-
-  /**
-   * Holds the state machine's records between two entries, for a backup that needs no file.
-   * @param flushed as for `save`
-   */
-  async holdMachine(flushed: Promise<unknown>, { signal }: CallOptions): Promise<HeldState> {
-    const { context } = this;
-    await this.unlessDiskHangs(flushed);
-    const isWhole = () => context.applied.progress === undefined;
-    while (!isWhole()) {
-      await context.conditions.untilOrAborted(isWhole, signal);
-      signal?.throwIfAborted();
-    }
-    return holdUnlessPressed(context);
-  }
-
-  /** A download has no deadline, so its caller would otherwise wait for as long as the disk does. */
-  private unlessDiskHangs<T>(work: Promise<T>): Promise<T> {
-    const { conditions, options } = this.context;
-    let isDone = false;
-    const hangs = conditions
-      .until(() => isDone || this.context.stalls.diskStalledMs !== undefined)
-      .then(() => {
-        const message = `the disk of node ${options.id} completes no flush`;
-        throw new RaftctlError('E_DISK', message, { hint: 'save from another node: --from ID' });
-      });
-    return Promise.race([work, hangs]).finally(() => {
-      isDone = true;
-    });
   }
 
   /** Streams a snapshot to a peer, one at a time per peer, and reports the outcome to the core. */
@@ -328,36 +276,6 @@ export class Snapshots {
   onTurnEnded(): void {
     this.staged &&= this.context.core.raft.raftLog.unstable.snapshot !== undefined;
   }
-}
-
-/** The database cannot reuse held pages. If writes need them, the hold ends, and its reads throw E_NO_SPACE. */
-function holdUnlessPressed({ options, conditions, space }: NodeContext): HeldState {
-  const held = options.store.hold();
-  const records = scopedView(held.view, KeyspacePrefix.machine);
-  let state: 'held' | 'released' | 'pressed' = 'held';
-  const end = (reason: typeof state) => {
-    state = reason;
-    held.release();
-  };
-  conditions
-    .until(() => {
-      if (state === 'held' && space.isPressedByHold) end('pressed');
-      return state !== 'held';
-    })
-    .catch(() => end('released'));
-  const view = () => {
-    if (state !== 'pressed') return records;
-    const message = `node ${options.id} has ended the snapshot, because writes need the disk space that it held`;
-    throw new RaftctlError('E_NO_SPACE', message, { hint: 'free some space there, or save from another node' });
-  };
-  return {
-    view: {
-      get: (key) => view().get(key),
-      range: (keys) => view().range(keys),
-      count: (...args) => view().count(...args),
-    },
-    release: () => end('released'),
-  };
 }
 
 /** Reads a snapshot to its end. If the file is damaged, the store logs that and sets it aside. */

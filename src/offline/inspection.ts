@@ -91,7 +91,7 @@ export function offlineHash(dataDir: string) {
       throw new RaftctlError('E_REFUSED', `the node has stopped in the middle of entry ${applied.index + 1}`, { hint });
     }
     const hash = new StateHash(applied);
-    await reading.eachRecord((record) => hash.add(record));
+    for await (const run of reading.hashed()) hash.add(run);
     return { state: { index: applied.index, hash: hash.digest(), records: hash.records, bytes: hash.bytes } };
   });
 }

@@ -1,5 +1,4 @@
-import { rm } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { RaftctlError, rethrowAfterChanges } from '../base/errors.js';
 import { nodeList } from '../base/words.js';
 import type { OnProgress } from '../input/snapshot-input.js';
@@ -11,16 +10,15 @@ import {
 } from '../planning/recovery/index.js';
 import {
   backUpDirectory,
-  installSnapshotFile,
+  installRecords,
   RestoredDirectory,
   refuseRetiredId,
-  withFile,
   withStore,
   writeRecoveryNote,
 } from '../storage/offline/index.js';
 import { noteOfPlan, shortId } from './recover.js';
 import { backupPath } from './reset.js';
-import { originOf, readRestorable, restoredSha256 } from './restored-snapshot.js';
+import { openRestoredState, originOf, readRestorable } from './restored-snapshot.js';
 
 /** The steps of a restore, in order. Each is reported before it starts. */
 export type RestoreStep = 'check' | 'build' | 'copy' | 'begin' | 'install' | 'end';
@@ -60,11 +58,15 @@ export async function applyRestore(plan: RestorePlan & RestoreResult, options: R
     let backup = note?.backup ?? '';
     if (!already) {
       onStep?.('check');
-      await checkFile(plan, options);
       if (note === undefined) await checkOldContent(plan, directory, id);
       onStep?.('build');
       const staging = await directory.createStaging();
-      await build(plan, options, staging, id);
+      await build(plan, options, staging, id).catch(async (thrown: unknown) => {
+        // The wrong file may fail in any way before its end.
+        const isRefused = thrown instanceof RaftctlError && thrown.code === 'E_REFUSED';
+        if (!isRefused) checkFile(plan, options.file, (await readRestorable(options.file)).sha256);
+        throw thrown;
+      });
       if (note === undefined) {
         if (directory.identity !== undefined) {
           onStep?.('copy');
@@ -101,8 +103,7 @@ function memberOf({ members }: RestorePlan, { path, identity }: RestoredDirector
   });
 }
 
-async function checkFile({ snapshot }: RestorePlan, { file, onProgress }: RestoreOptions): Promise<void> {
-  const { sha256 } = await readRestorable(file, onProgress);
+function checkFile({ snapshot }: RestorePlan, file: string, sha256: string): void {
   if (sha256 === snapshot.sha256) return;
   throw new RaftctlError('E_REFUSED', `${file} is not the snapshot of this plan`, {
     facts: [`sha256 of the file: ${sha256}`, `of the plan: ${snapshot.sha256}`],
@@ -134,25 +135,23 @@ async function checkOldContent(plan: RestorePlan, directory: RestoredDirectory, 
   throw new RaftctlError('E_REFUSED', message, { hint });
 }
 
-/** Builds the new data directory in `folder`. */
+/** Builds the new data directory in `folder`. It reads the file once, so only the end shows that it is the right one. */
 async function build(
   plan: RestorePlan & RestoreResult,
-  { file: source, planId, onProgress }: RestoreOptions,
+  options: RestoreOptions,
   folder: string,
   nodeId: number,
 ): Promise<void> {
-  const file = join(folder, 'restored.snap');
-  if (
-    (await withFile(file, 'wx', (output) => restoredSha256(source, plan, { output, onProgress }))) !== plan.resultSha256
-  ) {
-    throw new RaftctlError('E_REFUSED', 'this version restores a different state than the plan expects', {
-      hint: 'apply the plan with the version that made it, on all nodes',
-    });
-  }
+  const { file, planId, onProgress } = options;
+  await using state = await openRestoredState(file, plan, onProgress);
   await withStore(folder, { nodeId, stateMachine: plan.stateMachine }, async (store) => {
     await store.adopt(plan.clusterId, plan.stateMachine, plan.incarnation.after);
-    await installSnapshotFile(store, file);
+    await installRecords(store, state.header, state.chunks);
     await store.noteFindings({ origin: originOf(plan, planId) });
   });
-  await rm(file);
+  checkFile(plan, file, state.fileSha256());
+  if (state.resultSha256() === plan.resultSha256) return;
+  throw new RaftctlError('E_REFUSED', 'this version restores a different state than the plan expects', {
+    hint: 'apply the plan with the version that made it, on all nodes',
+  });
 }

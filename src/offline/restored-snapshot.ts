@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
-import type { FileHandle } from 'node:fs/promises';
 import { RaftctlError } from '../base/errors.js';
 import { DATA_FORMAT } from '../base/peer-facts.js';
 import { ConfState } from '../gen/raft/v1/raft.js';
 import { BootstrapSpec } from '../gen/raftctl/v1/cluster.js';
+import { SnapshotFileHeader } from '../gen/raftctl/v1/storage.js';
 import { etcdSnapshot } from '../input/formats.js';
-import { type OnProgress, openStoredSnapshot, reporting, withSha256 } from '../input/snapshot-input.js';
+import { discard, type OnProgress, openStoredSnapshot, reporting, withSha256 } from '../input/snapshot-input.js';
 import { NeededKeys } from '../kubernetes/encryption.js';
 import { skipKvRevisions } from '../kv/machine/index.js';
 import { decodeChange, markRestoredLeases, readRevisions, Table } from '../kv/machine/records.js';
-import type { PlanOrigin, StateTxn } from '../node/ports.js';
+import type { PlanOrigin, StateRecord, StateTxn } from '../node/ports.js';
 import { KeyspacePrefix, scopedTxn } from '../node/state/keyspace.js';
 import { decodeStoredRecord, restoreRecords } from '../node/state/offline-records.js';
 import {
@@ -23,7 +23,7 @@ import {
 import { decodeRecord } from '../snapshots/raftctl/tally.js';
 import { readUpgraded } from '../snapshots/raftctl/upgraded.js';
 import { readSnapshotHeader, rewrittenChunks, verifySnapshotFile } from '../storage/offline/snapshot-file.js';
-import { writeSnapshot } from '../storage/snapshots/snapshot-file.js';
+import { chunkRuns } from '../storage/snapshots/snapshot-file.js';
 import { namedNode } from './collect.js';
 import { importedChunks, importFacts, openImport } from './imported-keys.js';
 
@@ -38,12 +38,20 @@ const KV_RESTORED = {
 };
 const CLUSTER_RECORDS = { start: Uint8Array.of(KeyspacePrefix.members) };
 
+function isRewritten(key: Uint8Array, stateMachine: string): boolean {
+  if (key[0] !== KeyspacePrefix.machine) return (key[0] ?? 0) >= KeyspacePrefix.members;
+  return stateMachine === 'kv' && (key[1] === Table.revisions || key[1] === Table.restored);
+}
+
 async function openRestorable(path: string, onProgress: OnProgress | undefined) {
   return reporting(await openStoredSnapshot(path, etcdSnapshot), onProgress);
 }
 
 /** Verifies a snapshot file and returns the facts that a restore needs. @throws RaftctlError as `readSnapshotFile` */
-export async function readRestorable(path: string, onProgress?: OnProgress): Promise<SnapshotFacts> {
+export async function readRestorable(
+  path: string,
+  onProgress?: OnProgress,
+): Promise<SnapshotFacts & { readonly excerpt?: Excerpt }> {
   const opened = await openRestorable(path, onProgress);
   if (opened.format === etcdSnapshot) {
     await using file = await openImport(opened);
@@ -53,10 +61,13 @@ export async function readRestorable(path: string, onProgress?: OnProgress): Pro
   let preferredZone: string | undefined;
   const input = withSha256(opened);
   const needed = new NeededKeys();
+  const records: StateRecord[] = [];
   const { header, info } = await verifySnapshotFile(input, (record, { stateMachine, formatVersion }) => {
     const isChange = record.key[0] === KeyspacePrefix.machine && record.key[1] === Table.changes;
     if (isChange && stateMachine === 'kv' && formatVersion === DATA_FORMAT)
       needed.add(decodeRecord(input, decodeChange, record.value));
+    if (!isRewritten(record.key, stateMachine)) return;
+    records.push({ key: Buffer.from(record.key), value: Buffer.from(record.value) });
     if (record.key[0] !== KeyspacePrefix.members && record.key[0] !== KeyspacePrefix.leaderPreference) return;
     const stored = decodeStoredRecord(record);
     if (stored.type === 'leader-preference') {
@@ -77,24 +88,67 @@ export async function readRestorable(path: string, onProgress?: OnProgress): Pro
     members,
     preferredZone,
     encryptionKeys: needed.labels(),
+    ...(header.formatVersion === DATA_FORMAT && { excerpt: { bootstrap: header.bootstrap, records } }),
   };
 }
 
+/** All that the result of a restore depends on, besides the records that it copies. */
+export interface Excerpt {
+  readonly bootstrap: BootstrapSpec | undefined;
+  readonly records: StateRecord[];
+}
+
 /**
- * Computes the snapshot file that every restored node starts from, and returns its SHA-256 in hex. It has the data and
- * sessions of the file at `path`, and the members of the plan.
- * @param options `output` receives the file
+ * The SHA-256 in hex of all that this version makes for a plan: the header, and each record that is not simply copied.
+ * Nodes that restore the same file with the same result have the same state.
+ * @param excerpt of `readRestorable`; it spares a pass over the file
  * @throws RaftctlError as `readSnapshotFile`
  */
 export async function restoredSha256(
   path: string,
   plan: RestorePlan,
-  { output, onProgress }: { output?: FileHandle; onProgress?: OnProgress | undefined } = {},
+  { excerpt, onProgress }: { excerpt?: Excerpt | undefined; onProgress?: OnProgress | undefined } = {},
 ): Promise<string> {
+  await using state = excerpt
+    ? restoredState(plan, { ...excerpt, isCopied: true, chunks: [excerpt.records] })
+    : await openRestoredState(path, plan, onProgress);
+  for await (const _ of state.chunks);
+  return state.resultSha256();
+}
+
+/**
+ * The state that every restored node starts from: the data and sessions of the file, and the members of the plan. Both
+ * hashes are known after the last chunk.
+ * @throws RaftctlError as `readSnapshotFile`
+ */
+export async function openRestoredState(path: string, plan: RestorePlan, onProgress?: OnProgress) {
+  if (plan.snapshot.imported) {
+    const keys = await openImport(await openRestorable(path, onProgress));
+    const chunks = importedChunks(keys, plan.start.index);
+    const state = restoredState(plan, { bootstrap: firstMembers(plan), isCopied: false, chunks });
+    return { ...state, fileSha256: () => keys.sha256, [Symbol.asyncDispose]: () => keys[Symbol.asyncDispose]() };
+  }
+  const { bootstrap, formatVersion } = await readSnapshotHeader(path);
+  const input = withSha256(await openRestorable(path, onProgress));
+  const state = restoredState(plan, {
+    bootstrap,
+    isCopied: formatVersion === DATA_FORMAT,
+    chunks: readUpgraded(input),
+  });
+  return { ...state, fileSha256: input.sha256, [Symbol.asyncDispose]: () => discard(input) };
+}
+
+interface Source extends Pick<Excerpt, 'bootstrap'> {
+  /** False if the records are converted from another format. */
+  readonly isCopied: boolean;
+  readonly chunks: AsyncIterable<StateRecord[]> | Iterable<StateRecord[]>;
+}
+
+function restoredState(plan: RestorePlan, { bootstrap, isCopied, chunks: read }: Source) {
   const { imported } = plan.snapshot;
-  const bootstrap = imported ? firstMembers(plan) : (await readSnapshotHeader(path)).bootstrap;
   const { clusterId, clusterName, lastConfiguration, start, members, by, reason, incarnation, snapshot } = plan;
-  const header = firstHeader(plan, bootstrap && { ...bootstrap, clusterId, name: clusterName });
+  const spec = bootstrap && { ...bootstrap, clusterId, name: clusterName };
+  const header = { ...firstHeader(plan, spec), formatVersion: DATA_FORMAT };
   const { index: configIndex, confState } = lastConfiguration;
   const before = { index: snapshot.index, term: snapshot.term, confState, configIndex };
   const source = imported
@@ -117,20 +171,20 @@ export async function restoredSha256(
     leaseChanges = continueKvRevisions(txn, plan);
   };
   const endLeases = (txn: StateTxn) => endKvLeases(txn, leaseChanges);
-  const input = await openRestorable(path, onProgress);
-  await using keys = imported && (await openImport(input));
-  const read = keys ? importedChunks(keys, start.index) : readUpgraded(input);
   const skipped = plan.stateMachine === 'kv' ? rewrittenChunks(read, KV_REVISIONS, skip) : read;
   // After a move from etcd nothing is lost, so the clients keep their leases.
   const ended = plan.stateMachine === 'kv' && !imported ? rewrittenChunks(skipped, KV_RESTORED, endLeases) : skipped;
   const chunks = rewrittenChunks(ended, CLUSTER_RECORDS, (txn) => restoreRecords(txn, before, header, event));
-  const hash = createHash('sha256');
-  const appendFile = async (bytes: Uint8Array) => {
-    hash.update(bytes);
-    await output?.appendFile(bytes);
-  };
-  await writeSnapshot({ appendFile }, header, chunks);
-  return hash.digest('hex');
+  const hash = createHash('sha256').update(SnapshotFileHeader.encode(header).finish());
+  async function* hashed() {
+    for await (const records of chunks) {
+      // A chunk lies either within a rewritten range, or outside of all.
+      if (!isCopied || records.slice(0, 1).some(({ key }) => isRewritten(key, plan.stateMachine)))
+        for await (const { bytes } of chunkRuns([records])) hash.update(bytes);
+      yield records;
+    }
+  }
+  return { header, chunks: hashed(), resultSha256: () => hash.digest('hex'), [Symbol.asyncDispose]: async () => {} };
 }
 
 /** Another product's cluster had no bootstrap, so the plan stands for one. */

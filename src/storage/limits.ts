@@ -41,6 +41,9 @@ export const VERIFIED_BYTES_MAX = 8 * 1024 * 1024;
 /** Encoded bytes of the records in one frame of a snapshot file. A larger record gets its own frame. */
 export const SNAPSHOT_CHUNK_BYTES = 256 * 1024;
 
+/** The event loop reads a state of this size in less time than a thread takes to start. */
+export const SCAN_ON_LOOP_BYTES_MAX = 2 * 1024 * 1024;
+
 /** How long a snapshot or a state hash may hold a past state. Freed pages are not reused meanwhile. */
 export const HOLD_MS_MAX = 3_600_000;
 

@@ -6,7 +6,6 @@ import type { BootstrapSpec, StorageStatus } from '../gen/raftctl/v1/cluster.js'
 import type {
   AppliedMark,
   FreePages,
-  HeldState,
   LogStore,
   NodeIdentity,
   NodeSettings,
@@ -37,6 +36,7 @@ import type { DirectoryLock } from './directory/lock.js';
 import type { EntryLog, Leftover } from './log/entry-log.js';
 import { indexOfKey, logKey } from './log/log-record.js';
 import type { DatabaseCheck } from './page-check/page-check.js';
+import { scanKeyspace } from './scan/scan.js';
 import { NodeSnapshots, type SnapshotParts } from './snapshots/node-snapshots.js';
 import { ApplyTxn } from './state/apply-txn.js';
 import { KeyspaceReader } from './state/keyspace-reader.js';
@@ -144,11 +144,14 @@ export class LmdbStore implements LogStore {
     return this.#applyTxn;
   }
 
-  hold(): HeldState {
-    const table = this.#liveTable;
-    const held = this.parts.environment.hold();
-    const view = new ApplyTxn(this.#overlay.copy(), new KeyspaceReader(() => table, held));
-    return { view, release: () => held.release() };
+  hold(): ReturnType<LogStore['hold']> {
+    const { environment } = this.parts;
+    const [table, held, overlay] = [this.#liveTable, environment.hold(), this.#overlay.copy()];
+    return {
+      view: new ApplyTxn(overlay, new KeyspaceReader(() => table, held)),
+      hashed: () => scanKeyspace({ environment, table, held, layout: 'hash', changes: overlay.changes() }),
+      release: () => held.release(),
+    };
   }
 
   write(turn: TurnWrites): Promise<void> {

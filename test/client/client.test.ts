@@ -269,14 +269,12 @@ describe('a client of three nodes', () => {
       const node = nodes[place];
       if (node !== undefined) node.status.log = LogStatus.fromPartial({ applied });
       node?.onStream('saveSnapshot', async function* () {
-        yield { part: { $case: 'snapshot', value: SnapshotInfo.create({ index: applied }) } };
+        yield { part: { $case: 'snapshot', value: SnapshotInfo.create({ bytes: applied }) } };
       });
     }
-    const indexes = [];
-    for await (const { part } of await saveSnapshot(adapter.context, true, '')) {
-      if (part?.$case === 'snapshot') indexes.push(part.value.index);
-    }
-    expect(indexes).toEqual([7]);
+    const { bytes, cancel } = await saveSnapshot(adapter.context, true, '');
+    cancel();
+    expect(bytes).toBe(7);
   });
 
   test('prefers the higher term if two nodes claim to lead', async () => {

@@ -125,7 +125,7 @@ test('a backup comes from the restored cluster, although the old one answers fir
   answerAfter(old[0], restored);
   const adapter = connect(...old, restored);
   await hasLeader(adapter.context);
-  await (await saveSnapshot(adapter.context, false, '')).next();
+  (await saveSnapshot(adapter.context, false, '')).cancel();
   expect([restored, ...old].map((node) => node.requests('saveSnapshot').length)).toEqual([1, 0, 0, 0]);
 });
 

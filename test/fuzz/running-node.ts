@@ -105,7 +105,7 @@ export class RunningNode {
 async function snapshotOf(client: SnapshotServiceClient): Promise<Buffer> {
   await unary(client, SnapshotServiceService.triggerSnapshot, { keepEntries: 0 });
   const chunks: Uint8Array[] = [];
-  for await (const { part } of client.saveSnapshot({ stale: true, reason: 'fuzz' })) {
+  for await (const { part } of client.saveSnapshot({ stale: true, reason: 'fuzz', streaming: true })) {
     if (part?.$case === 'chunk') chunks.push(part.value);
   }
   return Buffer.concat(chunks);

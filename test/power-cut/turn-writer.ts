@@ -10,7 +10,7 @@ import type { TurnWrites } from '../../src/node/ports.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
 import { type LmdbStore, openStore } from '../../src/storage/index.js';
 import { verifySnapshotFile } from '../../src/storage/offline/snapshot-file.js';
-import { writeSnapshot } from '../../src/storage/snapshots/snapshot-file.js';
+import { chunkRuns, writeSnapshot } from '../../src/storage/snapshots/snapshot-file.js';
 
 /*
  * Opens a store, reports its content, and writes random turns until it is killed. It reports the expected content
@@ -226,7 +226,7 @@ async function snapshotFile(
     bootstrap: spec,
   };
   const chunk = records.map(([key, value]) => ({ key: Buffer.from(key), value: Buffer.from(value) }));
-  await writeSnapshot(sink, { ...header, index, term }, [chunk]);
+  await writeSnapshot(sink, { ...header, index, term }, chunkRuns([chunk]));
   return Buffer.concat(parts);
 }
 

@@ -133,6 +133,7 @@ export class FakeNode implements NodeApi {
     return { snapshot, logFirst: snapshot.index + 1 - keepEntries };
   }
   saveSnapshot: NodeApi['saveSnapshot'] = async () => unexpected();
+  streamSnapshot: NodeApi['streamSnapshot'] = async () => unexpected();
   listSnapshots(): readonly SnapshotInfo[] {
     return [{ index: 40, term: 3, bytes: 1000, createdMs: 5, confState, checksum: 77 }];
   }

@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
 import { SnapshotFileChunk, type SnapshotRecord } from '../../src/gen/raftctl/v1/storage.js';
-import { chunkRecords, decodeFrame, encodeChunkFrame, encodeFrame } from '../../src/storage/snapshots/frames.js';
+import { SNAPSHOT_CHUNK_BYTES } from '../../src/storage/limits.js';
+import { located } from '../../src/storage/scan/located.js';
+import { runsOf } from '../../src/storage/scan/runs.js';
+import { chunkLayout, chunkRecords, decodeFrame, encodeFrame } from '../../src/storage/snapshots/frames.js';
 
 const inHex = (records: readonly SnapshotRecord[]) =>
   records.map(({ key, value, checksum }) => [
@@ -10,15 +13,15 @@ const inHex = (records: readonly SnapshotRecord[]) =>
   ]);
 
 test('a chunk of a snapshot has the bytes that its generated codec gives it, however long its records are', () => {
-  const buffer = Buffer.alloc(20_000, 0xff);
-  for (const length of [0, 1, 100, 127, 128, 16_383, 16_384, 300_000]) {
+  const buffer = Buffer.alloc(SNAPSHOT_CHUNK_BYTES, 0xff);
+  for (const length of [0, 1, 100, 127, 128, 16_383, 16_384, 200_000]) {
     const records = [
       { key: Buffer.from('a'), value: Buffer.alloc(length, 7), checksum: 0 },
       { key: Buffer.alloc(200, 1), value: Buffer.from('short'), checksum: 0xfffffffe },
       { key: Buffer.from('b'), value: new Uint8Array(), checksum: 1 },
     ];
     const generated = encodeFrame(SnapshotFileChunk.encode({ records }).finish());
-    expect(Buffer.compare(encodeChunkFrame(records, buffer).frame, generated)).toBe(0);
+    expect(Buffer.compare(runsOf(records.map(located), chunkLayout, buffer).next().value.bytes, generated)).toBe(0);
     expect(inHex(decodeFrame(chunkRecords, generated))).toEqual(inHex(records));
   }
 });

@@ -79,7 +79,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
     const { peer, learner, name, reason, 'same-cluster': isSame } = this.flags;
     const { snapshot } = this.args;
     const out = this.outFile(this.flags);
-    const facts = await withProgressBar('reading', (update) => readRestorable(snapshot, update));
+    const { excerpt, ...facts } = await withProgressBar('reading', (update) => readRestorable(snapshot, update));
     const voters = peer && (await ofFlag('--peer', () => resolvePlaces(peer, facts)));
     const learners = learner && (await ofFlag('--learner', () => resolvePlaces(learner, facts)));
     const plan = planRestore(facts, {
@@ -107,7 +107,10 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
     const text = await restorePlanText(data, this.style, this.tableOptions);
     const seal = () =>
       withProgressBar('computing the result', async (onProgress) =>
-        sealDocument('RestorePlan', { ...plan, resultSha256: await restoredSha256(snapshot, plan, { onProgress }) }),
+        sealDocument('RestorePlan', {
+          ...plan,
+          resultSha256: await restoredSha256(snapshot, plan, { excerpt, onProgress }),
+        }),
       );
     const next = applySteps(
       plan.members.map(({ id }) => id),

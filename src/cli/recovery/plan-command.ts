@@ -130,7 +130,8 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
     await confirmName(name, 'write this plan', given);
     const document = await seal();
     // An incarnation counts seconds, so the next plan must not get the same one.
-    await pause(1000 - (Date.parse(data.createdAt) % 1000));
+    const createdMs = Date.parse(data.createdAt);
+    await pause(Math.max(0, Math.min(1000, createdMs + 1000 - (createdMs % 1000) - Date.now())));
     await writeDocumentFile(data.file, document);
     return {
       ...output,

@@ -314,17 +314,7 @@ export class Client {
    */
   saveSnapshot(options: SnapshotOptions = {}): AsyncGenerator<Uint8Array> {
     async function* download(context: ClientContext) {
-      let announced: number | undefined;
-      let bytes = 0;
-      for await (const { part } of await saveSnapshot(context, options.stale ?? false, '', options.node)) {
-        if (part?.$case === 'snapshot') announced ??= part.value.bytes;
-        if (part?.$case !== 'chunk') continue;
-        bytes += part.value.length;
-        if (bytes > (announced ?? 0)) break;
-        yield part.value;
-      }
-      if (bytes === announced) return;
-      throw new RaftctlError('E_CORRUPT', `the node sent ${bytes} bytes of a snapshot of ${announced ?? 0} bytes`);
+      yield* (await saveSnapshot(context, options.stale ?? false, '', options.node)).chunks;
     }
     return this.#runner.stream(options, { node: check.id, stale: check.boolean }, download, { isRead: true });
   }

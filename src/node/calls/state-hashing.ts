@@ -4,13 +4,10 @@ import type { HashState } from '../../gen/raftctl/v1/control.js';
 import type { CallOptions } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { HashTrigger } from '../loop/applier.js';
-import type { AppliedMark, HeldState } from '../ports.js';
-import { concatBytes } from '../state/keyspace.js';
+import type { AppliedMark, RecordRun } from '../ports.js';
 import { pastIndexError, StateHash } from '../state/state-hash.js';
 import type { Proposing } from './proposing.js';
 
-/** Bytes hashed before yielding to other work. */
-const SLICE_BYTES = 256 * 1024;
 /** Limit for scheduled hashes, and for kept results. The oldest is dropped first. */
 const REMEMBERED_MAX = 16;
 /** A hash that is not polled for this long is cancelled. */
@@ -83,7 +80,7 @@ export class StateHashing implements HashTrigger {
     this.#polledMs = this.context.options.clock();
     const hash = new StateHash(mark);
     const held = this.context.options.store.hold();
-    this.#hash(mark.index, hash, held, command.bytesPerSecond)
+    this.#hash(mark.index, hash, held.hashed(), command.bytesPerSecond)
       .catch((thrown: unknown) => this.#remember(mark.index, missed(messageOf(thrown))))
       .finally(() => {
         held.release();
@@ -91,14 +88,17 @@ export class StateHashing implements HashTrigger {
       });
   }
 
-  async #hash(index: number, hash: StateHash, held: HeldState, bytesPerSecond: number): Promise<void> {
+  async #hash(index: number, hash: StateHash, runs: AsyncIterable<RecordRun>, bytesPerSecond: number): Promise<void> {
     const { clock, logger } = this.context.options;
     const startedMs = clock();
-    let start: Uint8Array | undefined = new Uint8Array();
-    while (start !== undefined) {
+    const pace = () => {
       this.#remember(index, { ...waiting, phase: StateHashPhase.RUNNING, records: hash.records, bytes: hash.bytes });
-      await this.#turn(index, startedMs, bytesPerSecond === 0 ? 0 : (hash.bytes / bytesPerSecond) * 1000);
-      start = hashSlice(hash, held, start);
+      return this.#turn(index, startedMs, bytesPerSecond === 0 ? 0 : (hash.bytes / bytesPerSecond) * 1000);
+    };
+    await pace();
+    for await (const run of runs) {
+      hash.add(run);
+      await pace();
     }
     const { records, bytes } = hash;
     this.#remember(index, { phase: StateHashPhase.DONE, hash: hash.digest(), records, bytes, reason: '' });
@@ -131,18 +131,6 @@ export class StateHashing implements HashTrigger {
     this.#records.set(index, record);
     forgetOldest(this.#records);
   }
-}
-
-/** Hashes one slice. Returns the start of the next one, or undefined if no record was left. */
-function hashSlice(hash: StateHash, { view }: HeldState, start: Uint8Array): Uint8Array | undefined {
-  const end = hash.bytes + SLICE_BYTES;
-  let last: Uint8Array | undefined;
-  for (const record of view.range({ start })) {
-    hash.add(record);
-    last = record.key;
-    if (hash.bytes >= end) break;
-  }
-  return last && concatBytes(last, Uint8Array.of(0));
 }
 
 const reasonUnknown = 'the node has no hash for this index: it was restarted, or skipped the index by a snapshot';

@@ -1,22 +1,17 @@
 import { createHash } from 'node:crypto';
 import { RaftctlError } from '../../base/errors.js';
-import type { AppliedMark, StateRecord } from '../ports.js';
+import type { AppliedMark, RecordRun } from '../ports.js';
 import { u64Bytes } from './keyspace.js';
 
 /** Hashed first, so that hashes of different formats never match. */
 const FORM = 'replicated state, form 1\n';
 
-/** Small records are collected up to this size, because each update of the hash costs more than hashing one. */
-const BATCH_BYTES = 64 * 1024;
-/** Each record begins with the lengths of its key and its value, as u64 in big-endian order. */
+/** Each record begins with the lengths of its key and its value. */
 const LENGTHS_BYTES = 16;
 
 /** A hash of the replicated state after one entry: the applied mark, the configuration and all records. */
 export class StateHash {
   readonly #hash = createHash('sha256').update(FORM);
-  readonly #batch = Buffer.allocUnsafeSlow(BATCH_BYTES);
-  #filled = 0;
-  readonly #lengths = Buffer.alloc(LENGTHS_BYTES);
   records = 0;
   /** Bytes of keys and values. */
   bytes = 0;
@@ -29,30 +24,16 @@ export class StateHash {
     }
   }
 
-  /** Records must be added in key order. */
-  add({ key, value }: StateRecord): void {
-    this.#lengths.writeUInt32BE(key.length, 4);
-    this.#lengths.writeUInt32BE(value.length, 12);
-    this.#append(this.#lengths);
-    this.#append(key);
-    this.#append(value);
-    this.records++;
-    this.bytes += key.length + value.length;
+  /** Takes the runs of `hashed()`, in their order. */
+  add({ bytes, records }: RecordRun): void {
+    this.#hash.update(bytes);
+    this.records += records;
+    this.bytes += bytes.length - records * LENGTHS_BYTES;
   }
 
   /** Ends the hash and returns it in hex. */
   digest(): string {
-    return this.#hash.update(this.#batch.subarray(0, this.#filled)).digest('hex');
-  }
-
-  #append(bytes: Uint8Array): void {
-    if (this.#filled + bytes.length > BATCH_BYTES) {
-      this.#hash.update(this.#batch.subarray(0, this.#filled)).update(bytes);
-      this.#filled = 0;
-    } else {
-      this.#batch.set(bytes, this.#filled);
-      this.#filled += bytes.length;
-    }
+    return this.#hash.digest('hex');
   }
 }
 

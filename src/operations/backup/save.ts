@@ -32,23 +32,44 @@ export interface SavedSnapshot {
   readonly mismatch?: Mismatch | undefined;
 }
 
-/** Saves a snapshot atomically. It gets its name after it has been verified: read back, or before its encryption. */
+/** Saves a snapshot atomically. It gets its name after it has been verified: on its way, or else read back. */
 export function saveSnapshotFile(path: string, download: Download, options: SaveOptions = {}) {
   const fill = async (file: FileHandle, partial: string) => {
-    if (options.encrypt !== undefined) {
-      return passThrough(download, (bytes) => file.appendFile(bytes).catch(cannotWriteSnapshot), options);
+    const { append, flush } = writerOf(file);
+    if (options.encrypt !== undefined || download.isReadInOrder) {
+      const saved = await passThrough(download, append, options);
+      await flush();
+      return saved;
     }
     const chunks = asAnnounced(download);
-    for await (const chunk of options.gzip ? gzipped(chunks) : chunks) {
-      await file.appendFile(chunk).catch(cannotWriteSnapshot);
-    }
+    for await (const chunk of options.gzip ? gzipped(chunks) : chunks) await append(chunk);
     using bar = progressBar('verifying', 'bytes');
     const verified = verifyDownload(download, openSnapshot(partial, nameOf(download)), bar.update, options.revisions);
     // The disk writes while the processor verifies.
-    const [snapshot] = await Promise.all([verified, file.datasync()]);
+    const [snapshot] = await Promise.all([verified, flush()]);
     return compared(snapshot, download);
   };
   return writeWholeFile(path, 0o600, fill, options.finalPath);
+}
+
+const FLUSH_BYTES = 16 * 1024 * 1024;
+
+/** The disk works while the download goes on, so that the last flush has little left to do. */
+function writerOf(file: FileHandle) {
+  let unflushed = 0;
+  // The system reports a failure only once, so the last flush must fail with any earlier one.
+  let flushed = Promise.resolve();
+  const flush = () => {
+    unflushed = 0;
+    flushed = flushed.then(() => file.datasync().catch(cannotWriteSnapshot));
+    return flushed;
+  };
+  const append = async (bytes: Uint8Array) => {
+    await file.appendFile(bytes).catch(cannotWriteSnapshot);
+    unflushed += bytes.length;
+    if (unflushed >= FLUSH_BYTES) flush().catch(() => undefined);
+  };
+  return { append, flush };
 }
 
 async function* gzipped(input: AsyncIterator<Buffer>): AsyncGenerator<Buffer> {
@@ -62,7 +83,7 @@ async function* gzipped(input: AsyncIterator<Buffer>): AsyncGenerator<Buffer> {
 
 /** More than the hash at the end of a file, so that the bytes that are written are never a whole database. */
 const WITHHELD_BYTES = 64;
-const PASSED_BYTES_MAX = 1024 * 1024;
+const PASSED_CHUNKS_MAX = 8;
 
 /** Streams a snapshot. Its end is written only after all of it is verified, so a damaged one arrives cut short. */
 export function streamSnapshot(out: Writable, download: Download, options: SaveOptions = {}) {
@@ -76,7 +97,7 @@ export function streamSnapshot(out: Writable, download: Download, options: SaveO
 /** Verifies a download while it is packed and written. */
 async function passThrough(download: Download, write: (bytes: Uint8Array) => Promise<void>, options: SaveOptions) {
   const { gzip, encrypt, revisions } = options;
-  const plain = new PassThrough({ highWaterMark: PASSED_BYTES_MAX });
+  const plain = new PassThrough({ objectMode: true, highWaterMark: PASSED_CHUNKS_MAX });
   const packed = gzip ? gzipped(plain[Symbol.asyncIterator]()) : plain;
   const written = (async () => {
     for await (const bytes of encrypt ? encrypt(packed) : packed) await write(bytes);
@@ -84,13 +105,17 @@ async function passThrough(download: Download, write: (bytes: Uint8Array) => Pro
   // A failed write must also end a wait for room in the buffer.
   const failed = new AbortController();
   written.catch((thrown: unknown) => failed.abort(thrown));
-  let withheld = Buffer.alloc(0);
+  const withheld: Buffer[] = [];
+  let withheldBytes = 0;
   async function* copied() {
     for await (const chunk of asAnnounced(download)) {
       yield chunk;
-      const unwritten = Buffer.concat([withheld, chunk]);
-      withheld = unwritten.subarray(-WITHHELD_BYTES);
-      if (!plain.write(unwritten.subarray(0, -WITHHELD_BYTES))) await once(plain, 'drain', failed).catch(() => written);
+      if (chunk.length > 0) withheld.push(chunk);
+      withheldBytes += chunk.length;
+      for (let first = withheld[0]; first && withheldBytes - first.length >= WITHHELD_BYTES; first = withheld[0]) {
+        withheldBytes -= first.length;
+        if (!plain.write(withheld.shift())) await once(plain, 'drain', failed).catch(() => written);
+      }
     }
   }
   try {
@@ -100,7 +125,7 @@ async function passThrough(download: Download, write: (bytes: Uint8Array) => Pro
       undefined,
       revisions,
     );
-    plain.end(withheld);
+    plain.end(Buffer.concat(withheld));
     await written;
     return await compared(snapshot, download);
   } finally {
@@ -152,7 +177,7 @@ async function* asAnnounced(download: Download): AsyncGenerator<Buffer> {
     // Check before writing, or an endless stream would fill the disk.
     if (bytes > (announced ?? bytes)) throw broken(`has more than the ${announced} bytes that were announced`);
     if (sha256 !== undefined) hash.update(chunk);
-    bar.update(bytes, announced);
+    bar.update(bytes, announced ?? download.estimatedBytes);
     yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
   }
   if (bytes !== (announced ?? bytes)) throw broken(`has ${bytes} bytes, and ${announced} were announced`);

@@ -39,7 +39,7 @@ export const startCopy: StartCopy = async (path, { folder, stateMachine, timeout
     reason: 'drill',
   };
   const plan = planRestore(facts, { ...request, createdAt: now.toISOString() });
-  const resultSha256 = await restoredSha256(path, plan);
+  const resultSha256 = await restoredSha256(path, plan, facts);
   await applyRestore(
     { ...plan, resultSha256 },
     { dataDir, file: path, planId: resultSha256, nodeId: 1, backupDir: undefined },

@@ -1,12 +1,14 @@
 import { RaftctlError } from '../../base/errors.js';
 import { isAllowed, permissionOf } from '../../base/permissions.js';
 import type { AuthServiceService } from '../../gen/raftctl/v1/auth.js';
+import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
 import { NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { LeaderServiceService } from '../../gen/raftctl/v1/leader.js';
 import type { ListEntriesRequest, ListEntriesResponse, LogServiceService } from '../../gen/raftctl/v1/log.js';
 import type { GetDiagnosticsResponse, NodeServiceService } from '../../gen/raftctl/v1/node.js';
-import type { SnapshotServiceService } from '../../gen/raftctl/v1/snapshot.js';
+import type { SaveSnapshotResponse, SnapshotServiceService } from '../../gen/raftctl/v1/snapshot.js';
 import { type NodeApi, type TransferResult, turnOf } from '../../node/api.js';
+import { fieldBytes, writeFieldHead } from '../../wire/index.js';
 import type { AuditedRequest, AuditTrail } from '../callers/audit-trail.js';
 import type { Call } from '../calls/call.js';
 import { type Handlers, read, stream, unary } from '../calls/handler.js';
@@ -89,22 +91,57 @@ export function leaderService(node: NodeApi, trail: AuditTrail): Handlers<Leader
   };
 }
 
+/** Each stream has a thread, and holds a past state. Further callers share a file. */
+const STREAMS_MAX = 2;
+
 /** The snapshots of this node. */
 export function snapshotService(node: NodeApi, trail: AuditTrail): Handlers<SnapshotServiceService> {
+  let streams = 0;
   return {
     triggerSnapshot: unary('changes', async ({ keepEntries }, call) => {
       trail.record(call, { verb: 'snapshot trigger', target: `node ${node.id}` });
       return { nodeId: node.id, ...(await node.triggerSnapshot(keepEntries)) };
     }),
-    saveSnapshot: stream('reads', async ({ stale, reason }, call) => {
+    saveSnapshot: stream('reads', async ({ stale, reason, streaming }, call) => {
       trail.record(call, { verb: 'snapshot save', target: `node ${node.id}`, reason });
+      if (streaming && streams < STREAMS_MAX) {
+        streams++;
+        return sendWhileReading(node, stale, call).finally(() => streams--);
+      }
       const source = await node.saveSnapshot(stale, { signal: call.signal });
       // Not awaited on its own: the file must be opened before a newer snapshot can replace it.
-      call.send({ part: { $case: 'snapshot', value: source.info } }).catch(() => {});
-      for await (const chunk of source.chunks()) await call.send({ part: { $case: 'chunk', value: chunk } });
+      call.send(infoMessage(source.info)).catch(() => {});
+      await sendChunks(source.chunks(), call);
     }),
     listSnapshots: read(() => ({ nodeId: node.id, snapshots: [...node.listSnapshots()] })),
   };
+}
+
+async function sendWhileReading(node: NodeApi, stale: boolean, call: Call<SaveSnapshotResponse>): Promise<void> {
+  await using snapshot = await node.streamSnapshot(stale, { signal: call.signal });
+  await call.send(infoMessage(snapshot.info, snapshot.estimatedBytes));
+  await sendChunks(snapshot.chunks(), call);
+  await call.send(infoMessage(snapshot.info));
+}
+
+function infoMessage(value: SnapshotInfo, estimatedBytes = 0): SaveSnapshotResponse {
+  return { part: { $case: 'snapshot', value }, estimatedBytes };
+}
+
+/** A response with its own encoding. */
+export type Encoded = SaveSnapshotResponse & { readonly encoded?: Buffer };
+
+const CHUNK_TAG = 0x12;
+
+/** The chunks are encoded into one buffer. New buffers would cause garbage collections that take as long as the rest. */
+async function sendChunks(chunks: AsyncIterable<Uint8Array>, call: Call<Encoded>): Promise<void> {
+  let buffer = Buffer.alloc(0);
+  for await (const value of chunks) {
+    const bytes = fieldBytes(value.length);
+    if (bytes > buffer.length) buffer = Buffer.allocUnsafeSlow(2 * bytes);
+    buffer.set(value, writeFieldHead(buffer, 0, CHUNK_TAG, value.length));
+    await call.send({ part: { $case: 'chunk', value }, estimatedBytes: 0, encoded: buffer.subarray(0, bytes) });
+  }
 }
 
 /** Limit of one page, which stays in memory until the caller has read it. */

@@ -9,21 +9,24 @@ import { MemberServiceService } from '../../gen/raftctl/v1/member.js';
 import { type GetDiagnosticsResponse, NodeServiceService } from '../../gen/raftctl/v1/node.js';
 import { ProposalServiceService } from '../../gen/raftctl/v1/proposal.js';
 import { RegisterServiceService } from '../../gen/raftctl/v1/register.js';
-import { SaveSnapshotRequest, SaveSnapshotResponse, SnapshotServiceService } from '../../gen/raftctl/v1/snapshot.js';
+import { SnapshotServiceService } from '../../gen/raftctl/v1/snapshot.js';
 import type { NodeApi } from '../../node/api.js';
 import type { AuditTrail } from '../callers/audit-trail.js';
 import type { Dispatcher } from '../calls/dispatcher.js';
 import { clusterService, historyService } from './cluster-service.js';
 import { Health } from './health.js';
-import { kvDefinition, kvService, registerService, serverCodecs } from './kv-service.js';
+import { kvDefinition, kvService, registerService } from './kv-service.js';
 import { memberService } from './member-service.js';
-import { authService, leaderService, logService, nodeService, snapshotService } from './node-service.js';
+import { authService, type Encoded, leaderService, logService, nodeService, snapshotService } from './node-service.js';
 import { proposalService } from './propose-stream.js';
 
-/** The generated serializer would make two more buffers for each chunk. */
+const { saveSnapshot } = SnapshotServiceService;
 const snapshotDefinition: SnapshotServiceService = {
   ...SnapshotServiceService,
-  saveSnapshot: { ...SnapshotServiceService.saveSnapshot, ...serverCodecs(SaveSnapshotRequest, SaveSnapshotResponse) },
+  saveSnapshot: {
+    ...saveSnapshot,
+    responseSerialize: (one: Encoded) => one.encoded ?? saveSnapshot.responseSerialize(one),
+  },
 };
 
 /** The two steps in which the services stop. */

@@ -66,7 +66,7 @@ export function openEnvironment(dataDir: string, mode: 'reading' | 'writing' = '
       readOnly: mode === 'reading',
       ...binary,
     });
-    return new Environment(database);
+    return new Environment(database, join(dataDir, DATA_FILE));
   } catch (cause) {
     const what = `${join(dataDir, DATA_FILE)} cannot be opened`;
     // lmdb passes on the errno of the system, which says nothing about the data. LMDB's own codes are negative.
@@ -108,12 +108,25 @@ export class Environment {
   /** Reused for the values of each transaction, which saves garbage collections. Absent while LMDB may read it. */
   #spareBuffer: Buffer | undefined;
 
-  constructor(private readonly database: RootDatabase<Uint8Array, Uint8Array>) {
+  /** @param path of the database file */
+  constructor(
+    private readonly database: RootDatabase<Uint8Array, Uint8Array>,
+    readonly path: string,
+  ) {
     this.log = new Table('log', database);
     this.meta = new Table('meta', database);
     this.states = [new Table('state-a', database), new Table('state-b', database)];
     this.tables = [this.log, this.meta, ...this.states];
     this.#freePages = new FreePageWatch(this.fileUse);
+  }
+
+  get pageSize(): number {
+    return statsOf(this.database).pageSize;
+  }
+
+  /** LMDB's record of a table in a past state. It has the number of the root page. */
+  describe({ name }: Table, held: HeldTransaction): Buffer {
+    return Buffer.from(this.database.get(Buffer.from(`${name}\0`), held.readOptions()) ?? []);
   }
 
   get fileUse(): FileUse {
@@ -205,7 +218,8 @@ export class Environment {
     const buffer = this.#takeBuffer(writes);
     const values = storedValues(writes, buffer);
     const queueAll = () => {
-      for (const [at, { table, key }] of writes.entries()) table.queue(key, values[at]);
+      let at = 0;
+      for (const { table, key } of writes) table.queue(key, values[at++]);
     };
     await this.database.batch(queueAll).catch(throwCommitError);
     if (buffer.length <= VALUE_BUFFER_BYTES_MAX) this.#spareBuffer = buffer;
@@ -223,12 +237,13 @@ export class Environment {
 
 /** The values as LMDB takes them. Those with a separate checksum are joined with it in `buffer`. */
 function storedValues(writes: readonly Write[], buffer: Buffer): (Uint8Array | undefined)[] {
+  const memory = buffer.buffer;
   let end = 0;
   return writes.map((write) => {
     if (write.checksum === undefined) return write.value && joined(write.value);
     const start = end;
     end = copyStored(write, buffer, start);
-    return buffer.subarray(start, end);
+    return new Uint8Array(memory, start, end - start);
   });
 }
 

@@ -32,7 +32,7 @@ export function copyStored(
   offset: number,
 ): number {
   if (value === undefined) return offset;
-  const start = checksum === undefined ? offset : target.writeUInt32BE(checksum, offset);
+  const start = checksum === undefined ? offset : target.writeInt32BE(checksum | 0, offset);
   return copyBytes(value, target, start);
 }
 
@@ -44,9 +44,15 @@ export function unsealRecord(key: Uint8Array, sealed: Uint8Array): Uint8Array | 
 }
 
 /** The checksum that a record carries. */
-export function checksumOf(record: Uint8Array): number {
+export function checksumOf(record: Uint8Array, at = 0): number {
   // Creating a DataView would cost more than verifying a small record.
-  return (((record[0] ?? 0) << 24) | ((record[1] ?? 0) << 16) | ((record[2] ?? 0) << 8) | (record[3] ?? 0)) >>> 0;
+  return (
+    (((record[at] ?? 0) << 24) |
+      ((record[at + 1] ?? 0) << 16) |
+      ((record[at + 2] ?? 0) << 8) |
+      (record[at + 3] ?? 0)) >>>
+    0
+  );
 }
 
 /** Like `Buffer.compare`. For keys, a loop is several times faster than that native call. */

@@ -17,4 +17,4 @@ export { type HintIfRunning, OfflineDirectory, refuseRunning, withStore } from '
 export { examineDisk } from './flush-trial.js';
 export type { OfflineReading } from './reading.js';
 export { RestoredDirectory } from './restore.js';
-export { installSnapshotFile, verifySnapshotFile, writeOfflineSnapshot } from './snapshot-file.js';
+export { installRecords, installSnapshotFile, verifySnapshotFile, writeOfflineSnapshot } from './snapshot-file.js';

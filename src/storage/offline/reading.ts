@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Entry } from '../../gen/raft/v1/raft.js';
-import type { StateRecord } from '../../node/ports.js';
+import type { RecordRun } from '../../node/ports.js';
 import { damagedData } from '../damage.js';
 import { type Environment, openEnvironment } from '../database/environment.js';
 import { readStoredState, type StoredState } from '../database/meta-records.js';
@@ -11,8 +10,9 @@ import { settleJournal } from '../journal/replay.js';
 import { type EntryLog, openLog } from '../log/entry-log.js';
 import { logKey } from '../log/log-record.js';
 import { checkDataFile, hasDatabase } from '../page-check/page-check.js';
+import { scanKeyspace } from '../scan/scan.js';
 import { COMPLETE, SNAPSHOT_FOLDER } from '../snapshots/catalog.js';
-import { KeyspaceReader, lazyChunksOf } from '../state/keyspace-reader.js';
+import { KeyspaceReader } from '../state/keyspace-reader.js';
 
 /**
  * Opens a database read-only for the duration of `use`, after replaying the journal of a killed node. The caller holds
@@ -81,12 +81,11 @@ export class OfflineReading {
     return digest.digest('hex');
   }
 
-  /** Visits the applied state in key order. The event loop runs in between, for example to handle Ctrl-C. */
-  async eachRecord(visit: (record: StateRecord) => void): Promise<void> {
-    for (const chunk of lazyChunksOf(this.view)) {
-      for (const record of chunk) visit(record);
-      await nextTurn();
-    }
+  /** The applied state, as the state hash takes it. */
+  async *hashed(): AsyncGenerator<RecordRun> {
+    const { environment } = this;
+    const [table, held] = [environment.states[this.stored.keyspace], environment.hold()];
+    yield* scanKeyspace({ environment, table, held, layout: 'hash', changes: [] });
   }
 
   async snapshotPaths(): Promise<string[]> {

@@ -7,6 +7,7 @@ import type { LogStore, StateRange, StateTxn, StateView } from '../../node/ports
 import { type CarriedRecord, countWhile } from '../database/sealed-record.js';
 import { PARTIAL, syncPath, withFile } from '../directory/small-files.js';
 import {
+  chunkRuns,
   type NewSnapshotHeader,
   SnapshotDecoder,
   type SnapshotSummary,
@@ -55,7 +56,8 @@ export async function verifySnapshotFile(
 ): Promise<SnapshotSummary> {
   const decoder = new SnapshotDecoder();
   for await (const records of readSnapshotFile(source, decoder)) {
-    for (const record of records) visit?.(record, decoder.header);
+    const { header } = decoder;
+    if (visit !== undefined) for (const record of records) visit(record, header);
   }
   return decoder.summary;
 }
@@ -72,7 +74,9 @@ export async function writeOfflineSnapshot(
   const partial = `${path}${PARTIAL}`;
   await rm(partial, { force: true });
   try {
-    await withFile(partial, 'wx', (handle) => writeSnapshot(handle, header, chunksOf(txn)).then(() => handle.sync()));
+    await withFile(partial, 'wx', (handle) =>
+      writeSnapshot(handle, header, chunkRuns(chunksOf(txn))).then(() => handle.sync()),
+    );
     await verifySnapshotFile(partial);
     await rename(partial, path);
     await syncPath(dirname(path));
@@ -86,7 +90,7 @@ export async function writeOfflineSnapshot(
  * memory, so they must be few. The same input always gives the same chunks.
  */
 export async function* rewrittenChunks(
-  chunks: AsyncIterable<CarriedRecord[]>,
+  chunks: AsyncIterable<CarriedRecord[]> | Iterable<CarriedRecord[]>,
   { start, end }: StateRange,
   rewrite: (txn: StateTxn) => void,
 ): AsyncGenerator<CarriedRecord[]> {
@@ -108,13 +112,19 @@ export async function* rewrittenChunks(
   yield* rewritten();
 }
 
-/** Atomically replaces log and state by a snapshot file. The store verifies it while it loads it. */
+/** Atomically replaces log and state by a snapshot file, which is verified while it is loaded. */
 export async function installSnapshotFile(store: LogStore, path: string): Promise<void> {
-  const { index, term, confState } = await readSnapshotHeader(path);
-  const metadata = { index, term, confState };
-  const sink = await store.snapshots.receive(metadata);
-  for await (const bytes of (await openStoredSnapshot(path)).chunks) await sink.write(bytes);
-  await sink.finish();
+  await installRecords(store, await readSnapshotHeader(path), readSnapshotFile(path));
+}
+
+/** Atomically replaces log and state, unless the chunks end with an error. */
+export async function installRecords(
+  store: LogStore,
+  header: SnapshotFileHeader,
+  chunks: AsyncIterable<readonly CarriedRecord[]>,
+): Promise<void> {
+  const { index, term, confState } = header;
+  await store.snapshots.stage(header, chunks);
   // The old vote can go, because nodes of the old incarnation are refused.
-  await store.write({ entries: [], snapshot: metadata, hardState: { term, vote: 0, commit: index } });
+  await store.write({ entries: [], snapshot: { index, term, confState }, hardState: { term, vote: 0, commit: index } });
 }

@@ -4,9 +4,8 @@ import { crc32 } from 'node:zlib';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
-import type { SnapshotSource } from '../../node/ports.js';
+import type { RecordRun, SnapshotSource } from '../../node/ports.js';
 import { damagedSnapshot, diskError } from '../damage.js';
-import type { CarriedRecord } from '../database/sealed-record.js';
 import type { DiskFailure } from '../directory/disk-failure.js';
 import { PARTIAL, syncPath } from '../directory/small-files.js';
 import { SNAPSHOT_CHUNK_BYTES, SNAPSHOTS_KEPT } from '../limits.js';
@@ -34,7 +33,7 @@ export class SnapshotCatalog {
   #entries: CatalogEntry[] = [];
 
   private constructor(
-    private readonly folder: string,
+    readonly folder: string,
     private readonly logger: Logger,
     private readonly failure: DiskFailure,
   ) {}
@@ -57,16 +56,16 @@ export class SnapshotCatalog {
 
   /**
    * Writes a new snapshot file, and removes the oldest. The file gets its name only when it is complete and flushed.
-   * @throws RaftctlError E_DISK, and errors of `chunks`
+   * @throws RaftctlError E_DISK, and errors of `runs`
    */
-  async add(header: NewSnapshotHeader, chunks: Iterable<Iterable<CarriedRecord>>): Promise<SnapshotInfo> {
+  async add(header: NewSnapshotHeader, runs: AsyncIterable<RecordRun>): Promise<SnapshotInfo> {
     const stem = join(this.folder, `${header.index}-${header.term}`);
     const [partial, path] = [`${stem}${PARTIAL}`, `${stem}${COMPLETE}`];
     let handle: FileHandle | undefined;
     try {
       await rm(partial, { force: true });
       handle = await open(partial, 'wx+', 0o600);
-      const info = await writeSnapshot(handle, header, chunks);
+      const info = await writeSnapshot(handle, header, runs);
       await handle.sync();
       await rename(partial, path);
       await syncPath(this.folder);

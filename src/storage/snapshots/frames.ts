@@ -4,8 +4,8 @@ import { BinaryReader } from '@bufbuild/protobuf/wire';
 import type { SnapshotRecord } from '../../gen/raftctl/v1/storage.js';
 import { fieldBytes, writeFieldHead } from '../../wire/index.js';
 import { damagedSnapshot } from '../damage.js';
-import type { CarriedRecord } from '../database/sealed-record.js';
 import { SNAPSHOT_FRAME_BYTES_MAX } from '../limits.js';
+import { copyKey, copyValue, type LocatedRecord } from '../scan/located.js';
 
 /** A frame starts with the length and the CRC-32 of its payload, both big-endian. */
 const HEADER_BYTES = 8;
@@ -19,61 +19,61 @@ export function encodeFrame(payload: Uint8Array): Buffer {
 const TAGS = { record: 0x0a, key: 0x0a, value: 0x12, checksum: 0x1d };
 
 /**
- * Encodes the frame of a `SnapshotFileChunk`, into `buffer` if it is large enough. The generated codec gives the same
- * bytes, but copies each record three times, which makes a snapshot much slower.
+ * The frame of a `SnapshotFileChunk`. The generated codec gives the same bytes, but copies each record three times,
+ * which makes a snapshot much slower.
  */
-export function encodeChunkFrame(records: Iterable<CarriedRecord>, buffer: Buffer): { frame: Buffer; count: number } {
-  let frame = buffer;
-  let at = HEADER_BYTES;
-  let count = 0;
-  for (const record of records) {
-    const bytes = encodedBytes(record);
-    const end = at + fieldBytes(bytes);
-    if (end > frame.length) frame = Buffer.concat([frame.subarray(0, at)], end + at);
-    at = writeFieldHead(frame, at, TAGS.record, bytes);
-    at = writeField(frame, at, TAGS.key, record.key);
-    if (record.value.length > 0) at = writeField(frame, at, TAGS.value, record.value);
-    if (record.checksum) at = frame.writeUInt32LE(record.checksum, frame.writeUInt8(TAGS.checksum, at));
-    count++;
-  }
-  return { frame: finishFrame(frame.subarray(0, at)), count };
+export const chunkLayout = {
+  headBytes: HEADER_BYTES,
+  bytesOf: (record: LocatedRecord) => fieldBytes(encodedBytes(record)),
+  write(frame: Buffer, start: number, record: LocatedRecord): number {
+    const { keyBytes, valueBytes, checksum } = record;
+    let at = writeFieldHead(frame, start, TAGS.record, encodedBytes(record));
+    at = copyKey(record, frame, writeFieldHead(frame, at, TAGS.key, keyBytes));
+    if (valueBytes > 0) at = copyValue(record, frame, writeFieldHead(frame, at, TAGS.value, valueBytes));
+    if (checksum === 0) return at;
+    frame[at] = TAGS.checksum;
+    return frame.writeInt32LE(checksum | 0, at + 1);
+  },
+  finish: finishFrame,
+};
+
+function encodedBytes({ keyBytes, valueBytes, checksum }: LocatedRecord): number {
+  return fieldBytes(keyBytes) + (valueBytes > 0 ? fieldBytes(valueBytes) : 0) + (checksum ? 5 : 0);
 }
 
-function writeField(frame: Buffer, start: number, tag: number, field: Uint8Array): number {
-  const at = writeFieldHead(frame, start, tag, field.length);
-  frame.set(field, at);
-  return at + field.length;
-}
-
-function encodedBytes({ key, value, checksum }: CarriedRecord): number {
-  return fieldBytes(key.length) + (value.length > 0 ? fieldBytes(value.length) : 0) + (checksum ? 5 : 0);
-}
-
-const NO_BYTES = Buffer.alloc(0);
+const NO_BYTES = new Uint8Array();
 
 /** Decodes a `SnapshotFileChunk` to its records. The generated codec makes two empty arrays for each record first. */
 export const chunkRecords = {
   decode(payload: Uint8Array): SnapshotRecord[] {
     const reader = new BinaryReader(payload);
     const records: SnapshotRecord[] = [];
+    const { buffer, byteOffset } = payload;
+    // `reader.bytes()` would make a `Buffer`, which costs three times as much as a plain view.
+    const bytes = () => {
+      const length = reader.uint32();
+      if (reader.pos + length > reader.len) throw new RangeError('a field ends after its chunk');
+      reader.pos += length;
+      return new Uint8Array(buffer, byteOffset + reader.pos - length, length);
+    };
     while (reader.pos < reader.len) {
       const tag = reader.uint32();
-      if (tag === TAGS.record) records.push(readRecord(reader));
+      if (tag === TAGS.record) records.push(readRecord(reader, bytes));
       else skipField(reader, tag);
     }
     return records;
   },
 };
 
-function readRecord(reader: BinaryReader): SnapshotRecord {
+function readRecord(reader: BinaryReader, bytes: () => Uint8Array): SnapshotRecord {
   const end = reader.uint32() + reader.pos;
   let key: Uint8Array = NO_BYTES;
   let value: Uint8Array = NO_BYTES;
   let checksum = 0;
   while (reader.pos < end) {
     const tag = reader.uint32();
-    if (tag === TAGS.key) key = reader.bytes();
-    else if (tag === TAGS.value) value = reader.bytes();
+    if (tag === TAGS.key) key = bytes();
+    else if (tag === TAGS.value) value = bytes();
     else if (tag === TAGS.checksum) checksum = reader.fixed32();
     else skipField(reader, tag);
   }
@@ -119,13 +119,24 @@ export class FrameSplitter {
   /** File offset of the current frame. */
   #offset = 0;
   /** The current frame, or only its header until the length is known. */
-  #frame = Buffer.alloc(HEADER_BYTES);
+  #frame: Buffer = Buffer.alloc(HEADER_BYTES);
   #filled = 0;
 
-  /** Yields each frame once a byte after it arrives. The last frame of the stream therefore comes from `end`. */
-  *push(bytes: Uint8Array): Generator<Buffer> {
+  /**
+   * Yields each frame once a byte after it arrives. The last frame of the stream therefore comes from `end`. A frame
+   * that arrives in one piece is not copied, so the caller must not change the bytes.
+   */
+  *push(given: Uint8Array): Generator<Buffer> {
+    const bytes = Buffer.from(given.buffer, given.byteOffset, given.length);
     for (let at = 0; at < bytes.length;) {
       if (this.#filled === this.#frame.length) yield this.end();
+      const length = this.#filled === 0 && at + HEADER_BYTES < bytes.length ? bytes.readUInt32BE(at) : 0;
+      if (length > 0 && at + HEADER_BYTES + length <= bytes.length) {
+        this.#filled = HEADER_BYTES + length;
+        this.#frame = bytes.subarray(at, at + this.#filled);
+        at += this.#filled;
+        continue;
+      }
       const part = bytes.subarray(at, at + this.#frame.length - this.#filled);
       this.#frame.set(part, this.#filled);
       this.#filled += part.length;

@@ -5,21 +5,30 @@ import { DATA_FORMAT, formatMismatch, sameReleaseHint } from '../../base/peer-fa
 import type { SnapshotMetadata } from '../../gen/raft/v1/raft.js';
 import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
 import type { SnapshotFileHeader } from '../../gen/raftctl/v1/storage.js';
-import type { LogStore, SnapshotSink, SnapshotSource, SnapshotStore } from '../../node/ports.js';
+import type {
+  LogStore,
+  RecordRun,
+  SnapshotSink,
+  SnapshotSource,
+  SnapshotStore,
+  SnapshotStream,
+  StateRecord,
+} from '../../node/ports.js';
 import { confStateEqual } from '../../raft/conf-change.js';
 import { emptyConfState } from '../../raft/messages.js';
 import { storeClosed } from '../damage.js';
 import { type Environment, idleKeyspace, type KeyspaceNumber } from '../database/environment.js';
 import { appliedRecord, readStoredState } from '../database/meta-records.js';
-import type { CarriedRecord } from '../database/sealed-record.js';
 import type { HeldTransaction, Table } from '../database/table.js';
 import type { DiskFailure } from '../directory/disk-failure.js';
 import { checkSameCluster } from '../directory/identity.js';
 import type { CommitQueue } from '../journal/commit-queue.js';
 import type { Sweeper } from '../journal/sweeper.js';
 import { SNAPSHOT_IDLE_MS } from '../limits.js';
-import { KeyspaceReader, lazyChunksOf } from '../state/keyspace-reader.js';
+import { scanKeyspace } from '../scan/scan.js';
 import type { SnapshotCatalog } from './catalog.js';
+import { KeyspaceLoader } from './loader.js';
+import { type HeldSnapshot, OutgoingSnapshot } from './outgoing.js';
 import { IncomingSnapshot } from './receive.js';
 
 /** The parts of a store that its snapshots use. */
@@ -95,6 +104,11 @@ export class NodeSnapshots implements SnapshotStore {
     return this.#next;
   }
 
+  async stream(): Promise<SnapshotStream> {
+    const { catalog, failure } = this.parts;
+    return new OutgoingSnapshot(await failure.watch(this.#holdSnapshot()), this.stateBytes, catalog.folder, failure);
+  }
+
   onCreate(onStart: () => (created: SnapshotInfo) => void): void {
     this.#onStart = onStart;
   }
@@ -127,7 +141,7 @@ export class NodeSnapshots implements SnapshotStore {
     if (this.#incoming !== previous) {
       throw new RaftctlError('E_CONFLICT', 'another snapshot is being received', { retryable: true });
     }
-    this.#incoming = new IncomingSnapshot(metadata.index, this.parts.commits, {
+    this.#incoming = new IncomingSnapshot(metadata.index, {
       check: (header) => this.#checkHeader(header, metadata),
       clear: () => this.#clearIdleKeyspace(),
       complete: (header) => {
@@ -135,6 +149,14 @@ export class NodeSnapshots implements SnapshotStore {
       },
     });
     return this.#incoming;
+  }
+
+  async stage(header: SnapshotFileHeader, chunks: AsyncIterable<readonly StateRecord[]>): Promise<void> {
+    this.#checkHeader(header, header);
+    const loader = await this.#clearIdleKeyspace();
+    for await (const records of chunks) await loader.add(records);
+    await loader.finish();
+    this.#staged = header;
   }
 
   /** Returns the header of the staged snapshot. The caller must switch to the idle keyspace at once. */
@@ -169,19 +191,32 @@ export class NodeSnapshots implements SnapshotStore {
     return done;
   }
 
-  /** Reads the applied index and all records in one read transaction, so that they match while writes continue. */
   async #writeFile(): Promise<SnapshotInfo> {
-    const { environment, catalog, clock } = this.parts;
+    const { catalog } = this.parts;
+    const { header, held, runs } = await this.#holdSnapshot((bytes) => {
+      this.writtenBytes += bytes;
+    });
+    try {
+      const existing = catalog.list().find(({ index, term }) => index === header.index && term === header.term);
+      return existing ?? (await catalog.add(header, runs));
+    } finally {
+      held.release();
+    }
+  }
+
+  /** Reads the applied index and all records in one read transaction, so that they match while writes continue. */
+  async #holdSnapshot(onRun?: (bytes: number) => void): Promise<HeldSnapshot> {
+    const { environment, clock } = this.parts;
     const held = await this.#holdWholeState();
     const { nodeId, clusterId, incarnation, stateMachine } = this.store.identity;
     try {
       const { applied, keyspace, bootstrapSpec: bootstrap } = readStoredState(environment, held);
       if (applied.index === 0) throw new RaftctlError('E_NOT_BOOTSTRAPPED', `node ${nodeId} has no state yet`);
-      const existing = catalog.list().find(({ index, term }) => index === applied.index && term === applied.term);
       const header = { ...applied, clusterId, incarnation, stateMachine, createdMs: clock(), bootstrap };
-      return existing ?? (await catalog.add(header, this.#readChunks(environment.states[keyspace], held)));
-    } finally {
+      return { header, held, runs: this.#runsOf(environment.states[keyspace], held, onRun) };
+    } catch (thrown) {
       held.release();
+      throw thrown;
     }
   }
 
@@ -200,17 +235,14 @@ export class NodeSnapshots implements SnapshotStore {
     }
   }
 
-  *#readChunks(table: Table, held: HeldTransaction): Generator<Iterable<CarriedRecord>> {
-    for (const chunk of lazyChunksOf(new KeyspaceReader(() => table, held))) {
+  async *#runsOf(table: Table, held: HeldTransaction, onRun?: (bytes: number) => void): AsyncGenerator<RecordRun> {
+    const { environment } = this.parts;
+    for await (const run of scanKeyspace({ environment, table, held, layout: 'chunk', changes: [] })) {
       if (this.#closed) throw storeClosed();
-      let bytes = 0;
-      yield Iterator.from(chunk).map((record) => {
-        bytes += record.key.length + record.value.length;
-        return record;
-      });
-      this.writtenBytes += bytes;
+      yield run;
+      onRun?.(run.bytes.length);
     }
-    // Flushing the file takes long, and the database need not grow meanwhile.
+    // Flushing a file takes long, and the database need not grow meanwhile.
     held.release();
   }
 
@@ -231,13 +263,13 @@ export class NodeSnapshots implements SnapshotStore {
     }
   }
 
-  async #clearIdleKeyspace(): Promise<Table> {
+  async #clearIdleKeyspace(): Promise<KeyspaceLoader> {
     const { environment, commits, sweeper } = this.parts;
     this.#staged = undefined;
     // An earlier install queues its own sweep when it settles. That sweep must not run after the new records arrive.
     await commits.settled();
     const table = environment.states[idleKeyspace(this.store.keyspace)];
     await sweeper.sweep({ table });
-    return table;
+    return new KeyspaceLoader(commits, table);
   }
 }

@@ -4,18 +4,13 @@ import { assert } from '../../base/assert.js';
 import { DATA_FORMAT } from '../../base/peer-facts.js';
 import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
 import { SnapshotFileHeader, SnapshotFileTrailer, type SnapshotRecord } from '../../gen/raftctl/v1/storage.js';
+import type { RecordRun } from '../../node/ports.js';
 import { damagedSnapshot, requireReadableFormat } from '../damage.js';
 import { type CarriedRecord, compareKeys } from '../database/sealed-record.js';
 import { SNAPSHOT_CHUNK_BYTES, STATE_KEY_BYTES_MAX } from '../limits.js';
-import {
-  chunkRecords,
-  decodeFrame,
-  encodeChunkFrame,
-  encodeFrame,
-  FrameSplitter,
-  lastFrame,
-  readInto,
-} from './frames.js';
+import { located } from '../scan/located.js';
+import { runsOf } from '../scan/runs.js';
+import { chunkLayout, chunkRecords, decodeFrame, encodeFrame, FrameSplitter, lastFrame, readInto } from './frames.js';
 
 // A snapshot file is a header frame, chunk frames with records in key order, and a trailer frame.
 
@@ -31,28 +26,51 @@ export interface SnapshotSummary {
   readonly info: SnapshotInfo;
 }
 
+/** Makes the bytes of a snapshot file. */
+export class SnapshotEncoder {
+  readonly #totals = new Totals();
+
+  constructor(private readonly header: NewSnapshotHeader) {}
+
+  /** Its size and checksum are those of the frames so far. */
+  get info(): SnapshotInfo {
+    return infoOf(this.header, this.#totals.bytes, this.#totals.checksum);
+  }
+
+  /** @param runs in `chunkLayout` */
+  async *frames(runs: AsyncIterable<RecordRun>): AsyncGenerator<Uint8Array> {
+    const totals = this.#totals;
+    const counted = (frame: Uint8Array) => {
+      totals.addFrame(frame);
+      return frame;
+    };
+    yield counted(encodeFrame(SnapshotFileHeader.encode({ ...this.header, formatVersion: DATA_FORMAT }).finish()));
+    for await (const { bytes, records } of runs) {
+      totals.chunks++;
+      totals.records += records;
+      yield counted(bytes);
+    }
+    yield counted(encodeFrame(SnapshotFileTrailer.encode(totals).finish()));
+  }
+}
+
 /** Writes a snapshot file. The caller flushes it. `appendFile` must not keep the bytes after it resolves. */
 export async function writeSnapshot(
   file: { appendFile(bytes: Uint8Array): Promise<void> },
   header: NewSnapshotHeader,
-  chunks: Iterable<Iterable<CarriedRecord>> | AsyncIterable<Iterable<CarriedRecord>>,
+  runs: AsyncIterable<RecordRun>,
 ): Promise<SnapshotInfo> {
-  const totals = new Totals();
-  const buffer = Buffer.allocUnsafe(2 * SNAPSHOT_CHUNK_BYTES);
-  const append = (frame: Buffer) => {
-    totals.addFrame(frame);
-    return file.appendFile(frame);
-  };
-  await append(encodeFrame(SnapshotFileHeader.encode({ ...header, formatVersion: DATA_FORMAT }).finish()));
-  for await (const chunk of chunks) {
-    const { frame, count } = encodeChunkFrame(chunk, buffer);
-    if (count === 0) continue;
-    totals.chunks++;
-    totals.records += count;
-    await append(frame);
-  }
-  await append(encodeFrame(SnapshotFileTrailer.encode(totals).finish()));
-  return infoOf(header, totals.bytes, totals.checksum);
+  const encoder = new SnapshotEncoder(header);
+  for await (const frame of encoder.frames(runs)) await file.appendFile(frame);
+  return encoder.info;
+}
+
+/** The runs for `writeSnapshot`, of records that are in key order. */
+export async function* chunkRuns(
+  chunks: Iterable<readonly CarriedRecord[]> | AsyncIterable<readonly CarriedRecord[]>,
+): AsyncGenerator<RecordRun> {
+  const buffer = Buffer.allocUnsafeSlow(SNAPSHOT_CHUNK_BYTES);
+  for await (const records of chunks) yield* runsOf(records.map(located), chunkLayout, buffer);
 }
 
 /** Decodes and verifies a snapshot file that arrives in pieces. Its methods throw RaftctlError E_CORRUPT. */

@@ -1,4 +1,3 @@
-import { assert } from '../../base/assert.js';
 import type { StateCount, StateRange, StateView } from '../../node/ports.js';
 import { damagedRecord } from '../damage.js';
 import { type CarriedRecord, checksumOf, compareKeys, keyText, unsealRecord } from '../database/sealed-record.js';
@@ -121,42 +120,19 @@ function checkOrder(previous: Uint8Array, key: Uint8Array, reverse: boolean): vo
   if (compareKeys(previous, key) !== (reverse ? 1 : -1)) throw damagedRecord('state', key, 'it is out of order');
 }
 
-/** Upper bound of the field tags, lengths and checksum of an encoded record. */
-const RECORD_OVERHEAD_BYTES = 20;
-
-/**
- * Reads a whole keyspace in chunks that fit a snapshot frame. No cursor stays open between two chunks. Read each chunk
- * to its end, without an `await`, before you ask for the next. An empty keyspace has one empty chunk.
- *
- * A chunk is not an array, because V8 would see its records survive, and then allocate them all in the old generation.
- */
-export function* lazyChunksOf(view: StateView): Generator<Iterable<CarriedRecord>> {
-  let next: Uint8Array | undefined = new Uint8Array();
-  function* chunkFrom(start: Uint8Array): Generator<CarriedRecord> {
-    let bytes = 0;
-    let last: Uint8Array | undefined;
-    for (const record of view.range({ start })) {
-      bytes += record.key.length + record.value.length + RECORD_OVERHEAD_BYTES;
-      if (last !== undefined && bytes > SNAPSHOT_CHUNK_BYTES) {
-        next = Buffer.concat([last, Buffer.of(0)]);
-        return;
-      }
-      last = record.key;
-      yield record;
-    }
-    next = undefined;
-  }
-  while (next !== undefined) {
-    const start: Uint8Array = next;
-    yield chunkFrom(start);
-    assert(next !== start, 'a chunk was not read to its end');
-  }
-}
-
-/** Like `lazyChunksOf`, for a caller that keeps the records. No chunk is empty. */
+/** Reads a whole keyspace in chunks of about the size of a snapshot frame. No cursor stays open between two chunks. */
 export function* chunksOf(view: StateView): Generator<CarriedRecord[]> {
-  for (const chunk of lazyChunksOf(view)) {
-    const records = [...chunk];
-    if (records.length > 0) yield records;
+  for (let start: Uint8Array = new Uint8Array(); ;) {
+    const chunk: CarriedRecord[] = [];
+    let bytes = 0;
+    for (const record of view.range({ start })) {
+      chunk.push(record);
+      bytes += record.key.length + record.value.length;
+      if (bytes >= SNAPSHOT_CHUNK_BYTES) break;
+    }
+    const last = chunk.at(-1);
+    if (last === undefined) return;
+    start = Buffer.concat([last.key, Buffer.of(0)]);
+    yield chunk;
   }
 }

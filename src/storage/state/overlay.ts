@@ -1,5 +1,5 @@
 import { type Bytes, joined } from '../../wire/index.js';
-import { countWhile, keyText } from '../database/sealed-record.js';
+import { countWhile, keyBytes, keyText } from '../database/sealed-record.js';
 import { hashOf, type Keyed, KeyTable } from './key-table.js';
 
 /** The newest value of a key; undefined if the key is deleted. */
@@ -121,6 +121,12 @@ export class Overlay {
     const copy = new Overlay();
     for (const { text, hash, value } of this.#held) copy.#add(text, hash).value = value;
     return copy;
+  }
+
+  /** All keys with their newest values, in key order. */
+  changes(): (OverlayEntry & { key: Uint8Array })[] {
+    const sorted = [...this.#held].sort((a, b) => (a.text < b.text ? -1 : 1));
+    return sorted.map(({ text, value }) => ({ key: keyBytes(text), value: value && joined(value) }));
   }
 
   #add(text: string, hash: number): Held {

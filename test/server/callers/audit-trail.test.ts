@@ -190,7 +190,7 @@ describe('every change but those of the state machine leaves a record', () => {
     await unary(nodes, NodeServiceService.setElections, { nodeId: 1, paused: true });
     const snapshots = control.client(SnapshotServiceClient);
     await unary(snapshots, SnapshotServiceService.triggerSnapshot, { keepEntries: 0 });
-    await stream(snapshots.saveSnapshot({ stale: true, reason: 'backup' })).catch(() => {});
+    await stream(snapshots.saveSnapshot({ stale: true, reason: 'backup', streaming: false })).catch(() => {});
     const member = { id: 1, name: 'n1', address: '127.0.0.1:1', addedIndex: 0 };
     const spec = { clusterId: 'ab'.repeat(16), name: '', members: [member], voters: [1], learners: [] };
     await unary(control.client(ClusterServiceClient), ClusterServiceService.bootstrap, { spec, nodeId: 1 });

@@ -120,7 +120,7 @@ describe('the history', () => {
       retryable: true,
       message: expect.stringContaining('2 open streams'),
     });
-    const snapshot = control.client(SnapshotServiceClient).saveSnapshot({ stale: true, reason: '' });
+    const snapshot = control.client(SnapshotServiceClient).saveSnapshot({ stale: true, reason: '', streaming: false });
     const saving = await new Promise<Parameters<typeof detailOf>[0]>((resolve) => snapshot.on('error', resolve));
     expect(detailOf(saving)?.code, 'others than watchers still have a place').not.toBe('E_OVERLOADED');
     watchers[0]?.stream.cancel();
