@@ -1,5 +1,6 @@
 import type { RaftctlError } from '../../src/base/errors.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { loadTuned } from '../../src/cli/node/engine.js';
 import { checkNodeVariables, nodeFlags, settingsArguments, unparsedSetting } from '../../src/cli/node/start-flags.js';
 
 export default class NodeStart extends BaseCommand<typeof NodeStart> {
@@ -36,10 +37,7 @@ export default class NodeStart extends BaseCommand<typeof NodeStart> {
   async execute() {
     const { flags } = this;
     const { 'tls-cert': cert, 'tls-key': key, 'tls-ca': ca } = flags;
-    const { runDaemon } = await import('../../src/daemon/index.js');
-    // V8 aborts if a collection inside a fast call, such as zlib.crc32 of a small array, discards the caller's code.
-    // The flag comes after the import, because cached code is valid only for the flags that it was compiled with.
-    (await import('node:v8')).setFlagsFromString('--no-turbo-fast-api-calls');
+    const { runDaemon } = await loadTuned(() => import('../../src/daemon/index.js'));
     await runDaemon({
       ...flags,
       dataDir: flags['data-dir'],

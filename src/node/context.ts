@@ -15,6 +15,7 @@ import { PeerProgresses, type SnapshotTransfer } from './health/peer-progress.js
 import { QuorumWatch } from './health/quorum.js';
 import { StallWatch } from './health/stalls.js';
 import { RunningCalls, Workload } from './health/workload.js';
+import { hasNeverFollowed } from './leadership/first-election.js';
 import { AppendBatcher } from './loop/append-batcher.js';
 import { Conditions, type WaitLimits } from './loop/conditions.js';
 import { newCore } from './loop/core.js';
@@ -91,7 +92,7 @@ export class NodeContext {
     readonly halt: () => void,
   ) {
     this.applied = options.store.applied;
-    this.core = newCore(options, options.store, this.applied.index);
+    this.core = newCore(options, options.store, this.applied.index, !hasNeverFollowed(options.store));
     this.state = new ReplicatedState(options.stateMachine, SESSIONS_MAX);
     this.calls = new RunningCalls(options.config.callsMax);
     this.workload = new Workload(options.clock, options.cpuMs, options.memoryBytes);

@@ -16,6 +16,7 @@ import { HistoryFeed } from './history/feed.js';
 import { HistoryRecording } from './history/recording.js';
 import { Candidacy } from './leadership/candidacy.js';
 import { Failover } from './leadership/failover.js';
+import { FirstElection } from './leadership/first-election.js';
 import { PreferredZone } from './leadership/preferred-zone.js';
 import { Applier } from './loop/applier.js';
 import { Driver, type DriverHooks } from './loop/driver.js';
@@ -56,6 +57,7 @@ export class NodeParts {
   private readonly recording: HistoryRecording;
   private readonly fencing: Fencing;
   private readonly failover: Failover;
+  private readonly firstElection: FirstElection;
   private readonly startedMs: number;
   private softState: SoftState = { leaderId: 0, raftState: 'follower' };
   /** The last term in which this node knew a leader. */
@@ -75,6 +77,7 @@ export class NodeParts {
     this.applier = new Applier(context, this.proposing.pending, (view) => this.loadRecords(view), this.stateHashes);
     this.candidacy = new Candidacy(context);
     this.failover = new Failover(context, (messages) => this.onMessages(messages));
+    this.firstElection = new FirstElection(context);
     this.history = new HistoryFeed(context);
     this.recording = new HistoryRecording(context);
     this.backups = new Backups(context);
@@ -161,6 +164,7 @@ export class NodeParts {
     return {
       beforeReady: () => {
         this.failover.beforeReady();
+        this.firstElection.beforeReady();
         this.reading.beginRound();
       },
       onTick: () => this.onTick(),

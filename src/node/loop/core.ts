@@ -12,6 +12,7 @@ export function newCore(
   { id, config, random, logger, trace }: CoreOptions,
   storage: Storage,
   applied: number,
+  mayHavePromised = true,
 ): RawNode {
   const settings: Config = {
     ...defaultConfig(id, random, logger),
@@ -25,7 +26,7 @@ export function newCore(
     maxCommittedSizePerReady: Math.min(config.applyBytesPerTurnMax, NO_LIMIT),
     // A leader without a quorum must step down, and a returning node must not depose a healthy leader.
     checkQuorum: true,
-    leaseOutlivesRestart: true,
+    leaseOutlivesRestart: mayHavePromised,
     preVote: true,
     settleRivals: true,
     piggybackMatch: true,

@@ -6,6 +6,7 @@ import type { Member } from '../../gen/raftctl/v1/member.js';
 import { MemStorage } from '../../raft/mem-storage.js';
 import { newMessage } from '../../raft/messages.js';
 import type { NodeContext } from '../context.js';
+import { hasNeverFollowed } from '../leadership/first-election.js';
 import { newCore } from '../loop/core.js';
 import type { Driver } from '../loop/driver.js';
 import type { NodeOptions } from '../options.js';
@@ -57,7 +58,7 @@ export class Joining {
       await change();
     } finally {
       const { store } = context.options;
-      context.core = newCore(context.options, store, store.applied.index);
+      context.core = newCore(context.options, store, store.applied.index, !hasNeverFollowed(store));
       context.applied = store.applied;
       driver.resume(context.core);
     }

@@ -36,7 +36,9 @@ export const nodeMutants: readonly Mutant[] = [
     name: 'X3-restart',
     profile: 'leases',
     what: 'a restart ends a promise',
-    changes: [{ file: 'node/loop/core', from: 'leaseOutlivesRestart: true', to: 'leaseOutlivesRestart: false' }],
+    changes: [
+      { file: 'node/loop/core', from: 'leaseOutlivesRestart: mayHavePromised', to: 'leaseOutlivesRestart: false' },
+    ],
   },
   {
     name: 'X3-joint',
