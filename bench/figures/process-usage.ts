@@ -50,3 +50,8 @@ export function memoryOf(processId: number): ProcessMemory {
   const bytes = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1] ?? 0) * KIB;
   return { residentBytes: bytes('VmRSS'), ownBytes: bytes('RssAnon') };
 }
+
+/** The bytes that a process has made the kernel write to a disk. */
+export function writtenBytes(processId: number): number {
+  return Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${processId}/io`, 'utf8'))?.[1]);
+}

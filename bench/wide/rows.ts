@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { writtenBytes } from '../figures/process-usage.js';
 import { addMember } from './add-member.js';
 import type { Contender } from './contender.js';
 import type { LoadOrder } from './load.js';
@@ -35,8 +36,11 @@ export function allSections(driver: string, seed: number): Section[] {
         inGo('size: processor time of a put', 'µs', 'put cost', 64),
         inGo('size: processor time of a get', 'µs', 'get cost', 64),
         inGo('upkeep: compare the members', 'ms', 'verify'),
-        inGo('upkeep: restore a backup', 'ms', 'restore'),
+        inGo('upkeep: from a backup to the first read', 'ms', 'restore'),
+        inGo('upkeep: pause during a backup', 'ms', 'backup pause'),
+        inGo('upkeep: pause during a leader transfer', 'ms', 'transfer pause'),
         ...putsAndGets('client', [1, 256], throughClient),
+        { name: 'client: bytes to the disk for a put', unit: 'B', measure: diskBytesOfPut },
         ...putsAndGets('gateway', [1, 64], (contender, calls) => contender.load({ through: 'gateway', ...calls })),
         { name: 'member: a new node votes', unit: 'ms', measure: (contender) => addMember(contender, 'votes') },
         { name: 'member: a new node serves', unit: 'ms', measure: (contender) => addMember(contender, 'serves') },
@@ -78,6 +82,17 @@ function throughGoClient(contender: Contender, { call, inFlight }: Calls): Promi
 function throughClient(contender: Contender, calls: Calls): Promise<Sample> {
   if (contender.options.build === undefined) return throughGoClient(contender, calls);
   return contender.load({ through: 'client', ...calls });
+}
+
+/** On each node, at 256 puts in flight. */
+async function diskBytesOfPut(contender: Contender): Promise<Sample> {
+  const nodes = (await contender.voters()).flatMap(({ processId }) => processId ?? []);
+  const written = () => nodes.reduce((sum, processId) => sum + writtenBytes(processId), 0);
+  await contender.settle();
+  const before = written();
+  const { figure: rate, ...rest } = await throughClient(contender, { call: 'put', inFlight: 256 });
+  await contender.settle();
+  return { ...rest, figure: (written() - before) / nodes.length / ((rate * contender.options.turnMs) / 1000) };
 }
 
 /** In the first turn, the load process takes over the data and the address of the first voter, and leads. */

@@ -17,7 +17,7 @@ export const JOURNAL_BYTES_MAX = 64 * 1024 * 1024;
 export const JOURNAL_RECORDS_IN_FLIGHT_MAX = 2;
 
 /** How long writes may stay unsettled. A longer delay puts more writes into one database transaction. */
-export const SETTLE_DELAY_MS = 500;
+export const SETTLE_DELAY_MS = 1000;
 
 /**
  * Journal size at which writes are settled at once. lmdb checks its list of free pages in every commit. Large values
@@ -25,8 +25,11 @@ export const SETTLE_DELAY_MS = 500;
  */
 export const SETTLE_BYTES = 4 * 1024 * 1024;
 
-/** Changed keys of the state at which writes are settled at once. Handing a key to LMDB blocks the event loop. */
-export const SETTLE_KEYS = 4000;
+/**
+ * Changed keys of the state at which writes are settled at once. Scattered keys rewrite most leaves of the index in each
+ * transaction, so fewer transactions write less. But handing a key to LMDB blocks the event loop.
+ */
+export const SETTLE_KEYS = 12_000;
 
 /** The buffer for the values of a transaction is reused up to this size. Each value is in the log and in the state. */
 export const VALUE_BUFFER_BYTES_MAX = 4 * SETTLE_BYTES;

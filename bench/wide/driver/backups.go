@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 )
 
 func restoredDir() string { return filepath.Join(*folder, "restored") }
@@ -17,7 +18,22 @@ func compareMembers(c *cluster) float64 {
 	return elapsed
 }
 
-// restoreBackup times the commands that turn a new backup into the data directory of one member.
+// pauseDuringBackup returns the longest time in which a writer at the source of a backup had no success.
+func pauseDuringBackup(c *cluster) float64 {
+	defer os.Remove(backupFile())
+	return c.longestGap(c.leader(), func() { must(run(c.cli("backup"))) })
+}
+
+// pauseDuringTransfer returns the same for a writer at the third node, while a command moves the leadership.
+func pauseDuringTransfer(c *cluster) float64 {
+	leader := c.leader()
+	target := (leader + 1) % voters
+	gap := c.longestGap((leader+2)%voters, func() { must(run(c.transfer(leader, target))) })
+	expect(c.leader() == target, "the leadership has not moved")
+	return gap
+}
+
+// restoreBackup times the way from a new backup to the first read of a cluster of one member.
 func restoreBackup(c *cluster) float64 {
 	defer os.Remove(backupFile())
 	defer os.Remove(planFile())
@@ -27,7 +43,10 @@ func restoreBackup(c *cluster) float64 {
 		for _, cmd := range c.restore() {
 			must(run(cmd))
 		}
+		c.startProcess(spare, c.restored())
+		c.awaitNode(spare)
 	})
-	expect(must(os.Stat(filepath.Join(restoredDir(), c.database))).Size() > int64(*keyCount), "the database is too small")
+	expect(countKeys(c.clients[spare], "data/") == *keyCount, "the restored cluster lacks keys")
+	c.signalNode(spare, syscall.SIGKILL)
 	return elapsed
 }

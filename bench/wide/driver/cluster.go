@@ -27,9 +27,10 @@ type cluster struct {
 	bootstrap func()
 	// cli returns this system's command for "status", "put", "get", "backup" or "verify".
 	cli func(job string) *exec.Cmd
-	// restore returns the commands that restore the backup, and database is the main file that they make.
+	// restore returns the commands that restore the backup, and restored the node that serves it at the spare address.
 	restore   func() []*exec.Cmd
-	database  string
+	restored  func() *exec.Cmd
+	transfer  func(from, to int) *exec.Cmd
 	spareID   int
 	processes [voters + 1]*exec.Cmd
 	clients   [voters + 1]*clientv3.Client
@@ -93,7 +94,10 @@ func newRaftctl() *cluster {
 			"verify": {"cluster", "verify"},
 		}[job]...)
 	}
-	c.database = "data.mdb"
+	c.transfer = func(_, to int) *exec.Cmd { return raftctl("leader", "transfer", strconv.Itoa(c.id(to))) }
+	c.restored = func() *exec.Cmd {
+		return raftctl("node", "start", "--id", "1", "--data-dir", restoredDir(), "--listen", endpoint(spare))
+	}
 	c.restore = func() []*exec.Cmd {
 		return []*exec.Cmd{
 			raftctl("snapshot", "restore", "plan", backupFile(), "--name", "copy", "--peer", "1="+endpoint(spare),
@@ -135,7 +139,7 @@ func newEtcd() *cluster {
 		return cmd
 	}
 	c.cli = func(job string) *exec.Cmd {
-		return exec.Command(*etcdctl, append([]string{"--endpoints", endpoint(0)}, map[string][]string{
+		return exec.Command(*etcdctl, append([]string{"--endpoints", endpoint(c.leader())}, map[string][]string{
 			"status": {"endpoint", "status", "--cluster"},
 			"put":    {"put", "cli", "value"},
 			"get":    {"get", "cli"},
@@ -143,7 +147,15 @@ func newEtcd() *cluster {
 			"verify": {"endpoint", "hashkv", "--cluster", "--command-timeout", "5m"},
 		}[job]...)...)
 	}
-	c.database = "member/snap/db"
+	c.transfer = func(from, to int) *exec.Cmd {
+		id := must(c.clients[to].Status(context.Background(), endpoint(to))).Header.MemberId
+		return exec.Command(*etcdctl, "--endpoints", endpoint(from), "move-leader", strconv.FormatUint(id, 16))
+	}
+	c.restored = func() *exec.Cmd {
+		client := scheme + endpoint(spare)
+		return exec.Command(*etcd, "--data-dir", restoredDir(), "--listen-client-urls", client, "--advertise-client-urls", client,
+			"--listen-peer-urls", scheme+peerAddress(spare), "--quota-backend-bytes", "8000000000", "--log-level", "error")
+	}
 	c.restore = func() []*exec.Cmd {
 		etcdutl := filepath.Join(filepath.Dir(*etcdctl), "etcdutl")
 		return []*exec.Cmd{exec.Command(etcdutl, "snapshot", "restore", backupFile(), "--data-dir", restoredDir())}
@@ -185,8 +197,10 @@ func (c *cluster) start() {
 	}
 }
 
-func (c *cluster) startNode(i int) {
-	c.processes[i] = c.node(i)
+func (c *cluster) startNode(i int) { c.startProcess(i, c.node(i)) }
+
+func (c *cluster) startProcess(i int, cmd *exec.Cmd) {
+	c.processes[i] = cmd
 	c.processes[i].SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	// The nodes hold our stdout open, so that its end tells the caller that all of them have exited.
 	c.processes[i].ExtraFiles = []*os.File{os.Stdout}

@@ -105,6 +105,10 @@ func carryOut(c *cluster, o order) (result answer) {
 		result.Figure = laterPage(c)
 	case "verify":
 		result.Figure = compareMembers(c)
+	case "backup pause":
+		result.Figure = pauseDuringBackup(c)
+	case "transfer pause":
+		result.Figure = pauseDuringTransfer(c)
 	case "restore":
 		result.Figure = restoreBackup(c)
 	case "delete all":

@@ -21,6 +21,8 @@ interface Held extends Keyed<Held>, MarkedWrite {
   isDue: boolean;
 }
 
+const byText = (a: Held, b: Held) => (a.text < b.text ? -1 : 1);
+
 /**
  * Applied writes that the database does not have yet. Each key is held once, with its newest value, so a value that is
  * overwritten in time never reaches the disk.
@@ -92,9 +94,9 @@ export class Overlay {
     return bytes;
   }
 
-  /** Returns the writes for the next transaction: all up to the last `mark`. The next `mark` changes them. */
+  /** Returns the writes for the next transaction: all up to the last `mark`, in key order. The next `mark` changes them. */
   seal(): readonly MarkedWrite[] {
-    this.#settling = this.#due;
+    this.#settling = this.#due.sort(byText);
     this.#due = [];
     for (const held of this.#settling) held.isDue = false;
     return this.#settling;
@@ -125,7 +127,7 @@ export class Overlay {
 
   /** All keys with their newest values, in key order. */
   changes(): (OverlayEntry & { key: Uint8Array })[] {
-    const sorted = [...this.#held].sort((a, b) => (a.text < b.text ? -1 : 1));
+    const sorted = [...this.#held].sort(byText);
     return sorted.map(({ text, value }) => ({ key: keyBytes(text), value: value && joined(value) }));
   }
 
