@@ -13,7 +13,7 @@ const shared = {
   expect: { poll: { timeout: 45_000 } },
   disableConsoleIntercept: true,
   pool: 'forks' as const,
-  // As in src/cli/node/engine.ts, which has the reason.
+  // As in src/daemon/fast-calls.ts, which has the reason.
   execArgv: ['--no-turbo-fast-api-calls'],
   // Many tests wait for timers or the disk, so it takes three workers to keep two cores busy.
   maxWorkers: 3,

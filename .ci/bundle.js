@@ -35,7 +35,7 @@ const program = await bundle([...commands.filter((file) => file !== nodeStart), 
   minify: { compress: true, mangle: { keepNames: true }, codegen: { removeWhitespace: true, asciiOnly: true } },
 });
 const node = await bundle([nodeStart], { chunkFileNames: 'node/[name].cjs' });
-// src/storage/scan/scan.ts starts this thread by the name of its file.
+// src/storage/scan/scan.ts reads the code of its thread from this file.
 await bundle(['src/storage/scan/worker.ts']);
 
 // The descriptor set of src/server/schema.ts. Clients of reflection bring the schema of reflection itself.

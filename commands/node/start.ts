@@ -1,6 +1,5 @@
 import type { RaftctlError } from '../../src/base/errors.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { loadTuned } from '../../src/cli/node/engine.js';
 import { checkNodeVariables, nodeFlags, settingsArguments, unparsedSetting } from '../../src/cli/node/start-flags.js';
 
 export default class NodeStart extends BaseCommand<typeof NodeStart> {
@@ -37,7 +36,8 @@ export default class NodeStart extends BaseCommand<typeof NodeStart> {
   async execute() {
     const { flags } = this;
     const { 'tls-cert': cert, 'tls-key': key, 'tls-ca': ca } = flags;
-    const { runDaemon } = await loadTuned(() => import('../../src/daemon/index.js'));
+    const { avoidFastCalls, runDaemon } = await import('../../src/daemon/index.js');
+    avoidFastCalls();
     await runDaemon({
       ...flags,
       dataDir: flags['data-dir'],

@@ -17,7 +17,6 @@ import {
 import { changeLines, ResourceCounts, valueComparer } from '../../src/cli/snapshot/object-diff.js';
 import { ownSnapshot } from '../../src/input/formats.js';
 import { discard, type OnProgress, openSnapshot, reporting } from '../../src/input/snapshot-input.js';
-import { Selector } from '../../src/kubernetes/keys.js';
 import { LineWriter } from '../../src/output/interrupted.js';
 import { progressBar } from '../../src/output/progress-bar.js';
 import { openKeyFile } from '../../src/snapshots/readers.js';
@@ -95,9 +94,6 @@ export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
     }
     await using old = await openKeyFile(before, onBytes);
     await using now = await openKeyFile(after, onBytes);
-    const selector = new Selector(filter);
-    const compared = yield* keyDifferences(old, now, { ...filter, selector, compareValues, onProgress });
-    for (const warning of selector.warnings) this.caution(warning);
-    return compared;
+    return yield* keyDifferences(old, now, { ...filter, compareValues, onProgress, warn: (one) => this.caution(one) });
   }
 }

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { setTimeout as pause } from 'node:timers/promises';
 import { parseAddress } from '../base/address.js';
 import { assert } from '../base/assert.js';
 import { messageOf, RaftctlError, refuseOldNode } from '../base/errors.js';
@@ -37,6 +38,8 @@ import type { TlsMaterial } from './tls-files.js';
 
 /** At shutdown: time for open calls to finish before the leadership is handed over. */
 const answerMs = 1000;
+/** How long a leader that has handed over waits before it closes its connections. */
+const lingerMs = 50;
 /** Time for connections to end after the node has stopped. */
 const shutdownMs = 2000;
 /** Limit for all waits on peers and clients together. It leaves a second for the disk before `runDaemon` exits. */
@@ -330,7 +333,10 @@ class RunningDaemon implements Daemon {
     this.#sweeper?.stop();
     this.#control?.endWatches();
     await this.#server.untilAnswered(answerMs);
+    const leads = this.#node?.leader()?.id === this.options.id;
     await this.#step('node', () => this.#node?.stop({ signal }));
+    // Closing connections is work for the peers too. Their first writes under the successor come first.
+    if (leads) await pause(lingerMs);
     this.#relay?.close();
     this.#forwardChannels.keep([]);
     this.#etcd?.stop();

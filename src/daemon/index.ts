@@ -14,5 +14,6 @@
  */
 export { type Daemon, startDaemon } from './daemon.js';
 export { type DaemonOptions, type LogLevel, logLevels, type TlsFiles } from './daemon-options.js';
+export { avoidFastCalls } from './fast-calls.js';
 export { logFatal, makeLogger } from './log.js';
 export { runDaemon } from './run-daemon.js';

@@ -152,6 +152,6 @@ async function build(
   checkFile(plan, file, state.fileSha256());
   if (state.resultSha256() === plan.resultSha256) return;
   throw new RaftctlError('E_REFUSED', 'this version restores a different state than the plan expects', {
-    hint: 'apply the plan with the version that made it, on all nodes',
+    hint: 'apply the plan with the version that made it, or make it again; all nodes need the same plan',
   });
 }

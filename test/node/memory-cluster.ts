@@ -30,6 +30,8 @@ export class MemoryCluster {
   readonly diskBytes = new Map<number, number>();
   /** The free bytes of other disks, whatever the database holds; unlimited by default. */
   readonly freeBytes = new Map<number, number>();
+  /** What held states pin on the nodes whose `freeBytes` are set. */
+  pinnedBytes = 0;
   /** How far the wall clock of a node is wrong. */
   readonly clockAheadMs = new Map<number, number>();
   /** The certificates that nodes start with. */
@@ -106,7 +108,7 @@ export class MemoryCluster {
     Object.defineProperty(store, 'freePages', {
       get: () =>
         this.freeBytes.has(id)
-          ? { reusableBytes: 0, pinnedBytes: 0 }
+          ? { reusableBytes: 0, pinnedBytes: this.pinnedBytes }
           : Reflect.get(LmdbStore.prototype, 'freePages', store),
     });
     clock.duringCalls(store, 'write', 'bootstrap', 'adopt', 'saveSettings', 'compact', 'settled', 'close');

@@ -58,12 +58,12 @@ describe('a single node', () => {
 
   it('streams a backup without space, and ends it if writes need the pages that it holds', async () => {
     cluster = await MemoryCluster.bootstrapped([1], reserves);
-    const { node, store } = await cluster.leader();
+    const { node } = await cluster.leader();
     await setFree(1, full, FULL);
     await using whole = await node.streamSnapshot(false);
     expect((await Array.fromAsync(whole.chunks())).length).toBeGreaterThan(2);
     await using stalled = await node.streamSnapshot(false);
-    vi.spyOn(store, 'freePages', 'get').mockReturnValue({ reusableBytes: 0, pinnedBytes: ample });
+    cluster.pinnedBytes = ample;
     await setFree(1, low, LOW);
     await cluster.until(() => !stalled.isHolding || undefined);
     await expect(Array.fromAsync(stalled.chunks())).rejects.toMatchObject({ code: 'E_NO_SPACE' });
@@ -71,9 +71,10 @@ describe('a single node', () => {
 
   it('lets go of the state if a slow backup pins much of the database, and still finishes it', async () => {
     cluster = await MemoryCluster.bootstrapped([1], reserves);
-    const { node, store } = await cluster.leader();
+    const { node } = await cluster.leader();
     await using slow = await node.streamSnapshot(false);
-    vi.spyOn(store, 'freePages', 'get').mockReturnValue({ reusableBytes: 0, pinnedBytes: 50_000_000 });
+    cluster.pinnedBytes = 50_000_000;
+    await setFree(1, ample, AMPLE);
     await cluster.until(() => !slow.isHolding || undefined);
     const chunks = await Array.fromAsync(slow.chunks(), ({ length }) => length);
     expect(chunks.reduce((sum, bytes) => sum + bytes)).toBe(slow.info.bytes);

@@ -85,8 +85,8 @@ describe('decoding a snapshot file', () => {
     const lines = await linesOf(await snapshotOf(['{"a":1.000000000000000000001}', '"two"']));
     const contents = lines.map(({ content }) => content);
     expect(contents.find(({ type }) => type === 'kv')).toMatchObject({
-      key: Buffer.from('key-2'),
-      value: Buffer.from('{"a":1.000000000000000000001}'),
+      key: new TextEncoder().encode('key-2'),
+      value: new TextEncoder().encode('{"a":1.000000000000000000001}'),
       at: { revision: 2, index: 2 },
     });
     expect(contents).toContainEqual({ type: 'session', clientId: 'writer', lastUsed: 2, lowestPending: 1, results: 2 });

@@ -65,6 +65,7 @@ function declaredNames(source: ts.SourceFile): Set<string> {
 
 /** The files that may use a private interface, each with its reason. */
 const privateInterfaceFiles: Readonly<Record<string, string>> = {
+  'src/daemon/fast-calls.ts': 'only a flag of V8 keeps it from aborting a node, in rare garbage collections',
   'src/server/connections/read-pacer.ts': 'Node has no public way to pause a socket that HTTP/2 reads',
   'src/server/connections/http2-streams.ts':
     'grpc-js hides its HTTP/2 server, has no option for its flow control, and crashes on a stream that is reset early',
@@ -95,6 +96,7 @@ export function privateInterfaces(tree: SourceTree, allowed = privateInterfaceFi
 /** Files that may call `Date.now()`, each with its reason. Others use `performance.now()`, which is monotonic. */
 export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/cli/status/period.ts': 'events since a time of day',
+  'src/cli/recovery/plan-command.ts': 'two plans must not have the same second',
   'commands/top.ts': 'incidents have a time of day',
   'commands/certs/check.ts': 'validity of a certificate',
   'commands/history.ts': 'how long the current leader has led',

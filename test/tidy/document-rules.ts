@@ -93,7 +93,12 @@ const etcdFlags = [
 /** Flags that a text names and that are in no man page. `pages` is the text of all man pages. */
 export function unknownFlags(text: string, pages: string): string[] {
   const flag = /(?<![\w(-])--[a-z][a-z-]*[a-z]/g;
-  const known = new Set(['--help', ...etcdFlags, ...(pages.replaceAll(/\\(?:f[A-Z])?/g, '').match(flag) ?? [])]);
+  const known = new Set([
+    '--help',
+    '--no-turbo-fast-api-calls',
+    ...etcdFlags,
+    ...(pages.replaceAll(/\\(?:f[A-Z])?/g, '').match(flag) ?? []),
+  ]);
   return [...new Set(text.match(flag))].filter((name) => !known.has(name)).map((name) => `there is no flag ${name}`);
 }
 

@@ -41,9 +41,9 @@ export function getFromFile(
     if (pair !== undefined) return pair;
     const missing = noSuchKey(key, revision);
     const identity = identityPath();
-    const source = ['--snapshot', path, ...(identity ? ['--identity', identity] : [])].map(shellWord).join(' ');
+    const source = [path, ...(identity ? ['--identity', identity] : [])].map(shellWord).join(' ');
     const deleted = await lastDeletion(file, key);
-    if (deleted === undefined) return missing.with({ hint: `raftctl kv list ${source}` });
+    if (deleted === undefined) return missing.with({ hint: `raftctl kv list --snapshot ${source}` });
     const fact = `it was deleted at revision ${deleted}`;
     const last = deleted > file.compactedRevision ? await lastUsefulRevision(file, key, deleted - 1) : undefined;
     if (last === undefined) {
@@ -51,7 +51,7 @@ export function getFromFile(
     }
     const rest = [...kept, ...(key.startsWith('-') ? ['--'] : []), key].map(shellWord).join(' ');
     const has = last === deleted - 1 ? 'its last value' : `it with all its objects, at revision ${last}`;
-    const hint = `raftctl kv get ${source} --rev ${last} ${rest}`;
+    const hint = `raftctl kv get --snapshot ${source} --rev ${last} ${rest}`;
     return missing.with({ facts: [`${fact}, and the file still has ${has}`], hint });
   });
 }

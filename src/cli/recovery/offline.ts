@@ -55,6 +55,6 @@ export function fsckError({ dataDir, damaged, damagedCount, isDataSound }: FsckD
 
 /** The summary of `offline fsck`. */
 export function fsckText(data: FsckData): string {
-  const looked = `${counted(data.entries, 'entry', 'entries')}, ${counted(data.stateRecords, 'record')} of the state, ${counted(data.snapshotFiles, 'snapshot file')}`;
+  const looked = `${counted(data.entries, 'entry', 'entries')}, ${counted(data.stateRecords, 'record')} of the state and ${counted(data.snapshotFiles, 'snapshot file')}`;
   return `${offlineHeader(data)}\n${data.damagedCount === 0 ? 'sound' : 'DAMAGED'}: ${looked} were checked against their checksums`;
 }

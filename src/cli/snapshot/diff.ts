@@ -1,7 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import { RaftctlError } from '../../base/errors.js';
 import { counted } from '../../base/words.js';
-import { placeOf, type Selection, type Selector } from '../../kubernetes/keys.js';
+import { placeOf, type Selection, Selector } from '../../kubernetes/keys.js';
+import type { Warning } from '../../output/result.js';
 import { toRange } from '../../rpc/keys/messages.js';
 import { reportingPairs, unequalLeases, unequalPairs } from '../../snapshots/key-differences.js';
 import type { KeyFile, KeyPair, OnProgress } from '../../snapshots/key-file.js';
@@ -61,10 +62,11 @@ export async function* keyDifferences(
   {
     compareValues,
     onProgress,
-    selector,
+    warn,
     ...filter
-  }: Filter & { compareValues: CompareValues; onProgress: OnProgress; selector: Selector },
+  }: Filter & { compareValues: CompareValues; onProgress: OnProgress; warn(warning: Warning): void },
 ): Differences {
+  const selector = new Selector(filter);
   const changeOf = (old: unknown, now: unknown) => (old ? (now ? 'changed' : 'removed') : 'added');
   const sizeOf = (pair: KeyPair | undefined) => (pair ? pair.key.length + pair.value.length : null);
   const { key: start, rangeEnd: end } = toRange({ prefix: filter.prefix ?? '' });
@@ -98,6 +100,7 @@ export async function* keyDifferences(
     const message = `neither file has a key of the resource ${filter.resource.join(', ')}`;
     throw new RaftctlError('E_NOT_FOUND', message, { hint: 'kv usage --snapshot FILE lists the resources' });
   }
+  for (const warning of selector.warnings) warn(warning);
   for await (const { before: old, after: now, fields } of isFiltered(filter) ? [] : unequalLeases(before, after)) {
     const name = (old ?? now)!.id;
     yield { change: changeOf(old, now), type: 'kv-lease', name, bytesBefore: null, bytesAfter: null, fields };

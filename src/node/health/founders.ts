@@ -3,7 +3,7 @@ import { describeFirstElection } from '../../base/lost-quorum.js';
 import { nameIn } from '../../base/words.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
 import type { NodeOptions } from '../options.js';
-import type { AppliedMark, NodeIdentity } from '../ports.js';
+import type { AppliedMark, LogStore, NodeIdentity } from '../ports.js';
 
 interface FoundersContext {
   readonly options: Pick<NodeOptions, 'store' | 'transport' | 'logger'>;
@@ -80,4 +80,14 @@ export function awaitedVoters(
   const isKnown = (id: number) =>
     origin.met.some(([met]) => met === id) || members.some((member) => member.id === id && member.instance);
   return voters.filter((id) => id !== nodeId && !isKnown(id));
+}
+
+/** The index of the first configuration: that of the bootstrap, or of the last plan. */
+export function firstIndexOf({ identity }: LogStore): number {
+  return identity.origin?.index ?? 1;
+}
+
+/** The log and the term are still those of the bootstrap or the plan. Such a node has promised no leader a lease. */
+export function hasNeverFollowed(store: LogStore): boolean {
+  return store.lastIndex() === firstIndexOf(store) && store.initialState().hardState.term === store.applied.term;
 }

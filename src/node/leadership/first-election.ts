@@ -1,12 +1,5 @@
 import type { NodeContext } from '../context.js';
-import type { LogStore } from '../ports.js';
-
-const firstIndexOf = ({ identity }: LogStore) => identity.origin?.index ?? 1;
-
-/** The log and the term are still those of the bootstrap or the plan. Such a node has promised no leader a lease. */
-export function hasNeverFollowed(store: LogStore): boolean {
-  return store.lastIndex() === firstIndexOf(store) && store.initialState().hardState.term === store.applied.term;
-}
+import { firstIndexOf, hasNeverFollowed } from '../health/founders.js';
 
 /**
  * An election timeout is there to find out whether a leader exists. Two nodes know that none does, and campaign at once:
@@ -34,7 +27,9 @@ export class FirstElection {
       ? options.id === Math.min(...applied.confState.voters)
       : this.#isAlone;
     if (!isFirst || ticks === this.#lastTick || !core.raft.promotable || context.abstains) return;
-    if (core.raft.role === 'candidate' || !context.quorum.isReachable) return;
+    // A voter that is not bootstrapped yet would be sent a snapshot. The usual timeout does not wait for it.
+    const isMissing = (id: number) => id !== options.id && !context.linkTo(id)?.commit;
+    if (core.raft.role === 'candidate' || applied.confState.voters.some(isMissing)) return;
     this.#lastTick = ticks;
     this.#attempts--;
     core.campaign();

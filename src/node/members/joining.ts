@@ -6,7 +6,7 @@ import type { Member } from '../../gen/raftctl/v1/member.js';
 import { MemStorage } from '../../raft/mem-storage.js';
 import { newMessage } from '../../raft/messages.js';
 import type { NodeContext } from '../context.js';
-import { hasNeverFollowed } from '../leadership/first-election.js';
+import { hasNeverFollowed } from '../health/founders.js';
 import { newCore } from '../loop/core.js';
 import type { Driver } from '../loop/driver.js';
 import type { NodeOptions } from '../options.js';

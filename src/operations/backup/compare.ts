@@ -68,7 +68,7 @@ async function* pairsAt(cluster: Pick<Keys, 'range'>, revision: number): AsyncGe
     const step = await orError(pages.next());
     if (step instanceof RaftctlError) {
       const hint =
-        'it is too late for this proof; to see what differs now, save the cluster and use raftctl snapshot diff';
+        'it is too late for this proof; to see what differs now, save the cluster and see: raftctl snapshot diff --help';
       throw step.subcode === Subcode.compacted ? step.with({ hint }) : step;
     }
     if (step.done) return;

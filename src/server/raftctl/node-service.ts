@@ -124,7 +124,7 @@ async function sendWhileReading(node: NodeApi, stale: boolean, call: Call<SaveSn
   await call.send(infoMessage(snapshot.info));
 }
 
-function infoMessage(value: SnapshotInfo, estimatedBytes = 0): SaveSnapshotResponse {
+function infoMessage(value: SnapshotInfo, estimatedBytes?: number): SaveSnapshotResponse {
   return { part: { $case: 'snapshot', value }, estimatedBytes };
 }
 
@@ -140,7 +140,7 @@ async function sendChunks(chunks: AsyncIterable<Uint8Array>, call: Call<Encoded>
     const bytes = fieldBytes(value.length);
     if (bytes > buffer.length) buffer = Buffer.allocUnsafeSlow(2 * bytes);
     buffer.set(value, writeFieldHead(buffer, 0, CHUNK_TAG, value.length));
-    await call.send({ part: { $case: 'chunk', value }, estimatedBytes: 0, encoded: buffer.subarray(0, bytes) });
+    await call.send({ part: { $case: 'chunk', value }, encoded: buffer.subarray(0, bytes) });
   }
 }
 

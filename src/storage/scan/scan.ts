@@ -5,6 +5,7 @@
  *     runs.ts     records ─► runs of 256 KiB              located.ts  a record without views
  */
 import { on } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -24,6 +25,19 @@ import type { ScanAnswer, ScanJob } from './worker.js';
 /** The thread reads this many runs ahead. */
 const RUNS_AHEAD = 7;
 
+/**
+ * It is read now, because a later release may be installed while this node runs. A program that has bundled the library
+ * lacks the file, and reads every state on its event loop.
+ */
+const workerCode = (() => {
+  try {
+    const root = dirname(createRequire(import.meta.url).resolve('raftctl/package.json'));
+    return readFileSync(join(root, 'dist/bundle/src/storage/scan/worker.cjs'), 'utf8');
+  } catch {
+    return undefined;
+  }
+})();
+
 export interface Scan extends Pick<ScanJob, 'layout' | 'changes'> {
   readonly environment: Environment;
   readonly table: Table;
@@ -36,7 +50,7 @@ export interface Scan extends Pick<ScanJob, 'layout' | 'changes'> {
  */
 export async function* scanKeyspace(scan: Scan): AsyncGenerator<RecordRun> {
   const { table, held, layout, changes } = scan;
-  if (table.bytes > SCAN_ON_LOOP_BYTES_MAX) return yield* inThread(scan);
+  if (table.bytes > SCAN_ON_LOOP_BYTES_MAX && workerCode !== undefined) return yield* inThread(scan);
   const records = chunksOf(new KeyspaceReader(() => table, held)).flatMap((chunk) => chunk.map(located));
   yield* runsOf(withChanges(records, changes), layouts[layout]);
 }
@@ -61,11 +75,7 @@ async function* inThread({ environment, table, held, layout, changes }: Scan): A
 
 async function* answersTo(workerData: ScanJob): AsyncGenerator<ScanAnswer> {
   try {
-    const root = dirname(createRequire(import.meta.url).resolve('raftctl/package.json'));
-    await using worker = new Worker(join(root, 'dist/bundle/src/storage/scan/worker.cjs'), {
-      workerData,
-      execArgv: [],
-    });
+    await using worker = new Worker(workerCode ?? '', { eval: true, workerData, execArgv: [] });
     const answers = on(worker, 'message');
     for (let asked = 0; asked < RUNS_AHEAD; asked++) worker.postMessage(null);
     for await (const [answer] of answers) {

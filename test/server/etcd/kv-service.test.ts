@@ -78,7 +78,8 @@ test('writes that require a leader end at the cut-off, and say whether they may 
   const { daemons, dial } = prepare();
   const nodes = await Promise.all([daemons.startNode(1), daemons.startNode(2)]);
   await daemons.bootstrapOverGrpc(nodes);
-  await dial(nodes[0])(KVService.put, put('colour'));
+  // Each node opens its session with its first write.
+  for (const node of nodes) await dial(node)(KVService.put, put('colour'));
   const [leader, follower] = nodes[0].relay.leader?.id === 1 ? nodes : [nodes[1], nodes[0]];
   const strict = dial(follower, { hasleader: 'true' });
   // This write is lost on its way to the leader.
