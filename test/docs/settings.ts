@@ -83,6 +83,7 @@ export const settings: Readonly<Record<string, Setting>> = {
     before: { bootstrap: 'listening 10.0.0.{1,2,3}:7400' },
     excused: {
       'npm run -s binary': 'it needs root; the gate makes the executable, and runs it',
+      useradd: 'it needs root',
       docker: 'it needs Docker; .ci/deploy/container tries the image',
     },
   },

@@ -153,6 +153,7 @@ export const preparations: readonly (readonly [RegExp, string])[] = [
     /snapshot (decode|diff|drill|export|inspect|restore|verify)/,
     'tee {prod,prod-1,monday}.snap <data/prod.snap >tuesday.snap',
   ],
+  [/snapshot drill/, 'raftctl kv put greeting hello; raftctl snapshot save prod.snap --overwrite'],
   [/(verify|drill) backups/, 'raftctl snapshot save --dir backups'],
   [/restore apply/, `${restorePlan} --same-cluster`],
   [/context (list|use|remove|add lab)|--all-contexts/, 'raftctl context add lab -e 10.0.0.1:7400'],
