@@ -5,6 +5,7 @@
  *     objects.ts      a stored value ─► an object     decryption.ts   the API server's keys
  *     protobuf.ts     built-in kinds ─► JSON          census.ts       totals by namespace, and Secrets by key
  *     manifests.ts    an object ─► kubectl apply      changes.ts      the fields in which two objects differ
+ *     yaml-text.ts    an object ─► text
  *
  * This folder reads no cluster, and never talks to an API server.
  */

@@ -1,5 +1,4 @@
-/** Makes an object fit for `kubectl apply`, and prints it. */
-import { Document, Scalar, visit } from 'yaml';
+/** Makes an object fit for `kubectl apply`. */
 import { isObject, partOf } from './objects.js';
 import type { Json, JsonObject } from './protobuf.js';
 
@@ -79,24 +78,4 @@ export function isMadeByController(object: JsonObject): boolean {
   if (object['kind'] === 'ConfigMap') return name === 'kube-root-ca.crt';
   const isBare = Object.keys(object).length === 3 && !annotations && !labels;
   return object['kind'] === 'ServiceAccount' && name === 'default' && isBare;
-}
-
-/** A terminal obeys these characters, or kubectl's parser takes them for line breaks or refuses them. */
-const unsafe = /[\u007f-\u009f\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff\ufffe\uffff]/g;
-
-/** kubectl's parser also reads `1_0e1_0` as a number and `<<` as a merge, and refuses some blocks that begin with a tab. */
-const ambiguous = /^[-+.\d][-+.\d_a-fox]*$|^<<$|^\s/i;
-
-/** One YAML document. kubectl reads YAML 1.1, in which `on` and `010` need quotes too. */
-export function manifestText(object: JsonObject): string {
-  const document = new Document(object, { compat: 'yaml-1.1', aliasDuplicateObjects: false, sortMapEntries: true });
-  visit(document, {
-    Scalar(_, scalar) {
-      const { value } = scalar;
-      if (typeof value === 'string' && (ambiguous.test(value) || value.search(unsafe) >= 0))
-        scalar.type = Scalar.QUOTE_DOUBLE;
-    },
-  });
-  const text = document.toString({ lineWidth: 0, indentSeq: false, doubleQuotedAsJSON: true, singleQuote: false });
-  return text.replace(unsafe, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }

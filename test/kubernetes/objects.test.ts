@@ -6,9 +6,10 @@ import { rootsReachedBy } from '../../src/clusters/keys/kubernetes.js';
 import { fieldChanges } from '../../src/kubernetes/changes.js';
 import { NeededKeys } from '../../src/kubernetes/encryption.js';
 import { placeOf, ROOTS, Selector } from '../../src/kubernetes/keys.js';
-import { dropServerFields, hasFinished, manifestText } from '../../src/kubernetes/manifests.js';
+import { dropServerFields, hasFinished } from '../../src/kubernetes/manifests.js';
 import { type Decoded, jsonText, readObject } from '../../src/kubernetes/objects.js';
-import type { JsonObject } from '../../src/kubernetes/protobuf.js';
+import type { Json, JsonObject } from '../../src/kubernetes/protobuf.js';
+import { manifestText } from '../../src/kubernetes/yaml-text.js';
 import { readRecorded } from './recorded.js';
 
 const { pairs, served } = readRecorded();
@@ -67,9 +68,9 @@ describe('a stored value', () => {
     expect(stored('Novelty')).toEqual({ problem: expect.stringMatching(/^the kind v1.Novelty is not in Kubernetes/) });
   });
 
-  test('with any damage gives an object that can be printed, or a problem', () => {
+  test('with any damage gives an object that can be printed, or a problem', async () => {
     const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 });
-    void fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...pairs), damage, fc.nat(3), ({ key, value }, changes, cut) => {
         const bytes = Buffer.from(value.subarray(0, value.length - cut));
         for (const [at, byte] of changes) bytes[at % bytes.length] = byte;
@@ -82,7 +83,7 @@ describe('a stored value', () => {
   });
 });
 
-test('a manifest keeps any text, in both versions of YAML, and has no character that a terminal obeys', () => {
+test('a manifest keeps any text, in both versions of YAML, and has no character that a terminal obeys', async () => {
   const parts = fc.constantFrom(
     '\n',
     ' ',
@@ -106,15 +107,32 @@ test('a manifest keeps any text, in both versions of YAML, and has no character 
     '~',
     '<<',
     '\r',
+    ...['a', 'm', ':', '=', ',', '/', '--', 'null', '\ud800', 'k'.repeat(1100)],
   );
-  const text = fc.oneof(fc.string({ unit: parts }), fc.string({ unit: 'grapheme' }));
-  void fc.assert(
-    fc.property(fc.dictionary(text, text), (data) => {
+  const text = fc.oneof(
+    fc.string({ unit: parts, maxLength: 5 }),
+    fc.string({ unit: parts }),
+    fc.string({ unit: 'grapheme' }),
+  );
+  const { object } = fc.letrec<{ object: JsonObject; value: Json }>((tie) => ({
+    object: fc.dictionary(text, tie('value'), { maxKeys: 4, noNullPrototype: true }),
+    value: fc.oneof(
+      { maxDepth: 3 },
+      text,
+      text,
+      fc.integer(),
+      fc.constantFrom(null, true, 0.5),
+      tie('object'),
+      fc.array(tie('value'), { maxLength: 3 }),
+    ),
+  }));
+  await fc.assert(
+    fc.property(object, (data) => {
       const yaml = manifestText({ data });
       for (const version of ['1.1', '1.2'] as const) expect(parse(yaml, { version })).toEqual({ data });
       expect(yaml.replaceAll(/[\n\t]/g, '')).not.toMatch(/[\p{Cc}\u2028\u202e]/u);
     }),
-    { numRuns: 300 },
+    { numRuns: 1000 },
   );
 });
 
@@ -172,7 +190,7 @@ test.each([
   ).toEqual([true, false, false]);
 });
 
-test('a range reaches a root exactly if it can hold a key under it', () => {
+test('a range reaches a root exactly if it can hold a key under it', async () => {
   const bound = fc.constantFrom(
     '',
     '\0',
@@ -187,7 +205,7 @@ test('a range reaches a root exactly if it can hold a key under it', () => {
     '/registry0',
     'z',
   );
-  void fc.assert(
+  await fc.assert(
     fc.property(bound, bound, (key, end) => {
       fc.pre(end === '' || end === '\0' || key < end);
       const holds = (one: string) => (end === '' ? one === key : one >= key && (end === '\0' || one < end));
@@ -220,7 +238,7 @@ describe('the changes of an object', () => {
     ).toEqual(['list[b].image changed', 'list[a].name added', 'list[a].image added']);
   });
 
-  test('are empty exactly if it is the same, and show no value of a Secret or an encrypted object unasked', () => {
+  test('are empty exactly if it is the same, and show no value of a Secret or an encrypted object unasked', async () => {
     const value = fc.letrec((tie) => ({
       any: fc.oneof(
         { maxDepth: 3 },
@@ -229,7 +247,7 @@ describe('the changes of an object', () => {
         fc.dictionary(fc.constantFrom('a', 'b'), tie('any')),
       ),
     })).any;
-    void fc.assert(
+    await fc.assert(
       fc.property(value, value, (one, other) => {
         const [before, after] = [one, other].map(
           (data) => ({ data, metadata: { annotations: { data } } }) as JsonObject,

@@ -8,7 +8,7 @@ import { bootstrappedStore, bytes, mark, record, text } from './store-fixture.js
 
 /** Few keys, so that they collide often. They differ in length and include the lowest and highest byte. */
 const key = fc
-  .uint8Array({ minLength: 1, maxLength: 2 })
+  .uint8Array({ minLength: 1, maxLength: 3 })
   .map((raw) => raw.map((byte) => [0, 1, 127, 255][byte % 4] ?? 0));
 
 type Step =

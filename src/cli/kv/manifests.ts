@@ -8,10 +8,11 @@ import { isTerminating, lastWholeRevision } from '../../clusters/keys/namespaces
 import { Spill } from '../../input/temporary-file.js';
 import { type EncryptionKeys, readEncryptionFile } from '../../kubernetes/decryption.js';
 import { isInternal, placeOf, ROOTS, type Selection, Selector } from '../../kubernetes/keys.js';
-import { dropServerFields, hasFinished, isMadeByController, manifestText, typeOf } from '../../kubernetes/manifests.js';
+import { dropServerFields, hasFinished, isMadeByController, typeOf } from '../../kubernetes/manifests.js';
 import { jsonText, partOf, readObject } from '../../kubernetes/objects.js';
 import type { JsonObject } from '../../kubernetes/protobuf.js';
 import { tableVersion } from '../../kubernetes/type-table.js';
+import { manifestText } from '../../kubernetes/yaml-text.js';
 import { LineWriter } from '../../output/interrupted.js';
 import type { Warning } from '../../output/result.js';
 import { RawJson } from '../command/documents.js';

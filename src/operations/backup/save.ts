@@ -35,41 +35,17 @@ export interface SavedSnapshot {
 /** Saves a snapshot atomically. It gets its name after it has been verified: on its way, or else read back. */
 export function saveSnapshotFile(path: string, download: Download, options: SaveOptions = {}) {
   const fill = async (file: FileHandle, partial: string) => {
-    const { append, flush } = writerOf(file);
-    if (options.encrypt !== undefined || download.isReadInOrder) {
-      const saved = await passThrough(download, append, options);
-      await flush();
-      return saved;
-    }
+    const append = (bytes: Uint8Array) => file.appendFile(bytes).catch(cannotWriteSnapshot);
+    if (options.encrypt !== undefined || download.isReadInOrder) return passThrough(download, append, options);
     const chunks = asAnnounced(download);
     for await (const chunk of options.gzip ? gzipped(chunks) : chunks) await append(chunk);
     using bar = progressBar('verifying', 'bytes');
     const verified = verifyDownload(download, openSnapshot(partial, nameOf(download)), bar.update, options.revisions);
     // The disk writes while the processor verifies.
-    const [snapshot] = await Promise.all([verified, flush()]);
+    const [snapshot] = await Promise.all([verified, file.datasync()]);
     return compared(snapshot, download);
   };
   return writeWholeFile(path, 0o600, fill, options.finalPath);
-}
-
-const FLUSH_BYTES = 16 * 1024 * 1024;
-
-/** The disk works while the download goes on, so that the last flush has little left to do. */
-function writerOf(file: FileHandle) {
-  let unflushed = 0;
-  // The system reports a failure only once, so the last flush must fail with any earlier one.
-  let flushed = Promise.resolve();
-  const flush = () => {
-    unflushed = 0;
-    flushed = flushed.then(() => file.datasync().catch(cannotWriteSnapshot));
-    return flushed;
-  };
-  const append = async (bytes: Uint8Array) => {
-    await file.appendFile(bytes).catch(cannotWriteSnapshot);
-    unflushed += bytes.length;
-    if (unflushed >= FLUSH_BYTES) flush().catch(() => undefined);
-  };
-  return { append, flush };
 }
 
 async function* gzipped(input: AsyncIterator<Buffer>): AsyncGenerator<Buffer> {

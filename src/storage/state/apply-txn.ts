@@ -82,12 +82,23 @@ export class ApplyTxn implements StateTxn {
   #overlayCursor(range: StateRange): (passed: string | undefined) => string | undefined {
     const start = keyText(range.start);
     const end = range.end && keyText(range.end);
+    const table = tableOf(start, end);
     return (passed) => {
-      const { keys } = this.overlay;
+      const keys = this.overlay.keysWith(table);
       const key = range.reverse ? keys.before(passed ?? end) : keys.atOrAfter(passed ? `${passed}\0` : start);
       return key !== undefined && key >= start && (end === undefined || key < end) ? key : undefined;
     };
   }
+}
+
+/** The key-value store numbers its tables in the second byte of a key. Other keys may have any byte there. */
+const TABLES_MAX = 16;
+
+/** The prefix of the table that contains a range, or else the empty one. A write to another table then needs no order. */
+function tableOf(start: string, end: string | undefined): string {
+  const table = start.charCodeAt(1);
+  const isWithin = table < TABLES_MAX && end !== undefined && end <= start.charAt(0) + String.fromCharCode(table + 1);
+  return isWithin ? start.slice(0, 2) : '';
 }
 
 function assertKey({ length }: Uint8Array): void {

@@ -21,8 +21,6 @@ interface Held extends Keyed<Held>, MarkedWrite {
   isDue: boolean;
 }
 
-const byText = (a: Held, b: Held) => (a.text < b.text ? -1 : 1);
-
 /**
  * Applied writes that the database does not have yet. Each key is held once, with its newest value, so a value that is
  * overwritten in time never reaches the disk.
@@ -31,10 +29,11 @@ const byText = (a: Held, b: Held) => (a.text < b.text ? -1 : 1);
  */
 export class Overlay {
   #held = new KeyTable<Held>();
-  /** The keys of `#held`, sorted on demand. Most keys are settled before a range read needs them. */
-  #order: SortedKeys | undefined;
-  /** New keys that `#order` lacks until the next range read. */
-  #unordered: string[] = [];
+  /**
+   * The keys of `#held` that have a prefix, sorted on demand, and the new ones that wait for the next range read. Most
+   * keys are settled before a read needs their order.
+   */
+  readonly #orders = new Map<string, { readonly sorted: SortedKeys; readonly added: string[] }>();
   #open: Held[] = [];
   #due: Held[] = [];
   #settling: Held[] = [];
@@ -54,11 +53,11 @@ export class Overlay {
     return this.#due.length;
   }
 
-  /** The unsettled keys, as `keyText`. */
-  get keys(): SortedKeys {
-    this.#order ??= new SortedKeys(Array.from(this.#held, ({ text }) => text));
-    if (this.#unordered.length > 0) for (const text of this.#unordered.splice(0)) this.#order.add(text);
-    return this.#order;
+  /** The unsettled keys with a prefix, as `keyText`. Each further prefix slows down writes, so use only a few. */
+  keysWith(prefix: string): SortedKeys {
+    const { sorted, added } = this.#orders.get(prefix) ?? this.#newOrder(prefix);
+    if (added.length > 0) for (const text of added.splice(0)) sorted.add(text);
+    return sorted;
   }
 
   /** Returns undefined if the caller must ask the database. */
@@ -94,9 +93,9 @@ export class Overlay {
     return bytes;
   }
 
-  /** Returns the writes for the next transaction: all up to the last `mark`, in key order. The next `mark` changes them. */
+  /** Returns the writes for the next transaction: all up to the last `mark`. The next `mark` changes them. */
   seal(): readonly MarkedWrite[] {
-    this.#settling = this.#due.sort(byText);
+    this.#settling = this.#due;
     this.#due = [];
     for (const held of this.#settling) held.isDue = false;
     return this.#settling;
@@ -106,13 +105,13 @@ export class Overlay {
   onSettled(): void {
     for (const held of this.#settling) if (!held.isOpen && !held.isDue) this.#held.remove(held);
     this.#settling = [];
-    this.#dropOrder();
+    this.#orders.clear();
   }
 
   /** Forgets everything, because a snapshot has replaced the keyspace. */
   clear(): void {
     this.#held = new KeyTable();
-    this.#dropOrder();
+    this.#orders.clear();
     this.#open = [];
     this.#due = [];
     this.#settling = [];
@@ -127,20 +126,23 @@ export class Overlay {
 
   /** All keys with their newest values, in key order. */
   changes(): (OverlayEntry & { key: Uint8Array })[] {
-    const sorted = [...this.#held].sort(byText);
+    const sorted = [...this.#held].sort((a, b) => (a.text < b.text ? -1 : 1));
     return sorted.map(({ text, value }) => ({ key: keyBytes(text), value: value && joined(value) }));
   }
 
   #add(text: string, hash: number): Held {
     const held = { text, hash, next: undefined, value: undefined, marked: undefined, isOpen: false, isDue: false };
     this.#held.add(held);
-    if (this.#order !== undefined) this.#unordered.push(text);
+    if (this.#orders.size > 0)
+      for (const [prefix, { added }] of this.#orders) if (text.startsWith(prefix)) added.push(text);
     return held;
   }
 
-  #dropOrder(): void {
-    this.#order = undefined;
-    this.#unordered = [];
+  #newOrder(prefix: string) {
+    const texts = Array.from(this.#held, ({ text }) => text).filter((text) => text.startsWith(prefix));
+    const order = { sorted: new SortedKeys(texts), added: [] };
+    this.#orders.set(prefix, order);
+    return order;
   }
 }
 
