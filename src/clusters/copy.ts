@@ -17,7 +17,7 @@ export interface CopyOptions {
   onStep(step: string): void;
 }
 
-/** It has one member, which knows no address of the original. No other user can reach it. */
+/** The copy has one member, which knows no address of the original. No other user can reach it. */
 export interface Copy extends AsyncDisposable {
   /** The program that serves it, with its version. */
   readonly server: string;

@@ -24,7 +24,7 @@ export interface RecoveryRequest {
 export interface PlanOptions {
   /** The data directory on the members' machines. By default the product's usual one. */
   readonly dataDir: string | undefined;
-  /** What runs the members. By default the data tells it. */
+  /** The distribution that runs the members. By default, the one that the data shows. */
   readonly distribution?: string | undefined;
   readonly acceptedRisks: readonly string[];
   /** False if no endpoints were named. The members in the files are still checked. */

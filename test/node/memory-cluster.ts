@@ -30,7 +30,7 @@ export class MemoryCluster {
   readonly diskBytes = new Map<number, number>();
   /** The free bytes of other disks, whatever the database holds; unlimited by default. */
   readonly freeBytes = new Map<number, number>();
-  /** What held states pin on the nodes whose `freeBytes` are set. */
+  /** The bytes that held states pin on the nodes whose `freeBytes` are set. */
   pinnedBytes = 0;
   /** How far the wall clock of a node is wrong. */
   readonly clockAheadMs = new Map<number, number>();

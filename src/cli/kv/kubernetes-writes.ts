@@ -14,7 +14,7 @@ const advice =
   "a direct write skips the API server's checks, and one value that it cannot read breaks every list of that resource; " +
   'use kubectl, and to get an object back: raftctl kv get KEY --snapshot FILE --manifest | kubectl apply -f -';
 
-/** Empty if no write reaches such keys, or the cluster has none. */
+/** Empty unless a write reaches the keys of Kubernetes, and the cluster has such keys. */
 export async function kubernetesWarnings(keys: Keys, writes: readonly Write[]): Promise<Warning[]> {
   const reaching = writes.filter((write) => rootsReachedBy(write).length > 0);
   const facts: string[] = [];

@@ -33,7 +33,7 @@ export const startCopy: StartCopy = async (path, options) => {
     if (cause instanceof RaftctlError) throw cause;
     throw new RaftctlError('E_DISK', `cannot write to ${folder}: ${reasonOf(cause)}`, { hint: spaceHint });
   });
-  // The caller has verified the hash, and a copy of a member's database has none.
+  // The caller has verified the hash, and a copy of a member's database has no hash.
   const restore = owner.use(run(etcdutl, ['snapshot', 'restore', plain, '--skip-hash-check=true', ...member], options));
   if ((await restore.ended) !== 0) throw restore.failure('etcdutl cannot restore it');
   await rm(plain);

@@ -4,8 +4,9 @@ import type { NodeContext } from '../context.js';
 import type { HeldState, SnapshotSource, SnapshotStore, SnapshotStream } from '../ports.js';
 import { KeyspacePrefix, scopedView } from '../state/keyspace.js';
 
-/** A client may pin this much of the database, or as much as it has left to read, and for this long. */
+/** A backup goes to a file once its hold pins more than this, and more than the rest of the backup. */
 const PINNED_BYTES_MIN = 32 * 1024 * 1024;
+/** A backup also goes to a file after this time. */
 const HOLD_MS = 600_000;
 
 /** @throws RaftctlError E_NOT_BOOTSTRAPPED */

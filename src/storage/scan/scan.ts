@@ -26,7 +26,7 @@ import type { ScanAnswer, ScanJob } from './worker.js';
 const RUNS_AHEAD = 7;
 
 /**
- * It is read now, because a later release may be installed while this node runs. A program that has bundled the library
+ * The code is read now, because a later release may be installed while this node runs. A program that has bundled the library
  * lacks the file, and reads every state on its event loop.
  */
 const workerCode = (() => {

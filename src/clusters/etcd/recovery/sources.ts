@@ -35,7 +35,7 @@ export interface Source extends Omit<PlanSource, 'isChosen'> {
   /** Undefined if a member does not let this client read. */
   readonly hasKubernetesKeys: boolean | undefined;
   readonly distribution?: Distribution | undefined;
-  /** Those of its current values. Only a file tells them. */
+  /** The encryption keys of the current values. Known only for a file. */
   readonly encryptionKeys?: readonly string[];
   /** Undefined for a member. */
   readonly file?: StoredFile | undefined;
