@@ -134,7 +134,9 @@ test('a retained volume binds its claim again by the printed command', async () 
     await host.sh(`echo '{"apiVersion": "v1", "metadata": {"name": "data"}, ${rest}}' | kubectl create -f -`);
   const isVolume = (phase: string) => holds(`kubectl get pv data | grep -q ${phase}`);
   await holds('kubectl get pvc data | grep -q Bound');
-  const { stderr } = await host.run('raftctl kv list --manifest --resource pvc >claim.yaml');
+  const { stderr } = await host.run(
+    'raftctl kv get /registry/persistentvolumeclaims/default/data --manifest >claim.yaml',
+  );
   await host.sh(
     `kubectl delete pvc data --wait=false; kubectl patch pvc data -p '{"metadata":{"finalizers":null}}' || :`,
   );

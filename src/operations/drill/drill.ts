@@ -52,7 +52,7 @@ export async function runDrill(
     drill: { ...facts, comparison: null, notChecked: [{ check: 'the keys and the revision', reason }] },
   });
   const { keys } = copy;
-  if (keys === undefined) return without('its state machine has none');
+  if (keys === undefined) return without('its state machine has no keys');
 
   options.onStep('comparing the keys');
   await using file = await openKeyFile(await openSnapshot(path));
