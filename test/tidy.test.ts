@@ -4,7 +4,7 @@ import { dirname, join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { errorCodes } from '../src/base/error-codes.js';
 import { checkout } from './harness/environment.js';
-import { forbiddenGlobals, privateInterfaces, wallClockReads } from './tidy/code-rules.js';
+import { forbiddenGlobals, privateInterfaces, sharedTestState, wallClockReads } from './tidy/code-rules.js';
 import {
   deadLinks,
   deadPaths,
@@ -50,6 +50,8 @@ describe('the checkout', () => {
     expect(forbiddenGlobals(tree)).toEqual([]));
 
   test('measures time with a clock that cannot be set back', () => expect(wallClockReads(tree)).toEqual([]));
+
+  test('has no concurrent test that needs to be the current one', () => expect(sharedTestState(tree)).toEqual([]));
 
   test('has no field `x_bytes` beside a string `x`, because their Java getters would collide', () => {
     const protos = filesBelow(join(checkout, 'proto/raftctl')).map((file) => readFileSync(file, 'utf8'));
@@ -178,6 +180,15 @@ describe('planted violations', () => {
   test('a local name or a member is not taken for a global', () => {
     const text = 'export function f(process: () => void, x: { Date: number }) { process(); return x.Date; }';
     expect(forbiddenGlobals(plant({ 'src/raft/a.ts': text }))).toEqual([]);
+  });
+
+  test('a concurrent test that polls with the imported `expect` is found', () => {
+    const body = "test.concurrent('a', () => expect.poll(f).toBe(1));";
+    const files = plant({
+      'test/a.test.ts': `import { expect, test } from 'vitest';\n${body}`,
+      'test/b.test.ts': `import { test } from 'vitest';\n${body.replace('()', '({ expect })')}`,
+    });
+    expect(sharedTestState(files)).toEqual([expect.stringContaining('test/a.test.ts')]);
   });
 
   test('a deadline by the wall clock is found', () => {

@@ -3,7 +3,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { openClient } from '../../src/client/library/client.js';
 import { CLAIM_SECONDS_MAX, leaseClaims, takeClaim } from '../../src/clusters/claim.js';
 import { openCluster as openConsul } from '../../src/clusters/consul/cluster.js';
@@ -107,7 +107,7 @@ function story(startSubject: () => Promise<Subject & { readonly maintain?: reado
         () => false,
       );
     expect(await isFree()).toBe(false);
-    await expect.poll(isFree, { interval: 500, timeout: 2 * CLAIM_SECONDS_MAX * 1000 }).toBe(true);
+    await vi.waitUntil(isFree, { interval: 500, timeout: 2 * CLAIM_SECONDS_MAX * 1000 });
   });
 }
 

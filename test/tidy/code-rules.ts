@@ -139,6 +139,18 @@ export function wallClockReads(tree: SourceTree, allowed: Readonly<Record<string
   ];
 }
 
+/** Vitest's imports work on the current test, and the first of several concurrent tests to end leaves none. */
+export function sharedTestState(tree: SourceTree): string[] {
+  return [...tree].flatMap(([file, text]) => {
+    const imported = /^import \{([^}]*)\} from 'vitest'/m.exec(text)?.[1] ?? '';
+    const uses =
+      /\bonTest(Finished|Failed)\b/.test(imported) ||
+      (/\bexpect\b/.test(imported) && /\.(poll|soft|toMatch\w*Snapshot)\(/.test(text));
+    const isConcurrent = /^ *(describe|test|it)\.concurrent\b/m.test(text);
+    return isConcurrent && uses ? `${file} must take \`expect\` and \`onTestFinished\` from the test's context` : [];
+  });
+}
+
 type Report = (node: ts.Node, what: string) => void;
 
 function eachFile(tree: SourceTree, look: (source: ts.SourceFile, report: Report) => void): string[] {
