@@ -26,7 +26,7 @@ const USAGE = `npm run bench -- wide [OPTIONS]
 Times raftctl and etcd in turns, with three nodes each. A ratio above 1 means
 that raftctl is better. Exits with 1 if a row fails. Needs Linux and Go.
 
-  --keys N        keys in the store, 1000 to 1000000 [default: 100000]
+  --keys N        keys in the store, 1000 to 2000000 [default: 100000]
   --only REGEXP   run only the rows whose names match, such as 'count|^client'
   --list          print the names of the rows, and exit
   --rounds N      turns of each system in each row [default: 3]
@@ -50,7 +50,7 @@ await runCommand(async () => {
     ...{ keys: text, only: text, list: flag, rounds: text, seconds: text, 'warm-up': text, seed: text },
     ...{ etcd: text, against: text, profile: text, dir: text, port: text, out: text },
   });
-  const keys = wholeNumber('keys', values.keys ?? '100000', 1000, 1_000_000);
+  const keys = wholeNumber('keys', values.keys ?? '100000', 1000, 2_000_000);
   const rounds = wholeNumber('rounds', values.rounds ?? '3', 1);
   const turnMs = positiveNumber('seconds', values.seconds ?? '2') * 1000;
   const warmUpMs = positiveNumber('warm-up', values['warm-up'] ?? '10') * 1000;
