@@ -5,4 +5,4 @@ resources: [settings.yaml, nodes.yaml, admin.yaml]
 images:
   - name: raftctl
     newName: registry.example.com/raftctl
-    newTag: 0.1.0
+    newTag: 0.2.0

@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.raftctl</groupId>
   <artifactId>raftctl-api</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0</version>
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
