@@ -112,12 +112,26 @@ function* questions(store: LmdbStore): Generator<[string, () => string | Promise
   }
   for (let number = 0; number < KEYS; number += 10) {
     yield [`from key ${number}`, () => textOf([...store.view().range({ start: keyOf(number), limit: 1 })][0]?.value)];
+    const below = { start: new Uint8Array(), end: keyOf(number), reverse: true, limit: 1 };
+    yield [`below key ${number}`, () => textOf([...store.view().range(below)][0]?.value)];
   }
   yield ['a range', () => rangeOf(store, false)];
   yield ['a range backwards', () => rangeOf(store, true)];
   // A file that was put aside at start counts as absent.
   const newest = store.snapshots.list()[0];
   if (newest !== undefined) yield [`snapshot ${newest.index}`, () => snapshotOf(store, newest.index)];
+}
+
+/** The number of keys from every tenth key on, or undefined where the store reports damage. */
+export function countsOf(store: LmdbStore): (number | undefined)[] {
+  return Array.from({ length: KEYS / 10 }, (_, at) => {
+    try {
+      return store.view().count({ start: keyOf(at * 10) }, 100 * KEYS).count;
+    } catch (thrown) {
+      if (thrown instanceof RaftctlError && thrown.code === 'E_CORRUPT') return undefined;
+      throw thrown;
+    }
+  });
 }
 
 function digestOf(entries: readonly Entry[]): string {

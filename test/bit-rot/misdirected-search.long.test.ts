@@ -3,11 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { inflict } from './damage.js';
-import { askEverything, makeDirectory, openExaminedStore } from './examined-store.js';
+import { askEverything, countsOf, makeDirectory, openExaminedStore } from './examined-store.js';
 
-/** The offsets of the hundreds digit in the keys 100 to 199 of all branch pages, whose flags are 1. */
+/** The offsets of the last three digits in the keys of all branch pages, whose flags are 1. */
 function separatorDigits(file: Buffer): number[] {
-  const offsets = [...file.toString('latin1').matchAll(/key 01\d\d/g)].map(({ index }) => index + 'key 0'.length);
+  const offsets = [...file.toString('latin1').matchAll(/key 0\d\d\d/g)].flatMap(({ index }) =>
+    [5, 6, 7].map((at) => index + at),
+  );
   return offsets.filter((at) => file.readUInt16LE(at - (at % 4096) + 18) === 1);
 }
 
@@ -16,13 +18,17 @@ test('a damaged key in a branch page of a running node hides no record', async (
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const truth = await makeDirectory(dataDir);
   const store = await openExaminedStore(dataDir);
+  const counts = countsOf(store);
   let refusals = 0;
   try {
-    for (const at of separatorDigits(readFileSync(join(dataDir, 'data.mdb')))) {
-      const flip = () => inflict(dataDir, { file: 'data.mdb', kind: 'flipped bit', at, bit: 0, isRunning: true });
+    const digits = separatorDigits(readFileSync(join(dataDir, 'data.mdb')));
+    for (const { at, bit } of digits.flatMap((at) => Array.from({ length: 8 }, (_, bit) => ({ at, bit })))) {
+      const flip = () => inflict(dataDir, { file: 'data.mdb', kind: 'flipped bit', at, bit, isRunning: true });
       flip();
+      const wrongCounts = countsOf(store).filter((count, from) => count !== undefined && count !== counts[from]);
       const { answers, refused } = await askEverything(store).finally(flip);
-      expect(truth, `the byte at ${at}`).toMatchObject(answers);
+      expect(truth, `bit ${bit} of the byte at ${at}`).toMatchObject(answers);
+      expect(wrongCounts, `bit ${bit} of the byte at ${at}`).toEqual([]);
       refusals += refused.length;
     }
   } finally {

@@ -30,13 +30,18 @@ export class KeyspaceReader implements StateView {
     const sealed = this.table().get(key, this.held);
     if (sealed !== undefined) return unseal(key, sealed);
     this.#verifyNeighbour(key, 'before');
-    this.#verifyNeighbour(key, 'after');
+    // A search for a range goes on into the next leaf, so it can find the key that the lookup has missed.
+    const next = this.#verifyNeighbour(key, 'after');
+    if (next !== undefined && compareKeys(next, key) === 0) throw damagedRecord('state', key, 'a lookup misses it');
     return undefined;
   }
 
   *range({ start, end, limit = Number.POSITIVE_INFINITY, reverse = false }: StateRange): Generator<CarriedRecord> {
     if (limit === 0) return;
-    if (!reverse && start.length > 0) this.#verifyNeighbour(start, 'before');
+    // The search must end between a record outside the range and its first one.
+    const bound = reverse ? end : start;
+    const isSearched = bound !== undefined && bound.length > 0;
+    if (isSearched) this.#verifyNeighbour(bound, reverse ? 'after' : 'before');
     const range: TableRange = reverse
       ? { limit, reverse, end: start, inclusiveEnd: true, ...(end && { start: end, exclusiveStart: true }) }
       : { limit, start, ...(end && { end }) };
@@ -44,6 +49,7 @@ export class KeyspaceReader implements StateView {
     for (const { key, value } of this.table().range(range, this.held)) {
       const record = { key, value: unseal(key, value), checksum: checksumOf(value) };
       if (previous !== undefined) checkOrder(previous, key, reverse);
+      else if (isSearched && compareKeys(bound, key) !== 0) checkOrder(bound, key, reverse);
       previous = key;
       yield record;
     }
@@ -62,7 +68,7 @@ export class KeyspaceReader implements StateView {
       const keys = Array.from(this.range({ ...bounds, limit: limit + 1 }), ({ key }) => key);
       return { count: Math.min(keys.length, limit), next: keys[limit] };
     }
-    if (start.length > 0) this.#verifyNeighbour(start, 'before');
+    if (start.length > 0) for (const side of ['before', 'after'] as const) this.#verifyNeighbour(start, side);
     for (const { key, value } of table.range({ ...bounds, offset: effort, limit: 1 }, this.held)) {
       unseal(key, value);
       checkOrder(start, key, false);
@@ -77,8 +83,9 @@ export class KeyspaceReader implements StateView {
    * Verifies the record next to a key. A damaged key or page can misdirect LMDB's search and hide a record. Such a
    * search ends next to the damage, or between records that are out of order.
    * @param offset skips this many records
+   * @returns the key of that record
    */
-  #verifyNeighbour(start: Uint8Array, side: 'before' | 'after', offset = 0): void {
+  #verifyNeighbour(start: Uint8Array, side: 'before' | 'after', offset = 0): Uint8Array | undefined {
     const reverse = side === 'before';
     const next = { start, reverse, offset, limit: 1 };
     const known = this.#largeNeighbours;
@@ -86,16 +93,19 @@ export class KeyspaceReader implements StateView {
       const [key] = [...this.table().keys(next, this.held)];
       if (key !== undefined && known.has(keyText(key))) {
         this.#checkNeighbour(start, key, reverse);
-        return;
+        return key;
       }
     }
     for (const { key, value } of this.table().range(next, this.held)) {
       unseal(key, value);
       this.#checkNeighbour(start, key, reverse);
-      if (value.length < LARGE_RECORD_BYTES) continue;
-      if (known.size >= LARGE_NEIGHBOURS_MAX) known.clear();
-      known.add(keyText(key));
+      if (value.length >= LARGE_RECORD_BYTES) {
+        if (known.size >= LARGE_NEIGHBOURS_MAX) known.clear();
+        known.add(keyText(key));
+      }
+      return key;
     }
+    return undefined;
   }
 
   /** The backward search may return `start` itself. Then a forward search must find it too, or a page is damaged. */
