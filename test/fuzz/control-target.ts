@@ -78,7 +78,7 @@ export async function fuzzNode(
 async function checkHealth(node: RunningNode, seed: number, { inputs }: Outcomes): Promise<void> {
   try {
     await node.expectServing();
-    node.expectNoGrowth();
+    await node.expectNoGrowth();
   } catch (thrown) {
     throw new FuzzFailure(`the node stopped serving: ${String(thrown)}`, seed, inputs);
   }

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
 import type { ServiceError } from '@grpc/grpc-js';
 import { retry } from '../../src/base/poll.js';
 import type { Daemon } from '../../src/daemon/index.js';
@@ -86,9 +87,9 @@ export class RunningNode {
   }
 
   /** @throws Error if memory has grown too much since the first call */
-  expectNoGrowth(): void {
+  async expectNoGrowth(): Promise<void> {
     this.cluster.logger.warnings.length = 0;
-    const bytes = heldBytes();
+    const bytes = await heldBytes();
     this.#heapBytes ??= bytes;
     const more = bytes - this.#heapBytes;
     if (more > growthBytesMax) throw new Error(`${(more / 2 ** 20).toFixed(0)} MiB of memory growth`);
@@ -117,8 +118,10 @@ function withRetries<T>(ask: () => Promise<T>): Promise<T> {
   return retry(ask, { intervalMs: 20, timeoutMs: servingMs }, isRetryable);
 }
 
-/** Memory in use after a garbage collection. */
-function heldBytes(): number {
+/** Memory in use. The buffers that a collection frees are counted until their finalizers have run and the next one begins. */
+async function heldBytes(): Promise<number> {
+  collectGarbage();
+  await setImmediate();
   collectGarbage();
   const { heapUsed, external } = process.memoryUsage();
   return heapUsed + external;
