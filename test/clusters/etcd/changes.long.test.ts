@@ -206,11 +206,15 @@ describeWith('etcd', 'changes of the members of etcd', () => {
       const line = `replace ${id} --with ${old}=${etcd.member(old).peerUrl} --yes`;
       await etcd.kill(old);
       // The state after a command that was killed after its first step. The smaller cluster runs all steps.
+      let next = line;
       if (members === 5) {
         await member(`remove ${old} --yes`);
         await etcd.restart(victim);
+        // With --yes, nothing shows that the id is no typing error. So the hint names the step that is left.
+        const { stderr } = await member(line, 1);
+        next = `${/removed already: raftctl member (.*)/.exec(stderr)?.[1]} --yes`;
       }
-      const { ended } = await untilWaiting(etcd, line);
+      const { ended } = await untilWaiting(etcd, next);
       await etcd.restart(victim);
       await etcd.join(old);
       expect(await ended).toEqual({ exitCode: 0, stderr: expect.anything() });

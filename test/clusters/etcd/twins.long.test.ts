@@ -15,7 +15,7 @@ const seeds = Array.from({ length: last - first + 1 }, (_, at) => first + at);
 
 async function etcdTwin(flags: readonly string[] = []): Promise<Twin> {
   const etcd = await startEtcd({ members: 1, flags });
-  return new Twin([new URL(etcd.member('infra1').clientUrl).host]);
+  return new Twin([new URL(etcd.member('infra1').clientUrl).host], true);
 }
 
 async function raftctlTwin(): Promise<Twin> {

@@ -27,7 +27,10 @@ export class Twin {
   readonly #unread: WatchResponse[] = [];
 
   /** @param addresses HOST:PORT of each member */
-  constructor(addresses: readonly string[]) {
+  constructor(
+    addresses: readonly string[],
+    readonly isEtcd = false,
+  ) {
     this.#clients = addresses.map((address) => new Client(address, ChannelCredentials.createInsecure()));
     afterThisTest(() => {
       this.#watchStream?.cancel();

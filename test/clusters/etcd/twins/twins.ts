@@ -91,8 +91,10 @@ export class Twins {
         ...(await twin.nextOfWatch(watchId)),
         header: {},
       }));
-      await this.etcd.sendToWatches({ $case: 'cancelRequest', value: { watchId } });
-      await this.etcd.nextOfWatch(watchId);
+      for (const twin of [this.etcd, this.other].filter(({ isEtcd }) => isEtcd)) {
+        await twin.sendToWatches({ $case: 'cancelRequest', value: { watchId } });
+        await twin.nextOfWatch(watchId);
+      }
     }
   }
 
