@@ -13,6 +13,7 @@ import { collectHashes, toVerifyData, verifyError, verifyText } from '../../src/
 import { inputName } from '../../src/input/read-input.js';
 import { progressBar } from '../../src/output/progress-bar.js';
 import { escapeControl } from '../../src/output/style.js';
+import type { KeyFile } from '../../src/snapshots/key-file.js';
 
 export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> {
   static override summary = 'check that all nodes have the same state';
@@ -62,10 +63,12 @@ export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> 
     const keys = await this.ability('keys');
     const { withKeyFile } = await import('../../src/cli/kv/snapshot-file.js');
     const { compareWithFile, comparisonError, comparisonText } = await import('../../src/operations/backup/compare.js');
-    const data = await withKeyFile(path, async (file) => {
+    const { openRestoreSource } = await import('../../src/input/restore-source.js');
+    const compare = async (file: KeyFile) => {
       using bar = progressBar('comparing', 'keys');
       return await compareWithFile(keys, file, this.flags['as-saved'], bar.update);
-    });
+    };
+    const data = await withKeyFile(path, compare, openRestoreSource);
     const error = comparisonError(data, 'the cluster', inputName(path));
     this.fail(error?.with({ hint: 'if no client has changed these keys since, the restore has not worked' }));
     const later = this.flags['as-saved'] ? data.revision - data.fileRevision : 0;

@@ -38,6 +38,8 @@ export interface SnapshotInput extends NamedChunks {
   /** The compression that was added to it. */
   readonly packing?: 'gzip' | 'zip' | undefined;
   readonly isEncrypted?: boolean;
+  /** The file is the only copy of an etcd member's data, so it is read as bbolt would. */
+  readonly isSurvivor?: boolean;
   /** The path, as the user has typed it. */
   readonly path?: string | undefined;
   /** For a reader that reads by position. The chunks report themselves. */

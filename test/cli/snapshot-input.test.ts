@@ -7,8 +7,10 @@ import { createZipArchive, gzipSync, ZipEntry, zstdCompressSync } from 'node:zli
 import * as fc from 'fast-check';
 import { packTar } from 'modern-tar';
 import { afterAll, afterEach, expect, test, vi } from 'vitest';
+import { openRestoreSource } from '../../src/input/restore-source.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 import { readRestorable } from '../../src/offline/restored-snapshot.js';
+import { openKeyFile } from '../../src/snapshots/readers.js';
 import { installSnapshotFile, withStore } from '../../src/storage/offline/index.js';
 import { entriesOf, tarOf } from '../clusters/hashicorp/archive-bytes.js';
 import { kvRecords } from '../kv/machine/kv-client.js';
@@ -137,6 +139,17 @@ test('the database of an etcd member is verified without a hash, and a part of i
   const stderr = expect.stringContaining('has lost its SHA-256');
   expect(await run('verify', fileWith(etcdDatabase()))).toMatchObject({ exitCode: 14, stderr });
   expect(await run('verify', fileWith(etcdDatabase().subarray(0, 8192)))).toMatchObject({ exitCode: 14 });
+});
+
+test('the source of a restore may be a database in the form of a snapshot, or with one meta page', async () => {
+  const revisionOf = async (path: string) => {
+    await using file = await openKeyFile(await openRestoreSource(path));
+    return file.revision;
+  };
+  const revision = await revisionOf(fileWith(etcd));
+  expect(await revisionOf(fileWith(etcdDatabase(), 'db'))).toBe(revision);
+  expect(await revisionOf(fileWith(Buffer.from(etcdDatabase()).fill(0, 0, 4096), 'db'))).toBe(revision);
+  await expect(revisionOf(fileWith(etcdDatabase()))).rejects.toThrow('has lost its SHA-256');
 });
 
 test('a pipe with a database needs a temporary folder', async () => {

@@ -7,7 +7,7 @@ import { lastDeletion, readerOf } from '../../clusters/keys/file-reader.js';
 import type { KeyReader } from '../../clusters/keys/keys.js';
 import { identityPath } from '../../input/age.js';
 import { inputName } from '../../input/read-input.js';
-import { openSnapshot } from '../../input/snapshot-input.js';
+import { openSnapshot, type SnapshotInput } from '../../input/snapshot-input.js';
 import { placeOf } from '../../kubernetes/keys.js';
 import { progressBar } from '../../output/progress-bar.js';
 import type { KeyFile } from '../../snapshots/key-file.js';
@@ -15,9 +15,13 @@ import { openKeyFile } from '../../snapshots/readers.js';
 import { noSuchKey } from './kv.js';
 
 /** Verifies a file, and runs work on it with a progress bar. @throws RaftctlError E_USAGE, E_CORRUPT */
-export async function withKeyFile<Result>(path: string, work: (file: KeyFile) => Promise<Result>): Promise<Result> {
+export async function withKeyFile<Result>(
+  path: string,
+  work: (file: KeyFile) => Promise<Result>,
+  open: (path: string) => Promise<SnapshotInput> = openSnapshot,
+): Promise<Result> {
   using bar = progressBar(`reading ${inputName(path)}`, 'bytes');
-  await using file = await openKeyFile(await openSnapshot(path), bar.update);
+  await using file = await openKeyFile(await open(path), bar.update);
   return await work(file);
 }
 

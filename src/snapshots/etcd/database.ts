@@ -108,8 +108,6 @@ export class Database {
     private readonly input: SnapshotInput,
     private readonly file: FileHandle,
     readonly bytes: number,
-    /** The file is the only copy of a member's data, so it is read as bbolt would. */
-    private readonly isSurvivor = false,
   ) {
     this.hasHash = bytes % SECTOR_BYTES === SHA256_BYTES;
     this.#databaseBytes = this.hasHash ? bytes - SHA256_BYTES : bytes;
@@ -134,7 +132,7 @@ export class Database {
       contents.sha256 = await this.#checkHash(report);
       const walk = new BoltWalk(this.file.fd, this.#databaseBytes);
       contents.badMetaPage = walk.badMetaPage;
-      if (walk.badMetaPage !== undefined && (this.hasHash || !this.isSurvivor)) {
+      if (walk.badMetaPage !== undefined && (this.hasHash || !this.input.isSurvivor)) {
         throw new Damage(`meta page ${walk.badMetaPage} is invalid`);
       }
       if (!this.hasHash) await this.#refusePadding(walk.databaseBytes);
@@ -152,7 +150,7 @@ export class Database {
       if (missing.size === 2 && !this.hasHash)
         throw usageError(`${this.input.name} is a bbolt database, but not etcd's`);
       if (missing.size > 0) throw new Damage(`it lacks the bucket ${[...missing].join(' and ')}`);
-      if (walk.isCopy && !this.hasHash && !this.isSurvivor)
+      if (walk.isCopy && !this.hasHash && !this.input.isSurvivor)
         throw new Damage('it is a snapshot that has lost its SHA-256');
     } catch (cause) {
       this.#fail(cause);

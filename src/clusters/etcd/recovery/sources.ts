@@ -1,20 +1,13 @@
 /** The places where data may have survived: members that answer, snapshots, and copies of stopped members. */
 
 import { stat } from 'node:fs/promises';
-import { basename, join } from 'node:path';
-import { optional, orError, RaftctlError, usageError } from '../../../base/errors.js';
+import { join } from 'node:path';
+import { optional, usageError } from '../../../base/errors.js';
 import { memberName } from '../../../base/member-id.js';
 import { identityPath } from '../../../input/age.js';
-import { etcdSnapshot, ownSnapshot } from '../../../input/formats.js';
-import { inputChunks } from '../../../input/read-input.js';
-import {
-  asFile,
-  discard,
-  type OnProgress,
-  openSnapshot,
-  reporting,
-  type SnapshotInput,
-} from '../../../input/snapshot-input.js';
+import { etcdSnapshot } from '../../../input/formats.js';
+import { openRestoreSource } from '../../../input/restore-source.js';
+import { asFile, discard, type OnProgress, reporting, type SnapshotInput } from '../../../input/snapshot-input.js';
 import { Contents, Database } from '../../../snapshots/etcd/database.js';
 import type { SnapshotMember } from '../../../snapshots/key-file.js';
 import type { PlanSource } from '../../recovery.js';
@@ -63,14 +56,13 @@ export async function readSource(name: string, onProgress?: OnProgress): Promise
     throw usageError(`${name} is not a file, and the plan must copy it`, 'save it to a file, and name that');
   }
   const path = isDirectory ? join(name, 'member', 'snap', 'db') : name;
-  const isSurvivor = isDirectory || basename(path) === 'db';
-  const input = await reporting(await openSource(path, isSurvivor), onProgress);
+  const input = await reporting(await openRestoreSource(path), onProgress);
   if (input.format !== etcdSnapshot) {
     await discard(input);
     throw usageError(`${path} is ${input.format.name}, which etcd cannot restore`, 'raftctl snapshot --help');
   }
   await using file = await asFile(input);
-  const database = new Database(input, file, (await file.stat()).size, isSurvivor);
+  const database = new Database(input, file, (await file.stat()).size);
   const contents = new Contents();
   const signs = new KubernetesSigns();
   for await (const versions of database.verifying(contents)) {
@@ -97,18 +89,6 @@ export async function readSource(name: string, onProgress?: OnProgress): Promise
     mayLackNames: contents.mayHaveOldRecords,
     hasBadMetaPage: contents.badMetaPage !== undefined,
   };
-}
-
-/** A file is recognised by its first meta page. bbolt opens a member's database without that page too. */
-async function openSource(path: string, isSurvivor: boolean): Promise<SnapshotInput> {
-  const input = await orError(openSnapshot(path));
-  const isUnrecognised = input instanceof RaftctlError ? input.code === 'E_CORRUPT' : input.format === ownSnapshot;
-  if (isSurvivor && isUnrecognised) {
-    if (!(input instanceof RaftctlError)) await discard(input);
-    return { name: path, format: etcdSnapshot, chunks: inputChunks(path), path, file: path };
-  }
-  if (input instanceof RaftctlError) throw input;
-  return input;
 }
 
 /** The index up to which its log is committed. 0 without a log. */

@@ -75,7 +75,9 @@ export function stepsOf(decision: Decision, options: PlanOptions) {
     `Copy the data to ${how.receivers.length < members.length ? namesOf(how.receivers) : 'each member'}`,
     [...making, ...toEach(how.receivers, local, paths.file), ...how.afterCopy],
   );
-  const compare = `raftctl cluster verify --snapshot ${local}${how.jumps ? '' : ' --as-saved'}`;
+  // Under another name, a member's database could be taken for a snapshot that has lost its hash.
+  const source = needsReplay(base) ? `replay-${stamp}/member/snap/db` : local;
+  const compare = `raftctl cluster verify --snapshot ${source}${how.jumps ? '' : ' --as-saved'}`;
   const check = {
     title: `Compare the cluster with the data${how.resume.length > 0 ? ', and only then start Kubernetes' : ', with a new member among the endpoints'}`,
     machines: [
