@@ -240,7 +240,8 @@ export class EtcdConnection {
           hint: 'give the client URL of a voter',
         });
       }
-      const hint = 'a password needs a quorum, and a voter among the endpoints; a client certificate needs neither';
+      const hint =
+        'a password needs a quorum, and a voter among the endpoints; a client certificate of root needs neither';
       const refusal = errors.find(({ code }) => code === 'E_PERMISSION');
       if (refusal === undefined && triesLeft > 1) return this.#authenticate(login, triesLeft - 1);
       throw (

@@ -92,7 +92,8 @@ export function otherMemberError(url: string, id: string): RaftctlError {
 
 /** Rethrows the error of a survey that no member has answered. If a port is open, the error says what that means. */
 export async function explainSilence(thrown: unknown, endpoints: readonly string[]): Promise<never> {
-  if (!(thrown instanceof RaftctlError) || !thrown.retryable) throw thrown;
+  // A member that has asked for a login is not silent, even if the login then waits for a quorum.
+  if (!(thrown instanceof RaftctlError) || !thrown.retryable || thrown.code === 'E_NO_QUORUM') throw thrown;
   const facts = [thrown.message, ...thrown.facts];
   const isSilent = async (url: string) => {
     const address = parseAddress(withoutScheme(url));

@@ -139,12 +139,17 @@ export function contract(start: () => Promise<Subject>, { isWhole = true, hasKey
     const { one, other } = await roles();
     await Promise.all([one, other].map(cluster.kill));
     expect((await status()).json.data?.health).not.toBe('healthy');
-    await poll(async () => (await doctor())[0]?.id === 'no-quorum');
-    expect((await status()).json.data?.quorum.state).toBe(cluster.hidesMembers ? 'unknown' : 'lost');
-    expect(await exitOf('status')).toBe(6);
-    const [finding] = await doctor();
-    expect(finding).toMatchObject({ id: 'no-quorum', severity: 'acts-now', nodes: { length: 2 } });
-    expect(finding?.next[0]).toMatch(/^start \S+ or \S+/);
+    if (cluster.hidesStatus) {
+      const stderr = expect.stringMatching(/^error: cannot log in as root.*a password needs a quorum/s);
+      expect(await cluster.run(['doctor'])).toMatchObject({ exitCode: 6, stderr });
+    } else {
+      await poll(async () => (await doctor())[0]?.id === 'no-quorum');
+      expect((await status()).json.data?.quorum.state).toBe(cluster.hidesMembers ? 'unknown' : 'lost');
+      expect(await exitOf('status')).toBe(6);
+      const [finding] = await doctor();
+      expect(finding).toMatchObject({ id: 'no-quorum', severity: 'acts-now', nodes: { length: 2 } });
+      expect(finding?.next[0]).toMatch(/^start \S+ or \S+/);
+    }
     await cluster.restart([one]);
     expect(await exitOf('wait', 'leader', '--timeout', '45s')).toBe(0);
   });

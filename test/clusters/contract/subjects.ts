@@ -12,6 +12,8 @@ export interface Subject {
   readonly names: readonly string[];
   /** Only a leader tells the members, so a quorum is never known to be lost. */
   readonly hidesMembers?: boolean;
+  /** Only root gets a status, as on etcd 3.6.5, and the login needs a quorum. */
+  readonly hidesStatus?: boolean;
   /** The working directory of the commands. */
   readonly folder: string;
   /** Runs raftctl, by default with all members as endpoints and with all rights. */
@@ -81,6 +83,9 @@ export async function etcd(): Promise<Subject> {
   return {
     names,
     folder: cluster.home,
+    hidesStatus: (await cluster.shell('ETCDCTL_USER=guest:guest etcdctl endpoint status')).stderr.includes(
+      'permission denied',
+    ),
     run: (args, { via = names, isWeak } = {}) =>
       cluster.raftctl(args, {
         ETCDCTL_ENDPOINTS: via.map((name) => cluster.member(name).clientUrl).join(','),

@@ -94,6 +94,13 @@ describeWith('etcd', 'the verdict on etcd', () => {
     expect(await check()).toEqual([5, 'client expired']);
   });
 
+  test('takes a member that waits for a quorum to check a password for one that answers', async () => {
+    const etcd = await startEtcd({ members: 2, password: 'secret' });
+    await etcd.kill('infra2');
+    const stderr = expect.not.stringContaining('answers nothing');
+    expect(await etcd.raftctl(['status'])).toMatchObject({ exitCode: 6, stderr });
+  });
+
   test('is degraded if the followers reach only the leader', async () => {
     const etcd = await startEtcd();
     for (const name of await etcd.followers()) {
