@@ -30,7 +30,7 @@ import {
   sameChange,
 } from './planning.js';
 import { isPaused, runningError, waitLimits } from './refusals.js';
-import { absentNodes, changeStatusOf, currentText } from './situation.js';
+import { absentNodes, changeStatusOf, currentText, hasHeardPeers } from './situation.js';
 
 /**
  * Plans and begins membership changes. A change is a replicated record (state/change-records.ts) that the leader
@@ -72,7 +72,8 @@ export class MembershipChanges {
     const { context, records, events } = this;
     const id = request.requestId || Math.floor(context.options.random() * 2 ** 52).toString(16);
     // Any node can answer the retry of a change that has ended.
-    if (request.dryRun || !records.hasEnded(id)) await context.untilLeaderReady(waitLimits(call));
+    if (request.dryRun || !records.hasEnded(id))
+      await context.untilLeaderReady(waitLimits(call), () => hasHeardPeers(context));
     const known = records.find(id);
     requireSameChange(known, request);
     const joined = joinedChangeId ? records.require(joinedChangeId) : undefined;

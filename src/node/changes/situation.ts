@@ -15,6 +15,7 @@ import { brokenLinksOf, type ElectionObstacle, isBeyondAbort, isSplit } from '..
 import { toleratedFailures } from '../../planning/members/what-if.js';
 import { braces } from '../../planning/members/words.js';
 import type { NodeContext } from '../context.js';
+import { knownMatch } from '../health/peer-progress.js';
 import { successionOf } from '../leadership/successors.js';
 import { isRunning } from '../state/change-records.js';
 import type { CatchUpWatch } from './catch-up.js';
@@ -176,6 +177,15 @@ export function answeringIds(context: NodeContext): number[] {
     const recentActive = context.core.raft.tracker.progress.get(peer)?.recentActive ?? false;
     return !isSilent(context.linkTo(peer)?.lastSeenMs ?? 0, recentActive, context.electionTimeoutMs);
   });
+}
+
+/** A new leader must not judge a peer whose first answer is on its way. It waits for an election timeout at most. */
+export function hasHeardPeers(context: NodeContext): boolean {
+  const isHeard = (id: number) => {
+    const progress = context.core.raft.tracker.progress.get(id);
+    return progress === undefined || knownMatch(progress) !== undefined;
+  };
+  return context.leaderForMs >= context.electionTimeoutMs || answeringIds(context).every(isHeard);
 }
 
 /** The remedy for the obstacle that the change waits for, or for broken links in a joint configuration. */
