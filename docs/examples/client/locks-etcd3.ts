@@ -3,6 +3,9 @@ import { Etcd3 } from 'etcd3';
 
 const client = new Etcd3({ hosts: process.argv.slice(2) });
 
+// When its last watcher ends, etcd3 closes all its connections, and other calls can fail. So one watcher stays.
+const standing = await client.watch().key('unused').create();
+
 async function untilChange(prefix = '', revision = '') {
   const next = String(BigInt(revision) + 1n);
   const watcher = client.watch().prefix(prefix).startRevision(next).watcher();
@@ -96,4 +99,5 @@ for (const [id, job] of ['wash', 'dry', 'fold'].entries()) {
 await Promise.all(['anna', 'ben'].map(work));
 const results = await client.getAll().prefix('queue/done/').strings();
 console.log(`done: ${Object.values(results).join(' ')}`);
+await standing.cancel();
 client.close();
