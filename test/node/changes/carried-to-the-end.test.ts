@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { MessageType } from '../../../src/gen/raft/v1/raft.js';
 import {
   type ChangeMembersResponse,
   ChangePhase,
@@ -6,6 +7,7 @@ import {
   UpdateMemberRequest,
 } from '../../../src/gen/raftctl/v1/member.js';
 import { put } from '../calls.js';
+import { tickMs } from '../cluster-clock.js';
 import { MemoryCluster } from '../memory-cluster.js';
 import { begin, change, ended, lead, peers, request, sets, shape } from './changes.js';
 
@@ -16,6 +18,17 @@ const update = (id: number, to: Partial<UpdateMemberRequest>) =>
   cluster.onLeader(({ node }) => node.updateMember(UpdateMemberRequest.fromPartial({ id, ...to })));
 
 describe('a change completes', () => {
+  it('if it reaches a new leader before the first answer of the learner that it promotes', async () => {
+    cluster = await MemoryCluster.bootstrapped([1, 2]);
+    await cluster.start(3);
+    await change(await lead(cluster, 1), { learners: sets(3), peers: peers(3) });
+    await cluster.untilCaughtUp(cluster.at(1), 3);
+    cluster.network.delay(MessageType.APPEND, 2 * tickMs, 3);
+    const leader = await lead(cluster, 2);
+    await change(leader, { voters: sets(1, 2, 3) });
+    expect(shape(leader)).toBe('123///');
+  });
+
   it('if an abort comes too late, which a node without a leader says at once', async () => {
     cluster = await MemoryCluster.bootstrapped([1]);
     await cluster.start(2);
