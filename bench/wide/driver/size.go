@@ -51,26 +51,18 @@ func laterPage(c *cluster) float64 {
 
 // deleteAll returns the peak of anonymous memory in MiB of any node, until a second after all nodes have lost the keys.
 func deleteAll(c *cluster) (peak float64) {
+	// raftctl refuses a write that deletes more.
+	const keysMax = 1_000_000
 	load(c)
 	done := make(chan struct{})
 	go func() {
-		defer close(done)
-		// A long deletion outlasts the server's timeout, and goes on. So the counts tell its result.
-		_, err := c.clients[c.leader()].Delete(background, "data/", clientv3.WithPrefix())
-		if !errors.Is(err, rpctypes.ErrTimeout) {
-			check(err)
+		for first := 0; first < *keyCount; first += keysMax {
+			deleteRange(c, key("data/", first), key("data/", first+keysMax))
 		}
-		for _, client := range c.clients[:voters] {
-			until(func() error {
-				left, err := client.Get(background, "data/", clientv3.WithPrefix(), clientv3.WithLimit(1), clientv3.WithKeysOnly())
-				if err == nil && left.Count > 0 {
-					time.Sleep(time.Second)
-					return errors.New("deleted keys remain")
-				}
-				return err
-			})
-		}
+		expect(countKeys(c.clients[c.leader()], "data/") == 0, "deleted keys remain")
 		time.Sleep(time.Second)
+		// Not deferred: a panic would close it too, and the failed turn would give a figure.
+		close(done)
 	}()
 	for {
 		_, highest := c.anonymousMiB()
@@ -80,5 +72,24 @@ func deleteAll(c *cluster) (peak float64) {
 			return peak
 		case <-time.After(20 * time.Millisecond):
 		}
+	}
+}
+
+// deleteRange returns when all nodes have lost the keys.
+func deleteRange(c *cluster, from, end string) {
+	// A long deletion outlasts the server's timeout, and goes on. So the counts tell its result.
+	_, err := c.clients[c.leader()].Delete(background, from, clientv3.WithRange(end))
+	if !errors.Is(err, rpctypes.ErrTimeout) {
+		check(err)
+	}
+	for _, client := range c.clients[:voters] {
+		until(func() error {
+			left, err := client.Get(background, from, clientv3.WithRange(end), clientv3.WithLimit(1), clientv3.WithKeysOnly())
+			if err == nil && left.Count > 0 {
+				time.Sleep(time.Second)
+				return errors.New("deleted keys remain")
+			}
+			return err
+		})
 	}
 }
