@@ -13,7 +13,7 @@ import type { Method } from '../../rpc/channels.js';
 import { seemsDown } from '../../rpc/status-error.js';
 import { FailedCalls } from '../probing/failed-calls.js';
 import { Channel, type EtcdOptions } from './channel.js';
-import { explainSilence, isEndedByElection, isFromEtcd, otherMemberError } from './errors.js';
+import { explainSilence, isEndedByElection, isFromEtcd, isUnknownToken, otherMemberError } from './errors.js';
 import { hexId, type Status, toStatus } from './status.js';
 import { type Survey, type SurveyedMember, survey } from './survey.js';
 
@@ -21,6 +21,7 @@ import { type Survey, type SurveyedMember, survey } from './survey.js';
 export type Receiver = 'leader' | 'voter' | (string & {});
 
 const electionPollMs = 200;
+const loginPollMs = 50;
 /** A login is lost if it is forwarded to a leader that has just failed. */
 const loginTries = 2;
 
@@ -216,7 +217,13 @@ export class EtcdConnection {
       });
       await this.#login;
     }
-    return send(this.#token);
+    // etcd 3.5 refuses a new token on a member that has not applied the login yet. The refused call has no effect.
+    const deadlineMs = performance.now() + this.options.dialTimeoutMs;
+    for (; ; await sleep(loginPollMs)) {
+      const next = await orError(send(this.#token));
+      if (!(next instanceof RaftctlError)) return next;
+      if (!isUnknownToken(next) || performance.now() > deadlineMs) throw next;
+    }
   }
 
   /** The password goes only to the endpoints, never to an advertised URL. */

@@ -114,6 +114,11 @@ export function isEndedByElection(result: unknown): boolean {
   return result instanceof RaftctlError && result.message.includes('leader changed');
 }
 
+/** Whether a member does not know the token of a call. */
+export function isUnknownToken({ message }: RaftctlError): boolean {
+  return message.includes('invalid auth token');
+}
+
 /** Whether etcd refused a revision as too old. */
 export function isCompacted({ message }: RaftctlError): boolean {
   return message.includes('has been compacted');
