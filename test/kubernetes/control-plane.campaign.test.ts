@@ -13,6 +13,7 @@ interface Served {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: { readonly uid: string; readonly name: string; readonly namespace?: string };
+  readonly status?: object;
 }
 
 const host = new ControlPlane();
@@ -21,8 +22,10 @@ const KEYS = '--encryption-config keys.yaml';
 const WIDGET =
   '{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"one","namespace":"shop"},"spec":{"id":9007199254740993,"share":0.5,"none":[]}}';
 /** For jq: removes the defaults that the API server adds when it reads. */
-const ADDED_ON_READ = `del(.items[].spec.volumeClaimTemplates[]? | .kind, .apiVersion) |
-  del(.items[] | select(.kind == "PersistentVolumeClaim").status.phase)`;
+const ADDED_ON_READ = 'del(.items[].spec.volumeClaimTemplates[]? | .kind, .apiVersion)';
+/** A claim is stored without a phase until a controller has come to it. The API server then adds this one. */
+const withPhase = (one: Served) =>
+  one.kind === 'PersistentVolumeClaim' ? { ...one, status: { phase: 'Pending', ...one.status } } : one;
 const holds = (script: string) => waitUntil(async () => (await host.run(script)).exitCode === 0, { interval: 500 });
 
 /** Makes the API server encrypt new Secrets with one provider. */
@@ -74,7 +77,9 @@ test('each stored object, fully decoded, equals the one that the API server send
   // The API server renews its own lease meanwhile.
   const byId = (objects: Served[]) =>
     new Map(
-      objects.filter(({ metadata }) => !metadata.name.startsWith('apiserver-')).map((one) => [one.metadata.uid, one]),
+      objects
+        .filter(({ metadata }) => !metadata.name.startsWith('apiserver-'))
+        .map((one) => [one.metadata.uid, withPhase(one)]),
     );
   const [expected, actual] = [byId(served), byId(decoded)];
   for (const [uid, object] of expected)
