@@ -1,6 +1,8 @@
-// A reporter for vitest. It adds the time of each file and the skipped tests to the report that .ci/run prints.
+// A reporter for vitest. It adds the time of each file, the skipped tests and the failures to the report of .ci/run.
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
+
+const linesPerError = 20;
 
 export default class TestReport {
   #folder = process.env.TEST_REPORT;
@@ -12,6 +14,25 @@ export default class TestReport {
     for (const test of module.children.allTests('skipped')) {
       const { note } = test.result();
       this.#add('skipped', `  ${module.relativeModuleId} > ${test.fullName}${note ? `: ${note}` : ''}`);
+    }
+    this.#addErrors(module.relativeModuleId, module.errors());
+    for (const suite of module.children.allSuites()) {
+      this.#addErrors(`${module.relativeModuleId} > ${suite.fullName}`, suite.errors());
+    }
+    for (const test of module.children.allTests('failed')) {
+      this.#addErrors(`${module.relativeModuleId} > ${test.fullName}`, test.result().errors);
+    }
+  }
+
+  onTestRunEnd(_modules, unhandledErrors) {
+    for (const error of unhandledErrors) this.#addErrors(`unhandled in ${error.VITEST_TEST_PATH ?? 'vitest'}`, [error]);
+  }
+
+  #addErrors(place, errors) {
+    for (const { message, stacks, diff } of errors) {
+      const frames = (stacks ?? []).slice(0, 3).map(({ file, line }) => `at ${file}:${line}`);
+      const lines = [message, diff ?? []].flat().join('\n').split('\n').slice(0, linesPerError);
+      this.#add('failed', [`  ${place}`, ...lines, ...frames].join('\n    '));
     }
   }
 
