@@ -54,6 +54,17 @@ describe('check disk', () => {
     expect(error).toMatchObject({ exitCode: 5, facts: ['fsync-p99: 40ms, must be <= 20ms'] });
   });
 
+  test('has the same fields in each row, however slow the disk is', () => {
+    const rows = [5, 40, 4000].flatMap((p99) => {
+      const flushes = { count: 100, mean: 1, p50: 1, p90: 2, p99, p999: p99, max: p99 };
+      return toCheckDiskData({ ...good, flushes }).results;
+    });
+    expect(rows.flatMap(({ warning }) => warning ?? [])).toEqual(['etcd needs less than 10ms']);
+    expect(new Set(rows.map((row) => Object.keys(row).join()))).toEqual(
+      new Set(['name,value,unit,limit,bound,pass,warning,advice']),
+    );
+  });
+
   test.each([
     [['--dir', '/nowhere'], 'there is no folder /nowhere'],
     [['--duration', '0'], '--duration: 0 is too little'],

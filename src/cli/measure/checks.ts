@@ -21,7 +21,7 @@ export interface CheckResult {
   readonly bound: 'most' | 'least' | null;
   readonly pass: boolean;
   /** A problem that need not fail the check. */
-  readonly warning?: string;
+  readonly warning: string | null;
   /** What to do, if it warns or does not pass. */
   readonly advice: string | null;
 }
@@ -37,12 +37,12 @@ export function judge(
   const bound = limit === null ? null : most === undefined ? 'least' : 'most';
   const pass = limit === null || (measured !== undefined && (bound === 'most' ? measured <= limit : measured >= limit));
   const value = measured === undefined ? null : toThousandths(measured);
-  return { name, value, unit, limit, bound, pass, advice: pass ? null : advice };
+  return { name, value, unit, limit, bound, pass, warning: null, advice: pass ? null : advice };
 }
 
 /** A result that is not a number. It passes if there is no advice. */
 export function judgeWord(name: string, value: string, advice: string | null): CheckResult {
-  return { name, value, unit: null, limit: null, bound: null, pass: advice === null, advice };
+  return { name, value, unit: null, limit: null, bound: null, pass: advice === null, warning: null, advice };
 }
 
 /** Rounds to three decimals. */

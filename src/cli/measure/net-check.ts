@@ -73,7 +73,7 @@ function judgeTimeouts(view: ClusterView): CheckResult[] {
 /** Lets a finding decide a row. The row fails only if the finding is critical. */
 function withFinding(row: CheckResult, finding: Finding | undefined): CheckResult {
   const pass = finding?.severity !== 'acts-now';
-  return { ...row, pass, advice: finding?.next?.[0] ?? null, ...(finding && { warning: finding.what }) };
+  return { ...row, pass, warning: finding?.what ?? null, advice: finding?.next?.[0] ?? null };
 }
 
 /** Sums up both directions of a link. @param from undefined for this machine */
