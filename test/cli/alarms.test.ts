@@ -13,7 +13,7 @@ let at: string[];
 
 beforeEach(async () => {
   nodes = await startTrio();
-  at = ['-e', nodes[0].address, '--timeout', '300ms'];
+  at = ['-e', nodes[0].address];
 });
 
 afterEach(() => {

@@ -20,7 +20,7 @@ let at: string[];
 
 beforeEach(async () => {
   nodes = await startTrio();
-  at = ['-e', nodes[0].address, '--timeout', '300ms'];
+  at = ['-e', nodes[0].address];
 });
 
 afterEach(() => {
@@ -36,6 +36,8 @@ describe('progress', () => {
 
   test('shows each node’s own view without a leader, and exits with 6', async () => {
     withoutLeader(nodes);
+    // The command waits this long for a leader.
+    at.push('--timeout', '2s');
     const text = await runCommand(Progress, 'progress', at);
     expect(text.exitCode).toBe(6);
     expect(text.stderr).toContain('error: no leader');
