@@ -1,3 +1,4 @@
+import { createServer, type Socket } from 'node:net';
 import {
   type handleBidiStreamingCall,
   type handleServerStreamingCall,
@@ -35,6 +36,7 @@ import {
   type ProposeStreamResponse,
 } from '../../src/gen/raftctl/v1/proposal.js';
 import { SnapshotServiceService } from '../../src/gen/raftctl/v1/snapshot.js';
+import { listenOn } from '../../src/server/connections/listener.js';
 
 /**
  * The response to a unary call: a message or an error. With `lost` the node receives the call and drops the connection.
@@ -73,7 +75,8 @@ export class FakeNode {
   };
   status: NodeStatus;
   bootstrapped: BootstrapSpec | undefined;
-  #server = new Server();
+  readonly #listener = createServer({ noDelay: true });
+  readonly #sockets = new Set<Socket>();
   #port = 0;
 
   private constructor(id: number) {
@@ -86,6 +89,13 @@ export class FakeNode {
         return event instanceof RaftctlError ? event : { event };
       }
       return {};
+    });
+    const server = new Server();
+    for (const service of services) server.addService(service, this.#implement(service));
+    const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
+    this.#listener.on('connection', (socket) => {
+      this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket)));
+      injector.injectConnection(socket);
     });
   }
 
@@ -131,18 +141,18 @@ export class FakeNode {
 
   /** Listens, on the same port after a restart. */
   async listen(): Promise<void> {
-    this.#server = new Server();
-    for (const service of services) this.#server.addService(service, this.#implement(service));
-    this.#port = await new Promise<number>((resolve, reject) => {
-      this.#server.bindAsync(`127.0.0.1:${this.#port}`, ServerCredentials.createInsecure(), (error, port) =>
-        error === null ? resolve(port) : reject(error),
-      );
-    });
+    this.#port = await listenOn(this.#listener, this.address);
   }
 
   /** Breaks every connection off and refuses new ones. */
   stop(): void {
-    this.#server.forceShutdown();
+    this.#listener.close();
+    this.#dropConnections();
+  }
+
+  /** The port stays open. To bind it again would race with the end of the test, and with other processes. */
+  #dropConnections(): void {
+    for (const socket of this.#sockets) socket.destroy();
   }
 
   #implement(service: ServiceDefinition): UntypedServiceImplementation {
@@ -188,8 +198,7 @@ export class FakeNode {
     }
     const answer = await handler(request);
     if (answer === 'lost') {
-      this.stop();
-      await this.listen();
+      this.#dropConnections();
     } else if (answer === 'expired') {
       callback({ code: status.DEADLINE_EXCEEDED, details: 'Deadline exceeded' });
     } else if (answer instanceof RaftctlError) {
