@@ -1,6 +1,7 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../src/cli/command/base-command.js';
 import { shellNames, shells } from '../src/cli/completion/shells.js';
+import type { Result } from '../src/cli/results.js';
 
 export default class Completion extends BaseCommand<typeof Completion> {
   static override summary = 'set up shell completion';
@@ -16,7 +17,7 @@ export default class Completion extends BaseCommand<typeof Completion> {
   static override args = { shell: Args.option({ options: shellNames })({ required: true, description: 'your shell' }) };
   static override kind = 'Completion';
 
-  async execute() {
+  async execute(): Promise<Result<'Completion'>> {
     const { script } = shells[this.args.shell];
     return { data: { shell: this.args.shell, script }, text: script };
   }

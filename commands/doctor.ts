@@ -4,6 +4,7 @@ import { withCredentials } from '../src/cli/command/hints.js';
 import { allContextsFlag } from '../src/cli/context/fleet-flag.js';
 import { clocksText, doctorText } from '../src/cli/health/doctor.js';
 import { bundleText, writeBundle } from '../src/cli/health/support-bundle.js';
+import type { Result } from '../src/cli/results.js';
 import { checkSecrets } from '../src/clusters/keys/kubernetes.js';
 import type { Cluster } from '../src/clusters/model.js';
 import { assess, diagnose, doctorError } from '../src/diagnosis/assess.js';
@@ -36,7 +37,7 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
   };
   static override kind = 'Doctor';
 
-  async execute() {
+  async execute(): Promise<Result<'Doctor' | 'FleetDoctor'>> {
     if (this.flags['all-contexts']) return this.#fleet();
     const { out, overwrite, window } = this.flags;
     if (out !== undefined) await refuseToOverwrite(out, overwrite);
@@ -45,7 +46,8 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
     const measured = window > 0 ? await measure(client.meter, seen, window) : undefined;
     const cluster = assess(await withSecrets(measured ? withVitals(seen, measured) : seen, client), client.advice);
     const data = diagnose(cluster);
-    const bundle = out === undefined ? null : await writeBundle(out, client, cluster, this.config.version, measured);
+    const saved = out === undefined ? null : await writeBundle(out, client, cluster, this.config.version, measured);
+    const bundle = saved?.bundle ?? null;
     this.answer(doctorError(data));
     const width = this.tableOptions.width ?? usualWidth;
     const withSteps = (complete: (step: string) => string) => ({
@@ -61,6 +63,7 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
       data: { ...withSteps(this.suggest), bundle },
       text: blocks.join('\n\n'),
       paths: bundle ? [bundle.file] : [],
+      ...(saved && { changed: true, written: [saved.written] }),
     };
   }
 

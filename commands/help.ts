@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core';
 import { BaseCommand } from '../src/cli/command/base-command.js';
 import { wordArg } from '../src/cli/command/flags.js';
 import { helpText } from '../src/cli/help/help.js';
+import type { Result } from '../src/cli/results.js';
 
 export default class HelpCommand extends BaseCommand<typeof HelpCommand> {
   static override summary = 'explain a command, a group of commands or a topic';
@@ -15,7 +16,7 @@ export default class HelpCommand extends BaseCommand<typeof HelpCommand> {
   };
   static override kind = 'Help';
 
-  async execute() {
+  async execute(): Promise<Result<'Help'>> {
     const words = (this.args.subject ?? []).flatMap((word) => word.split(':'));
     const text = helpText(this.config, words, this.flags.all);
     return { data: { subject: words.join(' '), text }, text };

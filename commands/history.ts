@@ -1,5 +1,6 @@
 import { usageError } from '../src/base/errors.js';
 import { inputFlag, nameFlag, numberFlag } from '../src/cli/command/flags.js';
+import type { Result } from '../src/cli/results.js';
 import { allEventTypes, eventTypeFlag, toHistory } from '../src/cli/status/events.js';
 import { HistoryCommand, historyFlags, timelineText, wideTable } from '../src/cli/status/history.js';
 import { logHistoryText, toLogHistoryData } from '../src/cli/status/log-history.js';
@@ -48,7 +49,7 @@ export default class History extends HistoryCommand<typeof History> {
     return { data: toLogHistoryData(logs, timeline, shown), text: () => logHistoryText(logs, timeline, shown, screen) };
   }
 
-  async execute() {
+  async execute(): Promise<Result<'History' | 'LogHistory'>> {
     if (this.flags.logs) return this.#fromLogs(this.flags.logs);
     if ((await this.connector.detect()).kind !== ownKind) {
       throw await this.refusal(undefined, 'give it the logs of the members: raftctl history --logs FILE');

@@ -11,6 +11,7 @@ import {
   rememberLayout,
   takeTour,
 } from '../src/cli/node/playground.js';
+import type { Result } from '../src/cli/results.js';
 
 export default class Playground extends BaseCommand<typeof Playground> {
   static override summary = 'run a cluster on this machine and take a tour of it';
@@ -29,7 +30,7 @@ export default class Playground extends BaseCommand<typeof Playground> {
     reset: Flags.boolean({ description: 'delete the data of earlier runs' }),
   };
 
-  async execute() {
+  async execute(): Promise<Result<'Playground'>> {
     const { nodes: count, port, reset } = this.flags;
     const dir = playgroundDir(this.flags.dir, process.env);
     const layout = `--nodes ${count} --port ${port}`;

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../src/base/errors.js';
+import type { Result } from '../src/cli/results.js';
 import { progressOf, progressText, toProgressListData } from '../src/cli/status/progress.js';
 import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
 import { watchCluster } from '../src/client/cluster-view.js';
@@ -17,7 +18,7 @@ export default class Progress extends WatchCommand<typeof Progress> {
   static override flags = watchFlags;
   static override kind = 'Progress';
 
-  async execute() {
+  async execute(): Promise<Result<'Progress'> | undefined> {
     const render = (data: ReturnType<typeof progressOf>) => ({
       data,
       text: () => progressText(data, this.wide, this.tableOptions),

@@ -3,6 +3,7 @@ import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { inputFlag, numberFlag, proposalIdFlag } from '../src/cli/command/flags.js';
 import { checkBatch, readProposals } from '../src/cli/kv/payload.js';
 import { noKeyChanged, proposeAll } from '../src/cli/kv/propose.js';
+import type { ChangeResult } from '../src/cli/results.js';
 import { findLeader } from '../src/client/leadership.js';
 
 export default class Propose extends ClusterCommand<typeof Propose> {
@@ -22,9 +23,9 @@ export default class Propose extends ClusterCommand<typeof Propose> {
     noop: Flags.boolean({ description: 'propose an entry that changes nothing' }),
   };
   static override kind = 'Proposal';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Proposal'>> {
     const items = await readProposals(this.args.data, this.flags);
     const { batch, noop } = this.flags;
     const checkSize = batch === undefined ? undefined : await checkBatch(batch);

@@ -1,5 +1,6 @@
 import { RaftctlError } from '../src/base/errors.js';
 import { allContextsFlag } from '../src/cli/context/fleet-flag.js';
+import type { Result } from '../src/cli/results.js';
 import { nodeOutput } from '../src/cli/status/nodes.js';
 import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
 import { cannotTellText, isUncertain } from '../src/diagnosis/cluster-rules.js';
@@ -17,7 +18,7 @@ export default class Status extends WatchCommand<typeof Status> {
   static override flags = { ...watchFlags, 'all-contexts': allContextsFlag('node', 'watch', 'interval') };
   static override kind = 'ClusterStatus';
 
-  async execute() {
+  async execute(): Promise<Result<'ClusterStatus' | 'Node' | 'FleetStatus'> | undefined> {
     if (this.flags['all-contexts']) return this.#fleet();
     if (this.flags.watch) return this.watchStatus();
     // Other products have a status too, so they must refuse only the flag.

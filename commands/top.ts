@@ -1,5 +1,6 @@
 import { RaftctlError } from '../src/base/errors.js';
 import { wholeClusterFlags } from '../src/cli/command/flags.js';
+import type { Result } from '../src/cli/results.js';
 import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
 import { emptyTimeline, record, sampleMs, toWatchedData } from '../src/cli/top/timeline.js';
 import { runTop } from '../src/cli/top/top.js';
@@ -26,7 +27,7 @@ export default class Top extends WatchCommand<typeof Top> {
 
   #timeline = emptyTimeline;
 
-  async execute() {
+  async execute(): Promise<Result<'ClusterStatus'> | undefined> {
     if (this.format === 'json' || this.format === 'yaml') return this.#once();
     if (this.format === 'ndjson') return this.#stream();
     const { stdout, stdin, env } = process;

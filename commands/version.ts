@@ -1,5 +1,6 @@
 import { Flags } from '@oclif/core';
 import { BaseCommand } from '../src/cli/command/base-command.js';
+import type { Result } from '../src/cli/results.js';
 
 export default class Version extends BaseCommand<typeof Version> {
   static override summary = 'show the version of raftctl';
@@ -11,7 +12,7 @@ export default class Version extends BaseCommand<typeof Version> {
   static override flags = { licenses: Flags.boolean({ description: 'print the licences of all that it contains' }) };
   static override kind = 'Version';
 
-  async execute() {
+  async execute(): Promise<Result<'Version'>> {
     const { version } = this.config;
     const data = { version, node: process.version, platform: `${process.platform}-${process.arch}` };
     if (this.flags.licenses) {

@@ -1,4 +1,5 @@
 import { durationFlag, wholeClusterFlags, wordArg } from '../src/cli/command/flags.js';
+import type { Result } from '../src/cli/results.js';
 import { FollowingCommand } from '../src/cli/status/following-command.js';
 import { conditionLine, conditionWords, parseCondition, waitFor } from '../src/operations/waiting/conditions.js';
 import { fitSentence, usualWidth } from '../src/output/table.js';
@@ -26,7 +27,7 @@ export default class Wait extends FollowingCommand<typeof Wait> {
   };
   static override kind = 'Wait';
 
-  async execute() {
+  async execute(): Promise<Result<'Wait'>> {
     const conditions = this.args.conditions.map(parseCondition);
     // --timeout is for the whole wait, so each request needs its own.
     const follow = await this.follow({ timeoutMs: 10_000 });

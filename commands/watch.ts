@@ -36,7 +36,7 @@ export default class Watch extends FollowingCommand<typeof Watch> {
   };
   static override kind = 'Event';
 
-  async execute() {
+  async execute(): Promise<void> {
     requireLines(this.format);
     const { type: types = [], exec } = this.flags;
     const variables = variablesOf(await this.chosenCluster());
@@ -48,7 +48,6 @@ export default class Watch extends FollowingCommand<typeof Watch> {
       const failure = exec && (await runForEvent(exec, event, variables));
       if (failure) this.progress(`warning: the command for event ${event.seq} ${failure}`);
     }
-    return undefined;
   }
 
   /** raftctl's own nodes record their events. */

@@ -3,6 +3,7 @@ import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { inputFlag, memberGroupsFlag, memberSetFlag, numberFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
 import { readPlanDocument, toSavedPlan } from '../src/cli/health/saved-plan.js';
 import { resolveFailures, whatIfText } from '../src/cli/health/what-if.js';
+import type { Result } from '../src/cli/results.js';
 import { ofOneCluster, requireMembers } from '../src/diagnosis/members.js';
 import { toWhatIfData, whatIfError } from '../src/diagnosis/what-if.js';
 
@@ -28,7 +29,7 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
   };
   static override kind = 'WhatIf';
 
-  async execute() {
+  async execute(): Promise<Result<'WhatIf'>> {
     const { down = [], zone: zones = [], 'leader-lost': leaderLost, 'add-dead': addDead } = this.flags;
     const { partition: groups = [], matrix, 'require-tolerance': requireTolerance } = this.flags;
     const file = this.flags.during;

@@ -1,4 +1,5 @@
 import { auditTable, toAuditData } from '../../src/cli/access/audit.js';
+import type { Result } from '../../src/cli/results.js';
 import { toEventData } from '../../src/cli/status/events.js';
 import { HistoryCommand, historyFlags, timelineText } from '../../src/cli/status/history.js';
 
@@ -14,7 +15,7 @@ export default class AuditList extends HistoryCommand<typeof AuditList> {
   static override flags = historyFlags;
   static override kind = 'Audit';
 
-  async execute() {
+  async execute(): Promise<Result<'Audit'>> {
     const { selected } = await this.select(['audit'], this.flags);
     const records = selected.flatMap((event) => toAuditData(event) ?? []);
     const text = async () =>

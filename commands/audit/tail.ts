@@ -22,7 +22,7 @@ export default class AuditTail extends ClusterCommand<typeof AuditTail> {
   };
   static override kind = 'AuditRecord';
 
-  async execute() {
+  async execute(): Promise<void> {
     requireLines(this.format);
     const { since } = this.flags;
     const client = await this.nodes();

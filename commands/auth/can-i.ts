@@ -3,6 +3,7 @@ import { RaftctlError, usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { wordArg } from '../../src/cli/command/flags.js';
 import { allVerbs, checkVerbs, findVerb } from '../../src/cli/command/verb-methods.js';
+import type { Result } from '../../src/cli/results.js';
 import { renderTable } from '../../src/output/table.js';
 
 export default class AuthCanI extends ClusterCommand<typeof AuthCanI> {
@@ -20,7 +21,7 @@ export default class AuthCanI extends ClusterCommand<typeof AuthCanI> {
   static override flags = { list: Flags.boolean({ description: 'check all commands' }) };
   static override kind = 'CanI';
 
-  async execute() {
+  async execute(): Promise<Result<'CanI'>> {
     const { verb: words = [] } = this.args;
     if (words.length > 0 === Boolean(this.flags.list))
       throw usageError('name one command, or give --list', 'raftctl auth can-i --list');

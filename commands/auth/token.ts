@@ -1,6 +1,7 @@
 import { Args, Flags } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { fileFlag } from '../../src/cli/command/flags.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { makeToken } from '../../src/operations/certificates/create.js';
 
 export default class AuthToken extends BaseCommand<typeof AuthToken> {
@@ -20,10 +21,10 @@ export default class AuthToken extends BaseCommand<typeof AuthToken> {
     out: fileFlag({ description: 'new file for the token', required: true }),
   };
   static override kind = 'Token';
-  static override writesFiles = true;
+  static override readonly writesFiles = true;
 
-  async execute() {
-    const data = makeToken(this.args.name, this.flags.role, this.flags.out);
-    return { data, text: data.line, value: data.line, names: [`token/${data.name}`] };
+  async execute(): Promise<ChangeResult<'Token'>> {
+    const { written, ...data } = makeToken(this.args.name, this.flags.role, this.flags.out);
+    return { data, changed: true, written, text: data.line, value: data.line, names: [`token/${data.name}`] };
   }
 }

@@ -1,4 +1,5 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import type { Result } from '../../src/cli/results.js';
 import { factsText } from '../../src/output/style.js';
 
 export default class AuthWhoami extends ClusterCommand<typeof AuthWhoami> {
@@ -12,7 +13,7 @@ export default class AuthWhoami extends ClusterCommand<typeof AuthWhoami> {
   ];
   static override kind = 'WhoAmI';
 
-  async execute() {
+  async execute(): Promise<Result<'WhoAmI'>> {
     const { node, name, role, via, identity, from, expiresAt } = await (await this.nodes()).whoAmI();
     this.source = { node, consistency: 'local', term: null };
     const expires = expiresAt?.toISOString() ?? null;

@@ -7,6 +7,7 @@ import {
   regressionError,
   settingsText,
 } from '../../src/cli/measure/bench.js';
+import type { Result } from '../../src/cli/results.js';
 
 export default class BenchCompare extends BaseCommand<typeof BenchCompare> {
   static override summary = 'compare two results of bench run';
@@ -25,7 +26,7 @@ export default class BenchCompare extends BaseCommand<typeof BenchCompare> {
   };
   static override kind = 'BenchComparison';
 
-  async execute() {
+  async execute(): Promise<Result<'BenchComparison'>> {
     const [before, after] = [await readBenchFile(this.args.before), await readBenchFile(this.args.after)];
     const data = compareBenches(before, after, this.flags['fail-over']);
     if (!data.sameSettings) {

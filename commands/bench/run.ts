@@ -13,6 +13,7 @@ import {
 import { benchText, checkBenchFile, toBenchData } from '../../src/cli/measure/bench.js';
 import { LoadCommand } from '../../src/cli/measure/load.js';
 import { lowDisk, whileHealthy } from '../../src/cli/measure/perf-check.js';
+import type { Result } from '../../src/cli/results.js';
 import { writeDocumentFile } from '../../src/output/write-file.js';
 
 export default class BenchRun extends LoadCommand<typeof BenchRun> {
@@ -41,7 +42,7 @@ export default class BenchRun extends LoadCommand<typeof BenchRun> {
   };
   static override kind = 'Bench';
 
-  async execute() {
+  async execute(): Promise<Result<'Bench'>> {
     const { clients, size: valueBytes, rate = null, 'read-ratio': readRatio, duration, out, force } = this.flags;
     if (out !== undefined) await checkBenchFile(out, this.flags.overwrite);
     const settings = { clients, valueBytes, rate, readRatio };
@@ -72,7 +73,9 @@ export default class BenchRun extends LoadCommand<typeof BenchRun> {
     if (data.generatorCpuShare >= 0.9) {
       this.caution({ code: 'W_GENERATOR', message: 'this command was the bottleneck: run several of them at once' });
     }
-    if (out !== undefined) await writeDocumentFile(out, { apiVersion: 'raftctl/v1', kind: 'Bench', data }, 0o644);
-    return { data, text: benchText(data) };
+    const text = benchText(data);
+    if (out === undefined) return { data, text };
+    const file = await writeDocumentFile(out, { apiVersion: 'raftctl/v1', kind: 'Bench', data }, 0o644);
+    return { data, changed: true, written: [file], text };
   }
 }

@@ -3,6 +3,7 @@ import { orError, RaftctlError } from '../../src/base/errors.js';
 import { checkError, checkText, renewalHint, toCheckData } from '../../src/cli/access/certificate-check.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { flagType, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import type { Result } from '../../src/cli/results.js';
 import { takeInventory } from '../../src/clusters/probing/certificates.js';
 import { ofOneCluster } from '../../src/diagnosis/members.js';
 
@@ -29,7 +30,7 @@ export default class CertsCheck extends ClusterCommand<typeof CertsCheck> {
   static override kind = 'CertificateCheck';
   protected override readonly ignoresDates = true;
 
-  async execute() {
+  async execute(): Promise<Result<'CertificateCheck'>> {
     const seen = await orError(this.observe({ isThorough: true }).then(ofOneCluster));
     const [failure, observed] = seen instanceof RaftctlError ? [seen, undefined] : [undefined, seen];
     if (failure?.code === 'E_USAGE') throw failure;

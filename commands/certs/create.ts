@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dirFlag, numberFlag } from '../../src/cli/command/flags.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import {
   certsText,
   createCerts,
@@ -33,14 +34,14 @@ export default class CertsCreate extends BaseCommand<typeof CertsCreate> {
     days: numberFlag({ description: 'how long the certificates are valid', min: 1, max: 3650, default: 365 }),
   };
   static override kind = 'Certificates';
-  static override writesFiles = true;
+  static override readonly writesFiles = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Certificates'>> {
     const { dir, node = [], client = [], days, 'cluster-id': clusterId } = this.flags;
     const nodes = node.map(parseNodeCertificate);
     const clients = client.map(parseClientCertificate);
-    const data = createCerts({ dir, clusterId, nodes, clients, days }, new Date());
+    const { written, ...data } = createCerts({ dir, clusterId, nodes, clients, days }, new Date());
     const names = data.files.map(({ cert }) => `certificate/${cert}`);
-    return { data, text: () => certsText(data, this.tableOptions), names };
+    return { data, changed: true, written, text: () => certsText(data, this.tableOptions), names };
   }
 }

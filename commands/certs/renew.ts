@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core';
 import { optional, orError, RaftctlError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { dirFlag, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { listMembersOfLeader } from '../../src/client/member-changes.js';
 import { chooseCluster, isOtherKind } from '../../src/clusters/choosing/resolve.js';
 import { renewalText, renewCerts } from '../../src/operations/certificates/renew.js';
@@ -33,15 +34,16 @@ export default class CertsRenew extends ClusterCommand<typeof CertsRenew> {
     'dry-run': Flags.boolean({ description: 'show what would be renewed, and write nothing', default: false }),
   };
   static override kind = 'CertificateRenewal';
-  static override writesFiles = true;
+  static override readonly writesFiles = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'CertificateRenewal'>> {
     const { dir, only, days, authority: withAuthority, 'dry-run': dryRun } = this.flags;
-    const data = await renewCerts(
+    const { written, ...data } = await renewCerts(
       { dir, only, days, cluster: only ? undefined : await this.#members(), withAuthority, dryRun },
       new Date(),
     );
-    return { data, text: () => renewalText(data, this.tableOptions), paths: data.renewed.map(({ cert }) => cert) };
+    const paths = data.renewed.map(({ cert }) => cert);
+    return { data, changed: !dryRun, written, text: () => renewalText(data, this.tableOptions), paths };
   }
 
   async #members() {

@@ -3,6 +3,7 @@ import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dirFlag, durationFlag, sizeFlag } from '../../src/cli/command/flags.js';
 import { checkText } from '../../src/cli/measure/checks.js';
 import { checkDiskError, toCheckDiskData } from '../../src/cli/measure/disk-check.js';
+import type { Result } from '../../src/cli/results.js';
 import { LatencyHistogram } from '../../src/operations/load/index.js';
 import { tidyWhenInterrupted } from '../../src/output/interrupted.js';
 
@@ -27,7 +28,7 @@ export default class CheckDisk extends BaseCommand<typeof CheckDisk> {
   };
   static override kind = 'CheckDisk';
 
-  async execute() {
+  async execute(): Promise<Result<'CheckDisk'>> {
     const { dir, size: writeBytes, duration: durationMs, 'election-timeout': electionTimeoutMs } = this.flags;
     const { examineDisk } = await import('../../src/offline/index.js');
     this.progress(`writing to ${dir} for ${formatDuration(durationMs)}; Ctrl-C stops it`);

@@ -2,6 +2,7 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { checkText } from '../../src/cli/measure/checks.js';
 import { checkNetError, netLinksText, sampleViews, toCheckNetData } from '../../src/cli/measure/net-check.js';
+import type { Result } from '../../src/cli/results.js';
 import { ofOneCluster } from '../../src/diagnosis/members.js';
 
 export default class CheckNet extends ClusterCommand<typeof CheckNet> {
@@ -19,7 +20,7 @@ export default class CheckNet extends ClusterCommand<typeof CheckNet> {
   };
   static override kind = 'CheckNet';
 
-  async execute() {
+  async execute(): Promise<Result<'CheckNet'>> {
     const data = toCheckNetData(await sampleViews(() => this.view().then(ofOneCluster), this.flags.duration));
     const error = checkNetError(data);
     this.answer(error);

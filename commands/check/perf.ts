@@ -4,6 +4,7 @@ import { durationFlag, wholeClusterFlags } from '../../src/cli/command/flags.js'
 import { checkError, checkText } from '../../src/cli/measure/checks.js';
 import { LoadCommand } from '../../src/cli/measure/load.js';
 import { judgeLoad, perfLoads, whileHealthy } from '../../src/cli/measure/perf-check.js';
+import type { Result } from '../../src/cli/results.js';
 
 const valueBytes = 1024;
 
@@ -27,7 +28,7 @@ export default class CheckPerf extends LoadCommand<typeof CheckPerf> {
   };
   static override kind = 'CheckPerf';
 
-  async execute() {
+  async execute(): Promise<Result<'CheckPerf'>> {
     const { load, duration, keep } = this.flags;
     const { rate, clients } = perfLoads[load];
     const run = (stop: AbortSignal) => {

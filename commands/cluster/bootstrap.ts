@@ -4,6 +4,7 @@ import { usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { ofFlag } from '../../src/cli/command/errors.js';
 import { nameFlag, wholeClusterFlags, zonedAddressFlag } from '../../src/cli/command/flags.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { chooseCluster, isOtherKind, mayBeOwnNodes } from '../../src/clusters/choosing/resolve.js';
 import { resolvePlaces } from '../../src/input/member-names.js';
 import { findDuplicate } from '../../src/input/values.js';
@@ -32,9 +33,9 @@ export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBoots
     }),
   };
   static override kind = 'Bootstrap';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Bootstrap'>> {
     const { peer, learner = [], name, 'cluster-id': clusterId } = this.flags;
     // There is no cluster to ask for names yet.
     const voters = await ofFlag('--peer', () => resolvePlaces(peer, { members: [] }));
@@ -53,6 +54,7 @@ export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBoots
     const data = await client.bootstrap({ name, voters, learners, ...(clusterId === undefined ? {} : { clusterId }) });
     this.identity = { id: data.clusterId, name, incarnation: 1 };
     const line = `cluster ${data.clusterId} of ${data.nodes.map((node) => node.name).join(',')}`;
-    return { data, text: data.changed ? line : `${line}: already bootstrapped`, names: [`cluster/${data.clusterId}`] };
+    const text = data.changed ? line : `${line}: already bootstrapped`;
+    return { data, changed: data.changed, text, names: [`cluster/${data.clusterId}`] };
   }
 }

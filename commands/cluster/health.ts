@@ -2,6 +2,7 @@ import { MAX_LAG_DEFAULT } from '../../src/base/limits.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { healthText } from '../../src/cli/health/health.js';
+import type { Result } from '../../src/cli/results.js';
 import { assess, outageOf } from '../../src/diagnosis/assess.js';
 import { isUncertain } from '../../src/diagnosis/cluster-rules.js';
 import { healthError, toHealthData } from '../../src/diagnosis/health.js';
@@ -24,7 +25,7 @@ export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> 
   };
   static override kind = 'Health';
 
-  async execute() {
+  async execute(): Promise<Result<'Health'>> {
     const { 'require-tolerance': requireTolerance, 'max-lag': maxLag } = this.flags;
     const seen = ofOneCluster(await this.observe());
     const cluster = assess(seen, (await this.cluster()).advice, { requireTolerance, maxLag });

@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core';
 import { orError, RaftctlError, rethrowAfterChanges } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { takeClaim } from '../../src/clusters/claim.js';
 import type { Space } from '../../src/clusters/upkeep.js';
 import {
@@ -34,15 +35,15 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     'wait-timeout': durationFlag({ description: 'time to wait for each member', default: 600_000 }),
   };
   static override kind = 'Maintenance';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Maintenance'>> {
     const { 'dry-run': dryRun, 'wait-timeout': timeoutMs, yes, force } = this.flags;
     const [cluster, space] = [await this.cluster(), await this.ability('space')];
     if (space === 'automatic') {
       await this.observe();
       const text = 'nothing to do: these nodes compact by themselves, and reuse free space';
-      return { data: { result: 'unchanged', steps: [], members: [], notes: [] }, text };
+      return { data: { result: 'unchanged', steps: [], members: [], notes: [] }, changed: false, text };
     }
     const { seen, plan } = await this.#plan(space);
     const { steps, notes, warnings } = plan;
@@ -50,10 +51,11 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     const sizes = toSizes(seen);
     const text = `${await this.clusterLine(seen.cluster.id)}\n\n${await planText(plan, sizes, this.tableOptions)}`;
     const refusal = force ? undefined : plan.refusal;
-    if (steps.length === 0 && !refusal) return { data: { result: 'unchanged', steps, members: sizes, notes }, text };
+    if (steps.length === 0 && !refusal)
+      return { data: { result: 'unchanged', steps, members: sizes, notes }, changed: false, text };
     if (dryRun || refusal) {
       this.fail(refusal);
-      return { data: { result: 'planned', steps, members: sizes, notes }, text };
+      return { data: { result: 'planned', steps, members: sizes, notes }, changed: false, text };
     }
     if (yes) this.progress(`${text}\n`);
     else this.showAlways(`${text}\n`);
@@ -61,8 +63,8 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     await using claim = await takeClaim(cluster.claims, (message) => this.caution({ code: 'W_NO_CLAIM', message }));
     const run = await runMaintenance(plan, { cluster, space, claim, force, timeoutMs, progress: this.progress });
     const members = toSizes(seen, { ...run, after: await this.observe().catch(rethrowAfterChanges) });
-    const data = { result: 'done', steps: run.taken, members, notes };
-    return { data, text: () => resultText(members, this.tableOptions) };
+    const data = { result: 'done', steps: run.taken, members, notes } as const;
+    return { data, changed: true, text: () => resultText(members, this.tableOptions) };
   }
 
   async #plan(space: Space) {

@@ -12,6 +12,7 @@ import {
   wholeClusterFlags,
 } from '../../src/cli/command/flags.js';
 import { resumeHint } from '../../src/cli/health/resume-restart.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { takeClaim } from '../../src/clusters/claim.js';
 import { membersOf, ofOneCluster, requireMembers } from '../../src/diagnosis/members.js';
 import { resolveMembers } from '../../src/input/member-names.js';
@@ -44,9 +45,9 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
     reason: Flags.string({ description: 'reason; a protected context needs one', helpValue: 'TEXT' }),
   };
   static override kind = 'Restart';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Restart'>> {
     const {
       exec = await this.#refuseWithoutExec(),
       only,
@@ -72,7 +73,8 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
     const text = `${await this.clusterLine(seen.cluster.id || seen.cluster.name)}\n\n${restartText(plan)}`;
     if (dryRun || plan.refusal) {
       this.fail(plan.refusal);
-      return { data: { result: 'planned', ...planned, restarted: [], remaining: idsOf(plan.steps) }, text };
+      const remaining = idsOf(plan.steps);
+      return { data: { result: 'planned', ...planned, restarted: [], remaining }, changed: false, text };
     }
     this.requireReason(reason);
     // The operator's command may run raftctl, and `progress` would add the flags of the connection to that.
@@ -104,6 +106,7 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
     const doubt = unproven.length === 0 ? '' : `\nnot proven by a start time, but seen to stop: ${listOf(unproven)}`;
     return {
       data: { result: failure ? 'stopped' : 'done', ...planned, restarted, remaining: idsOf(remaining) },
+      changed: true,
       text: failure ? '' : `restarted ${listOf(restarted)}${doubt}`,
       names: restarted.map(({ id }) => `member/${id}`),
     };

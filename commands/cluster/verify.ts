@@ -10,6 +10,7 @@ import {
   wholeClusterFlags,
 } from '../../src/cli/command/flags.js';
 import { collectHashes, toVerifyData, verifyError, verifyText } from '../../src/cli/health/verify.js';
+import type { Result } from '../../src/cli/results.js';
 import { inputName } from '../../src/input/read-input.js';
 import { progressBar } from '../../src/output/progress-bar.js';
 import { escapeControl } from '../../src/output/style.js';
@@ -41,7 +42,7 @@ export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> 
   };
   static override kind = 'Verify';
 
-  async execute() {
+  async execute(): Promise<Result<'Verify' | 'SnapshotComparison'>> {
     if (this.flags.snapshot !== undefined) return this.#compare(this.flags.snapshot);
     const { at = 0, rate = 0, 'wait-timeout': waitMs } = this.flags;
     const hashes = await this.ability('stateHashes');
@@ -68,7 +69,7 @@ export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> 
       using bar = progressBar('comparing', 'keys');
       return await compareWithFile(keys, file, this.flags['as-saved'], bar.update);
     };
-    const data = await withKeyFile(path, compare, openRestoreSource);
+    const data = await withKeyFile(path, this.ageIdentity, compare, openRestoreSource);
     const error = comparisonError(data, 'the cluster', inputName(path));
     this.fail(error?.with({ hint: 'if no client has changed these keys since, the restore has not worked' }));
     const later = this.flags['as-saved'] ? data.revision - data.fileRevision : 0;

@@ -4,6 +4,7 @@ import { connectionFlags, fileFlag, flagType, inGroup, nameFlag } from '../../sr
 import { ContextCommand, contextData } from '../../src/cli/context/context-command.js';
 import { editConfig, setContext } from '../../src/cli/context/edit.js';
 import { newContext } from '../../src/cli/context/new-context.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { type FiledContext, toContext } from '../../src/clusters/choosing/contexts.js';
 import { escapeControl, factsText } from '../../src/output/style.js';
 
@@ -36,9 +37,9 @@ export default class ContextAdd extends ContextCommand<typeof ContextAdd> {
     insecure,
   });
   static override kind = 'Context';
-  static override writesFiles = true;
+  static override readonly writesFiles = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Context'>> {
     const { name } = this.args;
     const { file, argv, flags: typed } = this;
     if (!/^[A-Za-z0-9][\w.@-]{0,62}$/.test(name))
@@ -49,7 +50,7 @@ export default class ContextAdd extends ContextCommand<typeof ContextAdd> {
     const context = toContext(name, fields, file, (_, why) => {
       throw usageError(why);
     });
-    const action = await editConfig(file, async (config) => {
+    const { result: action, written } = await editConfig(file, async (config) => {
       const old = (await this.known()).contexts.find((one) => one.name === name);
       if (JSON.stringify(old) === JSON.stringify(context)) return 'unchanged';
       if (old !== undefined) this.#checkReplacement(old, context);
@@ -65,7 +66,13 @@ export default class ContextAdd extends ContextCommand<typeof ContextAdd> {
       `to try it: raftctl status --context ${name}`,
       `to make it the default: raftctl context use ${name}`,
     ];
-    return { data: { ...contextData(context), action }, text: lines.join('\n'), names: [`context/${name}`] };
+    return {
+      data: { ...contextData(context), action },
+      changed: action !== 'unchanged',
+      written,
+      text: lines.join('\n'),
+      names: [`context/${name}`],
+    };
   }
 
   #checkReplacement(old: FiledContext, context: FiledContext): void {

@@ -1,4 +1,5 @@
 import { ContextCommand, contextData } from '../../src/cli/context/context-command.js';
+import type { Result } from '../../src/cli/results.js';
 import { clusterVariables } from '../../src/clusters/access/variables.js';
 import { type FiledContext, listContexts } from '../../src/clusters/choosing/contexts.js';
 import { type Columns, renderColumns } from '../../src/output/table.js';
@@ -10,7 +11,7 @@ export default class ContextList extends ContextCommand<typeof ContextList> {
   static override examples = ['raftctl context list', 'raftctl context list -q'];
   static override kind = 'ContextList';
 
-  async execute() {
+  async execute(): Promise<Result<'ContextList'>> {
     const { contexts, current: saved } = await listContexts(this.files);
     const current = process.env[clusterVariables.context] || saved;
     if (contexts.length === 0) this.progress('there is no context; to save one: raftctl context add --help');

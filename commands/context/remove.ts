@@ -3,6 +3,7 @@ import { shellWord } from '../../src/base/shell-word.js';
 import { contextArg } from '../../src/cli/command/flags.js';
 import { ContextCommand, contextData } from '../../src/cli/context/context-command.js';
 import { editConfig, removeContext } from '../../src/cli/context/edit.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { unknownContext } from '../../src/clusters/choosing/contexts.js';
 import { escapeControl } from '../../src/output/style.js';
 
@@ -13,11 +14,11 @@ export default class ContextRemove extends ContextCommand<typeof ContextRemove> 
   static override examples = ['raftctl context remove lab'];
   static override args = { name: contextArg({ description: 'name of the context', required: true }) };
   static override kind = 'Context';
-  static override writesFiles = true;
+  static override readonly writesFiles = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Context'>> {
     const { name } = this.args;
-    const { removed, wasCurrent } = await editConfig(this.file, async (config) => {
+    const { result, written } = await editConfig(this.file, async (config) => {
       const { contexts, current } = await this.known();
       const context = contexts.find((one) => one.name === name);
       if (context === undefined) throw unknownContext(name, contexts, this.files);
@@ -28,6 +29,7 @@ export default class ContextRemove extends ContextCommand<typeof ContextRemove> 
       removeContext(config, name);
       return { removed: context, wasCurrent: current === name };
     });
+    const { removed, wasCurrent } = result;
     const { contexts, current } = await this.known();
     const hidden = contexts.find((one) => one.name === name);
     if (hidden) this.caution({ code: 'W_OTHER_CONTEXT', message: `${name} now means the context in ${hidden.file}` });
@@ -37,6 +39,8 @@ export default class ContextRemove extends ContextCommand<typeof ContextRemove> 
     }
     return {
       data: { ...contextData(removed), action: 'removed' },
+      changed: true,
+      written,
       text: escapeControl(`removed context ${name} from ${this.file}`),
       names: [`context/${name}`],
     };

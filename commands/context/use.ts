@@ -1,6 +1,7 @@
 import { contextArg } from '../../src/cli/command/flags.js';
 import { ContextCommand } from '../../src/cli/context/context-command.js';
 import { editConfig, setCurrent } from '../../src/cli/context/edit.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { findContext } from '../../src/clusters/choosing/contexts.js';
 import { escapeControl } from '../../src/output/style.js';
 
@@ -11,11 +12,11 @@ export default class ContextUse extends ContextCommand<typeof ContextUse> {
   static override examples = ['raftctl context use lab'];
   static override args = { name: contextArg({ description: 'name of the context', required: true }) };
   static override kind = 'CurrentContext';
-  static override writesFiles = true;
+  static override readonly writesFiles = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'CurrentContext'>> {
     const { name } = this.args;
-    const previous = await editConfig(this.file, async (config) => {
+    const { result: previous, written } = await editConfig(this.file, async (config) => {
       const { current } = await this.known();
       await findContext(name, this.files);
       await this.warnOfOverride(name);
@@ -25,6 +26,7 @@ export default class ContextUse extends ContextCommand<typeof ContextUse> {
     return {
       data: { name, previous, file: this.file },
       changed: previous !== name,
+      written,
       text: escapeControl(`the current context is ${name}`),
       names: [`context/${name}`],
     };

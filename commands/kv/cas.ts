@@ -4,6 +4,7 @@ import { numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
 import { KeysCommand, kubernetesYesFlag } from '../../src/cli/kv/keys-command.js';
 import { kvWriteOutput, notSwapped, toCondition } from '../../src/cli/kv/kv.js';
 import { readValue, ttlFlag, valueArg } from '../../src/cli/kv/values.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class KvCas extends KeysCommand<typeof KvCas> {
   static override summary = 'write a key if it matches an expectation';
@@ -26,9 +27,9 @@ export default class KvCas extends KeysCommand<typeof KvCas> {
     yes: kubernetesYesFlag,
   };
   static override kind = 'KvWrite';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'KvWrite'>> {
     const condition = toCondition(this.flags);
     const { key } = this.args;
     checkKey(key);

@@ -5,6 +5,7 @@ import { counted } from '../../src/base/words.js';
 import { proposalIdFlag } from '../../src/cli/command/flags.js';
 import { KeysCommand } from '../../src/cli/kv/keys-command.js';
 import { kvWriteOutput, noSuchKey, prefixDeletedOutput } from '../../src/cli/kv/kv.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import type { Keys } from '../../src/clusters/keys/keys.js';
 import { escapeControl } from '../../src/output/style.js';
 
@@ -25,9 +26,9 @@ export default class KvDelete extends KeysCommand<typeof KvDelete> {
     'request-id': proposalIdFlag,
   };
   static override kind = 'KvWrite';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'KvWrite' | 'KvPrefixDeletion'>> {
     const { key } = this.args;
     if (!this.flags.prefix) return this.withKeys((keys) => this.#deleteKey(keys, key));
     this.kind = 'KvPrefixDeletion';

@@ -5,6 +5,7 @@ import { KeysCommand } from '../../src/cli/kv/keys-command.js';
 import { noSuchKey, toKvValueData } from '../../src/cli/kv/kv.js';
 import { manifestFlags } from '../../src/cli/kv/object-flags.js';
 import { printable, rawFlag, snapshotFlag, storedText } from '../../src/cli/kv/values.js';
+import type { Result } from '../../src/cli/results.js';
 import type { KvPair } from '../../src/client/index.js';
 
 export default class KvGet extends KeysCommand<typeof KvGet> {
@@ -28,7 +29,7 @@ export default class KvGet extends KeysCommand<typeof KvGet> {
   };
   static override kind = 'KvValue';
 
-  async execute() {
+  async execute(): Promise<Result<'KvValue' | 'KvManifests'>> {
     const { key } = this.args;
     const pair = await this.#read(key);
     if (pair instanceof RaftctlError) {
@@ -58,7 +59,8 @@ export default class KvGet extends KeysCommand<typeof KvGet> {
       const keys = this.flags['encryption-config'];
       const kept = (['raw', 'manifest', 'full'] as const).filter((name) => this.flags[name]).map((name) => `--${name}`);
       if (keys !== undefined) kept.push('--encryption-config', keys);
-      return (await import('../../src/cli/kv/snapshot-file.js')).getFromFile(snapshot, key, revision, kept);
+      const { getFromFile } = await import('../../src/cli/kv/snapshot-file.js');
+      return getFromFile(snapshot, this.ageIdentity, key, revision, kept);
     }
     const pair = await this.withKeys((keys) => keys.get(key, { revision, consistency }));
     this.warnOfOldData();

@@ -7,10 +7,10 @@ import { toKvValueData } from '../../src/cli/kv/kv.js';
 import { PairLines, pagesOf } from '../../src/cli/kv/listing.js';
 import { manifestFlags, selectionFlags } from '../../src/cli/kv/object-flags.js';
 import { afterFlagFor, hexFlag, keyText, pairsTable, snapshotFlag, storedText } from '../../src/cli/kv/values.js';
+import type { Result } from '../../src/cli/results.js';
 import type { KvListOptions, KvPage, KvPair } from '../../src/client/index.js';
 import type { KeyReader } from '../../src/clusters/keys/keys.js';
 import { LineWriter } from '../../src/output/interrupted.js';
-import type { Output } from '../../src/output/result.js';
 import { fitMessage } from '../../src/output/table.js';
 
 const moreText = (last: KvPair) => `there are more keys: ${afterFlagFor(last)}`;
@@ -39,7 +39,7 @@ export default class KvList extends KeysCommand<typeof KvList> {
   };
   static override kind = 'KvList';
 
-  async execute() {
+  async execute(): Promise<Result<'KvList' | 'KvManifests'> | undefined> {
     const { prefix, limit, 'after-hex': rawAfter, after = rawAfter ?? '', rev, consistency } = this.flags;
     const query = { prefix, after, revision: rev, consistency };
     if (this.flags.manifest) return this.#manifests(query);
@@ -53,7 +53,7 @@ export default class KvList extends KeysCommand<typeof KvList> {
     });
   }
 
-  #short({ pairs, more, revision }: KvPage): Output {
+  #short({ pairs, more, revision }: KvPage) {
     const width = this.wide ? undefined : this.tableOptions.width;
     const last = more ? pairs.at(-1) : undefined;
     // A warning comes before the table, and would scroll away.
@@ -69,7 +69,7 @@ export default class KvList extends KeysCommand<typeof KvList> {
   }
 
   /** Holds one page in memory at a time. */
-  async #long(first: KvPage, rest: AsyncIterable<KvPage>): Promise<Output | undefined> {
+  async #long(first: KvPage, rest: AsyncIterable<KvPage>) {
     const { format } = this;
     if (isDocument(format)) this.longList = new LongList(format === 'ndjson' ? '' : '\n      ');
     const [lines, table] = [new LineWriter(), new PairLines(this.tableOptions.headers)];
@@ -91,7 +91,7 @@ export default class KvList extends KeysCommand<typeof KvList> {
     return this.longList && { data: { pairs: this.longList.placeholder, more, revision: first.revision }, text: '' };
   }
 
-  async #manifests(query: KvListOptions): Promise<Output> {
+  async #manifests(query: KvListOptions) {
     this.kind = 'KvManifests';
     const { listManifests, Manifests, printInOrder } = await import('../../src/cli/kv/manifests.js');
     const { format, flags } = this;
@@ -114,7 +114,7 @@ export default class KvList extends KeysCommand<typeof KvList> {
     if (manifests.leftOutText !== '') this.progress(fitMessage(manifests.leftOutText, 2));
     for (const warning of manifests.warnings) this.caution(warning);
     this.fail(manifests.error);
-    return { data: { objects: this.longList?.placeholder, ...manifests.data }, text: '', names };
+    return { data: { objects: this.longList?.placeholder ?? [], ...manifests.data }, text: '', names };
   }
 
   #warnOfMore(more: boolean, last: KvPair | undefined): void {
@@ -124,7 +124,7 @@ export default class KvList extends KeysCommand<typeof KvList> {
   async #read<Result>(work: (keys: KeyReader) => Promise<Result>): Promise<Result> {
     const { snapshot } = this.flags;
     if (snapshot === undefined) return this.withKeys(work);
-    return (await import('../../src/cli/kv/snapshot-file.js')).withFileReader(snapshot, work);
+    return (await import('../../src/cli/kv/snapshot-file.js')).withFileReader(snapshot, this.ageIdentity, work);
   }
 }
 

@@ -4,6 +4,7 @@ import { proposalIdFlag } from '../../src/cli/command/flags.js';
 import { KeysCommand, kubernetesYesFlag } from '../../src/cli/kv/keys-command.js';
 import { kvWriteOutput } from '../../src/cli/kv/kv.js';
 import { readValue, ttlFlag, valueArg } from '../../src/cli/kv/values.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class KvPut extends KeysCommand<typeof KvPut> {
   static override summary = 'write a key';
@@ -21,9 +22,9 @@ export default class KvPut extends KeysCommand<typeof KvPut> {
   };
   static override flags = { ttl: ttlFlag, 'request-id': proposalIdFlag, yes: kubernetesYesFlag };
   static override kind = 'KvWrite';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'KvWrite'>> {
     const { key } = this.args;
     checkKey(key);
     const value = await readValue(this.args.value);

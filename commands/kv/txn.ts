@@ -4,6 +4,7 @@ import { fileArg, proposalIdFlag } from '../../src/cli/command/flags.js';
 import { KeysCommand } from '../../src/cli/kv/keys-command.js';
 import { comparisonFailed, txnOutput } from '../../src/cli/kv/kv.js';
 import { readTxn } from '../../src/cli/kv/txn-input.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import type { KvTxn as Txn } from '../../src/client/index.js';
 import type { Keys } from '../../src/clusters/keys/keys.js';
 
@@ -27,9 +28,9 @@ export default class KvTxn extends KeysCommand<typeof KvTxn> {
     'request-id': proposalIdFlag,
   };
   static override kind = 'KvTxn';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'KvTxn'>> {
     const { file } = this.args;
     if (file === '-' && process.stdin.isTTY) this.progress('type the transaction, and end it with Ctrl-D');
     const txn = await readTxn(file);

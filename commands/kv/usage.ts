@@ -13,6 +13,7 @@ import {
   writesOutput,
 } from '../../src/cli/kv/usage-report.js';
 import { snapshotFlag } from '../../src/cli/kv/values.js';
+import type { Result } from '../../src/cli/results.js';
 import { measureCluster, measureFile, measureWrites, type StoredUsage } from '../../src/clusters/keys/usage/measure.js';
 import { USAGE_DEPTH_MAX } from '../../src/clusters/keys/usage/prefix-tree.js';
 import { progressBar } from '../../src/output/progress-bar.js';
@@ -47,14 +48,14 @@ export default class KvUsage extends ClusterCommand<typeof KvUsage> {
   };
   static override kind = 'KvUsage';
 
-  async execute() {
+  async execute(): Promise<Result<'KvUsage' | 'KvWriteUsage'>> {
     const { snapshot, watch } = this.flags;
     if (snapshot !== undefined) return this.#ofFile(snapshot);
     return watch === undefined ? this.#ofCluster() : this.#ofWrites(watch);
   }
 
   #ofFile(path: string) {
-    return withKeyFile(path, async (file) => {
+    return withKeyFile(path, this.ageIdentity, async (file) => {
       const database = { name: file.name, bytes: file.bytes, inUseBytes: null, quotaBytes: null };
       const origin = { source: 'snapshot', prefix: this.flags.prefix, database, needsMaintenance: false } as const;
       return this.#output(await measureFile(file, this.flags), origin);

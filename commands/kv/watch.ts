@@ -24,7 +24,7 @@ export default class KvWatch extends KeysCommand<typeof KvWatch> {
   };
   static override kind = 'KvEvent';
 
-  async execute() {
+  async execute(): Promise<void> {
     requireLines(this.format);
     const { prefix = '' } = this.args;
     const { exact, rev: fromRevision } = this.flags;

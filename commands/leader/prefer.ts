@@ -2,6 +2,7 @@ import { Args, Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { reasonFlag } from '../../src/cli/command/flags.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { escapeControl } from '../../src/output/style.js';
 
 export default class LeaderPrefer extends ClusterCommand<typeof LeaderPrefer> {
@@ -16,9 +17,9 @@ export default class LeaderPrefer extends ClusterCommand<typeof LeaderPrefer> {
   static override args = { zone: Args.string({ description: 'a zone from raftctl member list' }) };
   static override flags = { none: Flags.boolean({ description: 'end the preference' }), reason: reasonFlag };
   static override kind = 'LeaderPreference';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'LeaderPreference'>> {
     const { zone = '' } = this.args;
     const { none = false, reason } = this.flags;
     if (none === (zone !== '')) throw usageError('give either a zone or --none', 'raftctl member list');

@@ -1,5 +1,6 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { originOf } from '../../src/cli/command/documents.js';
+import type { Result } from '../../src/cli/results.js';
 import { termText } from '../../src/diagnosis/members.js';
 import { awaitLeader } from '../../src/operations/waiting/follow.js';
 import { escapeControl } from '../../src/output/style.js';
@@ -13,7 +14,7 @@ export default class LeaderShow extends ClusterCommand<typeof LeaderShow> {
   ];
   static override kind = 'Leader';
 
-  async execute() {
+  async execute(): Promise<Result<'Leader'>> {
     const data = await this.#find();
     const at = data.address && ` at ${data.address}`;
     const text = escapeControl(`leader ${data.name}${termText(data.term, ' ')}${at}`);

@@ -1,5 +1,6 @@
 import { durationFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
 import { alreadyMoved, LeadershipCommand, sessionOf, transferOutput, yesFlag } from '../../src/cli/node/leading.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class LeaderStepDown extends LeadershipCommand<typeof LeaderStepDown> {
   static override summary = 'make the leader step down';
@@ -16,7 +17,7 @@ export default class LeaderStepDown extends LeadershipCommand<typeof LeaderStepD
     yes: yesFlag,
   };
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Transfer'>> {
     const { cooldown, 'request-id': requestId } = this.flags;
     const { stepDown, isManaged } = await this.ability('leadership', sessionOf('step-down', requestId));
     if (stepDown === undefined) throw await this.refusal();

@@ -3,6 +3,7 @@ import { usageError } from '../../src/base/errors.js';
 import { memberWord } from '../../src/base/member-id.js';
 import { memberArg, numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
 import { alreadyMoved, LeadershipCommand, sessionOf, transferOutput, yesFlag } from '../../src/cli/node/leading.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import type { Transfer } from '../../src/clusters/model.js';
 import { resolveMember } from '../../src/input/member-names.js';
 import type { Member } from '../../src/model/observation.js';
@@ -24,7 +25,7 @@ export default class LeaderTransfer extends LeadershipCommand<typeof LeaderTrans
     yes: yesFlag,
   };
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Transfer'>> {
     const { id: word } = this.args;
     const { auto, 'max-lag': maxLag, 'request-id': requestId } = this.flags;
     if (word !== undefined && auto)

@@ -1,5 +1,6 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../src/cli/command/flags.js';
+import type { Result } from '../../src/cli/results.js';
 import { logEntriesText, toLogListData } from '../../src/cli/status/log.js';
 
 export default class LogList extends ClusterCommand<typeof LogList> {
@@ -18,7 +19,7 @@ export default class LogList extends ClusterCommand<typeof LogList> {
   };
   static override kind = 'LogEntries';
 
-  async execute() {
+  async execute(): Promise<Result<'LogEntries'>> {
     const { from, to, last } = this.flags;
     const client = await this.nodes();
     const data = toLogListData(await client.readLog({ node: await this.askedNode(), from, to, last }));

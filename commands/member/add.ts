@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core';
 import { changeCommandFlags, promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
 import { MemberCommand } from '../../src/cli/member/member-command.js';
 import { described, joinerArg, joinerFlags } from '../../src/cli/member/request-flags.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class MemberAdd extends MemberCommand<typeof MemberAdd> {
   static override summary = 'add a node to the cluster';
@@ -25,9 +26,9 @@ export default class MemberAdd extends MemberCommand<typeof MemberAdd> {
   };
   static override baseFlags = changeCommandFlags;
   static override kind = 'Change';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Change' | 'StepChange'>> {
     const role = (['voter', 'learner'] as const).find((flag) => this.flags[flag]);
     return this.change({ verb: 'add', joiner: described(this.args.address, this.flags), role });
   }

@@ -3,6 +3,7 @@ import { RaftctlError, usageError } from '../../src/base/errors.js';
 import { fileArg, inputFlag } from '../../src/cli/command/flags.js';
 import { changeCommandFlags, refusePlanFlags } from '../../src/cli/member/change-flags.js';
 import { MemberCommand } from '../../src/cli/member/member-command.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { readDeclaration } from '../../src/operations/members/declaration.js';
 import type { Change, Plan } from '../../src/operations/members/engine.js';
 import { readPlanFile } from '../../src/operations/members/plan-file.js';
@@ -27,11 +28,11 @@ export default class MemberApply extends MemberCommand<typeof MemberApply> {
   };
   static override baseFlags = changeCommandFlags;
   static override kind = 'Change';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Change' | 'StepChange'>> {
     const output = await this.carryOut(await this.#change());
-    if (this.flags['detailed-exitcode'] && !(output.data as { unchanged: boolean }).unchanged) {
+    if (this.flags['detailed-exitcode'] && !output.data.unchanged) {
       this.answer(new RaftctlError('E_DIFFERS', 'the plan changes something'));
     }
     return output;

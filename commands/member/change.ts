@@ -1,6 +1,7 @@
 import { changeCommandFlags, promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
 import { MemberCommand } from '../../src/cli/member/member-command.js';
 import { setFlags, setsRequest } from '../../src/cli/member/request-flags.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class MemberChange extends MemberCommand<typeof MemberChange> {
   static override summary = 'set the voters and learners';
@@ -14,9 +15,9 @@ export default class MemberChange extends MemberCommand<typeof MemberChange> {
   static override flags = { ...setFlags, ...promotionFlags, ...spareFlag };
   static override baseFlags = changeCommandFlags;
   static override kind = 'Change';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Change' | 'StepChange'>> {
     return this.change(setsRequest(this.flags));
   }
 }

@@ -1,6 +1,7 @@
 import { memberArg } from '../../src/cli/command/flags.js';
 import { changeCommandFlags } from '../../src/cli/member/change-flags.js';
 import { MemberCommand } from '../../src/cli/member/member-command.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class MemberDemote extends MemberCommand<typeof MemberDemote> {
   static override summary = 'turn voters into learners';
@@ -16,9 +17,9 @@ export default class MemberDemote extends MemberCommand<typeof MemberDemote> {
   };
   static override baseFlags = changeCommandFlags;
   static override kind = 'Change';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Change' | 'StepChange'>> {
     return this.change({ verb: 'demote', members: this.args.ids });
   }
 }

@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { inputFlag } from '../../src/cli/command/flags.js';
 import { typedConnection } from '../../src/cli/command/hints.js';
+import type { Result } from '../../src/cli/results.js';
 import { clusterIdOf } from '../../src/clusters/membership.js';
 import { assess, outageOf } from '../../src/diagnosis/assess.js';
 import { ofOneCluster } from '../../src/diagnosis/members.js';
@@ -30,7 +31,7 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
   };
   static override kind = 'MemberDiff';
 
-  async execute() {
+  async execute(): Promise<Result<'MemberDiff'>> {
     const spec = await readSpec(this.flags.file);
     const cluster = await this.cluster();
     const { seen, list, warning } = await readMembers(cluster);

@@ -1,6 +1,7 @@
 import { counted } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { fileArg, overwriteFlag } from '../../src/cli/command/flags.js';
+import type { Result } from '../../src/cli/results.js';
 import { clusterIdOf } from '../../src/clusters/membership.js';
 import { ofOneCluster } from '../../src/diagnosis/members.js';
 import { specOf, specText } from '../../src/operations/members/member-file.js';
@@ -20,7 +21,7 @@ export default class MemberExport extends ClusterCommand<typeof MemberExport> {
   static override flags = { overwrite: overwriteFlag };
   static override kind = 'MemberSpec';
 
-  async execute() {
+  async execute(): Promise<Result<'MemberSpec'>> {
     const file = this.args.file === standardOutput ? undefined : this.args.file;
     if (file !== undefined) await refuseToOverwrite(file, this.flags.overwrite);
     const { seen, list, warning } = await readMembers(await this.cluster());
@@ -30,8 +31,8 @@ export default class MemberExport extends ClusterCommand<typeof MemberExport> {
     const names = [...voters, ...learners].map(({ id }) => `member/${id}`);
     const yaml = await specText(data);
     if (file === undefined) return { data, text: '', content: yaml, names };
-    await writeWholeFile(file, 0o644, (handle) => handle.writeFile(yaml));
+    const saved = await writeWholeFile(file, 0o644, (handle) => handle.writeFile(yaml));
     const text = `${counted(voters.length, 'voter')} and ${counted(learners.length, 'learner')} written to ${file}`;
-    return { data, text, names };
+    return { data, changed: true, written: [saved], text, names };
   }
 }

@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { sortFlag } from '../../src/cli/command/flags.js';
+import type { Result } from '../../src/cli/results.js';
 import { sortRows } from '../../src/cli/status/nodes.js';
 import { memberListText, readMembers } from '../../src/operations/members/member-list.js';
 
@@ -18,7 +19,7 @@ export default class MemberList extends ClusterCommand<typeof MemberList> {
   };
   static override kind = 'MemberList';
 
-  async execute() {
+  async execute(): Promise<Result<'MemberList'>> {
     const { list, nodes, warning } = await readMembers(await this.cluster());
     if (warning) this.caution(warning);
     const data = { ...list, members: [...sortRows(list.members, this.flags['sort-by'], nodes)] };

@@ -5,6 +5,7 @@ import { fileFlag, inputFlag, overwriteFlag } from '../../src/cli/command/flags.
 import { planFlags, promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
 import { MemberCommand } from '../../src/cli/member/member-command.js';
 import { plannedRequest, requestFlags } from '../../src/cli/member/request-flags.js';
+import type { Result } from '../../src/cli/results.js';
 import { readDeclaration } from '../../src/operations/members/declaration.js';
 import { type Change, checkWarnings } from '../../src/operations/members/engine.js';
 import { sealPlan } from '../../src/operations/members/plan-file.js';
@@ -36,11 +37,11 @@ export default class MemberPlan extends MemberCommand<typeof MemberPlan> {
   };
   static override kind = 'Plan';
 
-  async execute() {
+  async execute(): Promise<Result<'Plan' | 'StepPlan'>> {
     const { out, overwrite } = this.flags;
     if (out !== undefined) await refuseToOverwrite(out, overwrite);
     const plan = await (await this.#change()).plan();
-    const { data, names, unchanged, refusal } = plan;
+    const { planData: data = plan.data, names, unchanged, refusal } = plan;
     this.advise(plan);
     this.fail(refusal);
     // A plan without steps is not shown.
@@ -48,13 +49,12 @@ export default class MemberPlan extends MemberCommand<typeof MemberPlan> {
     if (this.flags['detailed-exitcode'] && !unchanged) {
       this.answer(new RaftctlError('E_DIFFERS', 'the plan changes something'));
     }
-    if (out !== undefined && refusal === undefined) {
-      await writeDocumentFile(out, sealPlan(await plan.file(), new Date()), 0o644);
-      this.progress(`written to ${out}. Apply it with: raftctl member apply ${shellWord(out)}`);
-    }
     const text = async () =>
       unchanged ? 'nothing to change' : `${await this.textOf(plan)}\nA plan: nothing was changed.`;
-    return { data, text, names };
+    if (out === undefined || refusal !== undefined) return { data, text, names };
+    const file = await writeDocumentFile(out, sealPlan(await plan.file(), new Date()), 0o644);
+    this.progress(`written to ${out}. Apply it with: raftctl member apply ${shellWord(out)}`);
+    return { data, changed: true, written: [file], text, names };
   }
 
   async #change(): Promise<Change> {

@@ -1,6 +1,7 @@
 import { memberArg } from '../../src/cli/command/flags.js';
 import { changeCommandFlags, promotionFlags } from '../../src/cli/member/change-flags.js';
 import { MemberCommand } from '../../src/cli/member/member-command.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class MemberPromote extends MemberCommand<typeof MemberPromote> {
   static override summary = 'turn learners into voters';
@@ -17,9 +18,9 @@ export default class MemberPromote extends MemberCommand<typeof MemberPromote> {
   static override flags = promotionFlags;
   static override baseFlags = changeCommandFlags;
   static override kind = 'Change';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Change' | 'StepChange'>> {
     return this.change({ verb: 'promote', members: this.args.ids });
   }
 }

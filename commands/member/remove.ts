@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core';
 import { memberArg } from '../../src/cli/command/flags.js';
 import { changeCommandFlags } from '../../src/cli/member/change-flags.js';
 import { MemberCommand } from '../../src/cli/member/member-command.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class MemberRemove extends MemberCommand<typeof MemberRemove> {
   static override summary = 'remove members from the cluster';
@@ -18,9 +19,9 @@ export default class MemberRemove extends MemberCommand<typeof MemberRemove> {
   static override flags = { 'ignore-missing': Flags.boolean({ description: 'skip ids that are not members' }) };
   static override baseFlags = changeCommandFlags;
   static override kind = 'Change';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Change' | 'StepChange'>> {
     return this.change({ verb: 'remove', members: this.args.ids, ignoreMissing: this.flags['ignore-missing'] });
   }
 }

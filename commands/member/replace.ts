@@ -3,6 +3,7 @@ import { memberArg } from '../../src/cli/command/flags.js';
 import { changeCommandFlags, promotionFlags } from '../../src/cli/member/change-flags.js';
 import { MemberCommand } from '../../src/cli/member/member-command.js';
 import { described, joinerFlag, joinerFlags } from '../../src/cli/member/request-flags.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class MemberReplace extends MemberCommand<typeof MemberReplace> {
   static override summary = 'replace a member with a new node';
@@ -22,9 +23,9 @@ export default class MemberReplace extends MemberCommand<typeof MemberReplace> {
   };
   static override baseFlags = changeCommandFlags;
   static override kind = 'Change';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Change' | 'StepChange'>> {
     const { with: joiner, yes, 'dry-run': dryRun } = this.flags;
     const isUnattended = yes && !dryRun;
     return this.change({ verb: 'replace', old: this.args.id, joiner: described(joiner, this.flags), isUnattended });

@@ -1,6 +1,7 @@
 import { findMember } from '../../src/base/member-id.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { memberArg } from '../../src/cli/command/flags.js';
+import type { Result } from '../../src/cli/results.js';
 import { requireMembers } from '../../src/diagnosis/members.js';
 import { memberOutput, readMembers } from '../../src/operations/members/member-list.js';
 
@@ -15,7 +16,7 @@ export default class MemberShow extends ClusterCommand<typeof MemberShow> {
   static override args = { id: memberArg({ description: 'id or name of the member', required: true }) };
   static override kind = 'Member';
 
-  async execute() {
+  async execute(): Promise<Result<'Member'>> {
     const { seen, list, warning } = await readMembers(await this.cluster());
     if (seen.isPartial && findMember(this.args.id, seen.members) === undefined) requireMembers(seen);
     if (warning) this.caution(warning);

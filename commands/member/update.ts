@@ -3,6 +3,7 @@ import { normalizeEndpoint } from '../../src/base/address.js';
 import { flagType, memberArg, nameFlag, numberFlag, reasonFlag, zoneFlag } from '../../src/cli/command/flags.js';
 import { planFlags } from '../../src/cli/member/change-flags.js';
 import { MemberCommand } from '../../src/cli/member/member-command.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { priorityRange } from '../../src/input/values.js';
 
 export default class MemberUpdate extends MemberCommand<typeof MemberUpdate> {
@@ -25,9 +26,9 @@ export default class MemberUpdate extends MemberCommand<typeof MemberUpdate> {
     reason: reasonFlag,
   };
   static override kind = 'Member';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Member'>> {
     const { address, name, zone, priority } = this.flags;
     const engine = await this.engine('update');
     return engine.update({ member: this.args.id, address, name, zone, priority });

@@ -1,6 +1,7 @@
 import { formatDuration } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, memberArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
   static override summary = 'take a node out of service';
@@ -17,9 +18,9 @@ export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
   };
   static override args = { id: memberArg({ description: 'id or name of the node', required: true }) };
   static override kind = 'Drain';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Drain'>> {
     const id = await this.nodeId(this.args.id);
     const client = await this.nodes({
       onRetry: ({ changed }) => {
@@ -31,6 +32,7 @@ export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
     const state = unchanged ? 'is already drained' : `is drained after ${formatDuration(ms)}`;
     const successor = leader === undefined ? ', no leader yet' : `, node ${leader} leads`;
     const data = { id, drained: true, unchanged, wasLeader, leader: leader ?? null, ms };
-    return { data, text: `node ${id} ${state}${wasLeader ? successor : ''}`, names: [`node/${id}`] };
+    const text = `node ${id} ${state}${wasLeader ? successor : ''}`;
+    return { data, changed: !unchanged, text, names: [`node/${id}`] };
   }
 }

@@ -1,5 +1,6 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { sortFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import type { Result } from '../../src/cli/results.js';
 import { nodeListText, sortRows } from '../../src/cli/status/nodes.js';
 import { ofOneCluster } from '../../src/diagnosis/members.js';
 import { toStatusData, withDetails } from '../../src/diagnosis/status-data.js';
@@ -18,7 +19,7 @@ export default class NodeList extends ClusterCommand<typeof NodeList> {
   static override flags = { 'sort-by': sortFlag };
   static override kind = 'NodeList';
 
-  async execute() {
+  async execute(): Promise<Result<'NodeList'>> {
     const seen = ofOneCluster(await this.observe());
     const all = withDetails(toStatusData(seen, new Date()), seen).nodes;
     const nodes = sortRows(all, this.flags['sort-by'], all);

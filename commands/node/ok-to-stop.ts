@@ -2,6 +2,7 @@ import { RaftctlError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { memberArg, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { notCheckedRemark, notCheckedText } from '../../src/cli/health/not-checked.js';
+import type { Result } from '../../src/cli/results.js';
 import { ofOneCluster } from '../../src/diagnosis/members.js';
 import { toOkToStopData } from '../../src/diagnosis/ok-to-stop.js';
 import { resolveMember } from '../../src/input/member-names.js';
@@ -26,7 +27,7 @@ export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
   };
   static override kind = 'OkToStop';
 
-  async execute() {
+  async execute(): Promise<Result<'OkToStop'>> {
     const seen = ofOneCluster(await this.observe({ isFresh: true }));
     const ids = seen.isPartial ? [] : this.args.ids.map((word) => resolveMember(word, seen.members));
     const data = toOkToStopData(seen, (await this.cluster()).advice, ids, this.flags['require-tolerance']);

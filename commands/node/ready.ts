@@ -2,6 +2,7 @@ import { RaftctlError, usageError } from '../../src/base/errors.js';
 import { whyNotReady } from '../../src/base/readiness.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { memberArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import type { Result } from '../../src/cli/results.js';
 
 export default class NodeReady extends ClusterCommand<typeof NodeReady> {
   static override summary = 'check whether a node is ready to serve';
@@ -16,7 +17,7 @@ export default class NodeReady extends ClusterCommand<typeof NodeReady> {
   static override args = { id: memberArg({ description: 'id or name of the node' }) };
   static override kind = 'Ready';
 
-  async execute() {
+  async execute(): Promise<Result<'Ready'>> {
     const word = this.args.id;
     const node = word === undefined ? onlyEndpoint((await this.chosenCluster()).endpoints) : await this.nodeId(word);
     const status = await this.ownView(node);

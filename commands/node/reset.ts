@@ -4,6 +4,7 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { ofFlag } from '../../src/cli/command/errors.js';
 import { backupDirFlag, confirmFlag, dataDirFlag, memberFlag, riskFlag } from '../../src/cli/command/flags.js';
 import { checkMeant, checkRemoved, resetText, STILL_MEMBER } from '../../src/cli/recovery/reset.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { viewCluster } from '../../src/client/cluster-view.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { isClusterNamed } from '../../src/clusters/choosing/resolve.js';
@@ -27,9 +28,9 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
     confirm: confirmFlag,
   };
   static override kind = 'NodeReset';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'NodeReset'>> {
     const { 'data-dir': dataDir, 'backup-dir': folder, 'accept-risk': accepted = [], backup, confirm } = this.flags;
     const word = this.flags.id;
     const id = word === undefined ? undefined : await ofFlag('--id', () => this.nodeId(word));
@@ -38,7 +39,12 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
     const nodeId = await finishedReset(dataDir, id);
     if (nodeId !== undefined) {
       const text = `node ${nodeId}: already removed from ${dataDir}`;
-      return { data: { nodeId, dataDir, backup: null, already: true }, text, names: [`node/${nodeId}`] };
+      return {
+        data: { nodeId, dataDir, backup: null, already: true },
+        changed: false,
+        text,
+        names: [`node/${nodeId}`],
+      };
     }
     let view: ClusterView | undefined;
     const data = await resetNode({
@@ -56,6 +62,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
     });
     return {
       data: { ...data, already: false },
+      changed: true,
       text: resetText(data, view, this.suggest),
       names: [`node/${data.nodeId}`],
     };

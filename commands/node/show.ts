@@ -1,5 +1,6 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { memberArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import type { Result } from '../../src/cli/results.js';
 import { nodeOutput } from '../../src/cli/status/nodes.js';
 import { getLogInfo } from '../../src/client/log.js';
 
@@ -15,7 +16,7 @@ export default class NodeShow extends ClusterCommand<typeof NodeShow> {
   static override args = { id: memberArg({ description: 'id or name of the node' }) };
   static override kind = 'Node';
 
-  async execute() {
+  async execute(): Promise<Result<'Node'>> {
     const named = this.args.id === undefined ? undefined : await this.nodeId(this.args.id);
     const client = await this.nodes();
     const id = named ?? (await getLogInfo(client.context)).nodeId;

@@ -33,7 +33,7 @@ export default class NodeStart extends BaseCommand<typeof NodeStart> {
     logFatal(logger, error, this.verbose || error.code === 'E_INTERNAL' ? stack : undefined);
   }
 
-  async execute() {
+  async execute(): Promise<void> {
     const { flags } = this;
     const { 'tls-cert': cert, 'tls-key': key, 'tls-ca': ca } = flags;
     const { avoidFastCalls, runDaemon } = await import('../../src/daemon/index.js');

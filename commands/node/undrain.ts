@@ -1,6 +1,7 @@
 import { rethrowAfterChanges } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { memberArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class NodeUndrain extends ClusterCommand<typeof NodeUndrain> {
   static override summary = 'let a drained node lead again';
@@ -13,9 +14,9 @@ export default class NodeUndrain extends ClusterCommand<typeof NodeUndrain> {
   static override baseFlags = wholeClusterFlags;
   static override args = { id: memberArg({ description: 'id or name of the node', required: true }) };
   static override kind = 'Drain';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Drain'>> {
     const id = await this.nodeId(this.args.id);
     const client = await this.nodes();
     const { unchanged } = await client.undrain(id);
@@ -27,6 +28,6 @@ export default class NodeUndrain extends ClusterCommand<typeof NodeUndrain> {
     }
     const data = { id, drained: false, unchanged, wasLeader: false, leader: leader ?? null, ms: null };
     const text = `node ${id} ${unchanged ? 'was not drained' : 'is no longer drained'}`;
-    return { data, text, names: [`node/${id}`] };
+    return { data, changed: !unchanged, text, names: [`node/${id}`] };
   }
 }

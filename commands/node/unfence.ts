@@ -8,6 +8,7 @@ import {
   UNIDENTIFIED_NODE,
 } from '../../src/cli/recovery/old-members.js';
 import { checkSuperseded, unfencedText } from '../../src/cli/recovery/reset.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { confirmName } from '../../src/output/confirm.js';
 
 export default class NodeUnfence extends BaseCommand<typeof NodeUnfence> {
@@ -25,9 +26,9 @@ export default class NodeUnfence extends BaseCommand<typeof NodeUnfence> {
     'accept-risk': riskFlag({ description: 'accept this risk', options: [UNIDENTIFIED_NODE] }),
   };
   static override kind = 'NodeUnfence';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'NodeUnfence'>> {
     const { 'data-dir': dataDir, confirm, 'accept-risk': risks = [] } = this.flags;
     const { unfenceNode } = await import('../../src/offline/index.js');
     const data = await unfenceNode(dataDir, async (node) => {
@@ -38,6 +39,6 @@ export default class NodeUnfence extends BaseCommand<typeof NodeUnfence> {
       if (silent.length > 0) this.caution(silenceWarning(silent));
       await confirmName(clusterName || clusterId, `return node ${nodeId} to incarnation ${incarnation}`, confirm);
     });
-    return { data, text: unfencedText(data), names: [`node/${data.nodeId}`] };
+    return { data, changed: true, text: unfencedText(data), names: [`node/${data.nodeId}`] };
   }
 }

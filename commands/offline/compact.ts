@@ -2,6 +2,7 @@ import { formatBytes } from '../../src/base/words.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { backupDirFlag, confirmFlag, dataDirFlag } from '../../src/cli/command/flags.js';
 import { offlineHeader } from '../../src/cli/recovery/offline.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { confirmName } from '../../src/output/confirm.js';
 
 export default class OfflineCompact extends BaseCommand<typeof OfflineCompact> {
@@ -11,9 +12,9 @@ export default class OfflineCompact extends BaseCommand<typeof OfflineCompact> {
   static override examples = ['raftctl offline compact --data-dir data/1 --confirm prod'];
   static override flags = { 'data-dir': dataDirFlag, 'backup-dir': backupDirFlag, confirm: confirmFlag };
   static override kind = 'OfflineCompact';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'OfflineCompact'>> {
     const { offlineCompact } = await import('../../src/offline/index.js');
     const { 'data-dir': dataDir, 'backup-dir': backupDir, confirm } = this.flags;
     const data = await offlineCompact({
@@ -28,6 +29,7 @@ export default class OfflineCompact extends BaseCommand<typeof OfflineCompact> {
     const sizes = `${formatBytes(data.bytesBefore)} -> ${formatBytes(data.bytesAfter)}`;
     return {
       data,
+      changed: true,
       text: `compacted  ${data.dataDir}  ${sizes}   copy: ${data.backup}`,
       names: [`node/${data.nodeId}`],
     };

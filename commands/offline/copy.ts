@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag, dirFlag } from '../../src/cli/command/flags.js';
 import { offlineHeader } from '../../src/cli/recovery/offline.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class OfflineCopy extends BaseCommand<typeof OfflineCopy> {
   static override summary = 'copy the data directory of a stopped node, and verify the copy';
@@ -17,12 +18,13 @@ export default class OfflineCopy extends BaseCommand<typeof OfflineCopy> {
     compact: Flags.boolean({ description: 'omit free pages', default: false }),
   };
   static override kind = 'OfflineCopy';
-  static override writesFiles = true;
+  static override readonly writesFiles = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'OfflineCopy'>> {
     const { offlineCopy } = await import('../../src/offline/index.js');
     const { 'data-dir': dataDir, out, compact } = this.flags;
     const data = await offlineCopy(dataDir, out, compact);
-    return { data, text: `${offlineHeader(data)}\ncopied and verified  ${data.to}`, paths: [data.to] };
+    const text = `${offlineHeader(data)}\ncopied and verified  ${data.to}`;
+    return { data, changed: true, text, paths: [data.to] };
   }
 }

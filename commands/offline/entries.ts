@@ -1,6 +1,7 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag, numberFlag } from '../../src/cli/command/flags.js';
 import { offlineHeader } from '../../src/cli/recovery/offline.js';
+import type { Result } from '../../src/cli/results.js';
 import { logEntriesText, toEntryData } from '../../src/cli/status/log.js';
 import { lastDefault, toLogEntry } from '../../src/client/library/records.js';
 
@@ -20,7 +21,7 @@ export default class OfflineEntries extends BaseCommand<typeof OfflineEntries> {
   };
   static override kind = 'OfflineEntries';
 
-  async execute() {
+  async execute(): Promise<Result<'OfflineEntries'>> {
     const { offlineEntries } = await import('../../src/offline/index.js');
     const { from, to, last, 'data-dir': dataDir } = this.flags;
     const tail = last ?? (from === undefined && to === undefined ? lastDefault : undefined);

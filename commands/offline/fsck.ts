@@ -1,6 +1,7 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag } from '../../src/cli/command/flags.js';
 import { fsckError, fsckText } from '../../src/cli/recovery/offline.js';
+import type { Result } from '../../src/cli/results.js';
 
 export default class OfflineFsck extends BaseCommand<typeof OfflineFsck> {
   static override summary = 'check the data directory of a stopped node for damage';
@@ -13,7 +14,7 @@ export default class OfflineFsck extends BaseCommand<typeof OfflineFsck> {
   static override flags = { 'data-dir': dataDirFlag };
   static override kind = 'OfflineCheck';
 
-  async execute() {
+  async execute(): Promise<Result<'OfflineCheck'>> {
     const { offlineCheck } = await import('../../src/offline/index.js');
     const data = await offlineCheck(this.flags['data-dir']);
     this.fail(fsckError(data));

@@ -2,6 +2,7 @@ import { formatBytes } from '../../src/base/words.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag } from '../../src/cli/command/flags.js';
 import { offlineHeader } from '../../src/cli/recovery/offline.js';
+import type { Result } from '../../src/cli/results.js';
 
 export default class OfflineHash extends BaseCommand<typeof OfflineHash> {
   static override summary = 'hash the state of a stopped node';
@@ -14,7 +15,7 @@ export default class OfflineHash extends BaseCommand<typeof OfflineHash> {
   static override flags = { 'data-dir': dataDirFlag };
   static override kind = 'OfflineHash';
 
-  async execute() {
+  async execute(): Promise<Result<'OfflineHash'>> {
     const { offlineHash } = await import('../../src/offline/index.js');
     const data = await offlineHash(this.flags['data-dir']);
     const { state } = data;

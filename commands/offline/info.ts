@@ -1,6 +1,7 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag } from '../../src/cli/command/flags.js';
 import { offlineInfoOutput } from '../../src/cli/recovery/offline.js';
+import type { Result } from '../../src/cli/results.js';
 
 export default class OfflineInfo extends BaseCommand<typeof OfflineInfo> {
   static override summary = 'show the data directory of a stopped node';
@@ -13,7 +14,7 @@ export default class OfflineInfo extends BaseCommand<typeof OfflineInfo> {
   static override flags = { 'data-dir': dataDirFlag };
   static override kind = 'OfflineInfo';
 
-  async execute() {
+  async execute(): Promise<Result<'OfflineInfo'>> {
     const { offlineInfo } = await import('../../src/offline/index.js');
     return offlineInfoOutput(await offlineInfo(this.flags['data-dir']), this.tableOptions);
   }

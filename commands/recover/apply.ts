@@ -3,6 +3,7 @@ import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { confirmFlag, dataDirFlag, dirFlag, fileArg, fileFlag } from '../../src/cli/command/flags.js';
 import { readSealed } from '../../src/cli/recovery/plan-command.js';
 import { recoveredText, stepText } from '../../src/cli/recovery/recover.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { confirmName } from '../../src/output/confirm.js';
 
 export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
@@ -26,9 +27,9 @@ export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
     confirm: confirmFlag,
   };
   static override kind = 'RecoveryApply';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'RecoveryApply'>> {
     const { 'data-dir': dataDir, 'backup-dir': backupDir, 'state-machine': stateMachine, snapshot } = this.flags;
     const { plan: file } = this.args;
     const plan = await readSealed('RecoveryPlan', file);
@@ -45,6 +46,6 @@ export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
     this.identity = { id: plan.clusterId, name: plan.clusterName, incarnation: node.incarnation };
     const others = plan.survivors.filter(({ id }) => id !== node.id && id !== plan.base).map(({ id }) => id);
     const data = { ...node, others };
-    return { data, text: recoveredText(data, file), names: [`node/${node.id}`] };
+    return { data, changed: !node.already, text: recoveredText(data, file), names: [`node/${node.id}`] };
   }
 }

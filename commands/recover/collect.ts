@@ -1,6 +1,7 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag, fileFlag, overwriteFlag } from '../../src/cli/command/flags.js';
 import { collectedText } from '../../src/cli/recovery/recover.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { refuseToOverwrite, writeDocumentFile } from '../../src/output/write-file.js';
 import { sealDocument } from '../../src/planning/recovery/index.js';
 
@@ -18,15 +19,16 @@ export default class RecoverCollect extends BaseCommand<typeof RecoverCollect> {
     overwrite: overwriteFlag,
   };
   static override kind = 'RecoveryFacts';
-  static override writesFiles = true;
+  static override readonly writesFiles = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'RecoveryFacts'>> {
     const { collectNode } = await import('../../src/offline/index.js');
     const { out: file, 'data-dir': dataDir } = this.flags;
     await refuseToOverwrite(file, this.flags.overwrite);
     const node = await collectNode(dataDir, new Date());
     const document = sealDocument('RecoveryFacts', node);
-    await writeDocumentFile(file, document);
-    return { data: { ...document, file }, text: collectedText(node, file), names: [`node/${node.nodeId}`] };
+    const written = [await writeDocumentFile(file, document)];
+    const text = collectedText(node, file);
+    return { data: { ...document, file }, changed: true, written, text, names: [`node/${node.nodeId}`] };
   }
 }

@@ -17,6 +17,7 @@ import {
   readSealed,
 } from '../../src/cli/recovery/plan-command.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { Risk } from '../../src/clusters/recovery.js';
 import { eachOnce, resolveNode } from '../../src/input/member-names.js';
 import { localUser } from '../../src/operations/members/local-user.js';
@@ -56,9 +57,9 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
     }),
   };
   static override kind = 'RecoveryPlan';
-  static override writesFiles = true;
+  static override readonly writesFiles = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'RecoveryPlan' | 'ManualPlan'>> {
     const { files = [] } = this.args;
     const request = { files, lost: this.flags.lost, voters: this.flags.voters, base: this.flags.base };
     const other = await this.planOtherKind('RECOVERY PLAN', files, (recovery, options) =>

@@ -3,6 +3,7 @@ import { fileArg } from '../../src/cli/command/flags.js';
 import { probeAddresses, silenceWarning, unknownAddresses } from '../../src/cli/recovery/old-members.js';
 import { readSealed } from '../../src/cli/recovery/plan-command.js';
 import { checkRecovery, recoveryError } from '../../src/cli/recovery/recover.js';
+import type { Result } from '../../src/cli/results.js';
 import { defaultContext, isClusterNamed } from '../../src/clusters/choosing/resolve.js';
 import { renderTable } from '../../src/output/table.js';
 
@@ -18,7 +19,7 @@ export default class RecoverVerify extends ClusterCommand<typeof RecoverVerify> 
   static override args = { plan: fileArg({ description: 'file from recover plan', required: true }) };
   static override kind = 'RecoveryVerify';
 
-  async execute() {
+  async execute(): Promise<Result<'RecoveryVerify'>> {
     const { plan: file } = this.args;
     const plan = await readSealed('RecoveryPlan', file);
     const endpoints = plan.survivors.map(({ address }) => address);

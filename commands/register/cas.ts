@@ -3,6 +3,7 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
 import { notSwapped, registerWriteOutput, toRegisterCondition } from '../../src/cli/kv/kv.js';
 import { readValue, valueArg } from '../../src/cli/kv/values.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class RegisterCas extends ClusterCommand<typeof RegisterCas> {
   static override summary = 'write the register if it matches an expectation';
@@ -19,9 +20,9 @@ export default class RegisterCas extends ClusterCommand<typeof RegisterCas> {
     'request-id': proposalIdFlag,
   };
   static override kind = 'RegisterWrite';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'RegisterWrite'>> {
     const condition = await toRegisterCondition(this.flags['expect-version'], this.flags['expect-value']);
     const value = await readValue(this.args.value);
     const client = await this.nodes(this.session);

@@ -2,6 +2,7 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { consistencyFlag } from '../../src/cli/command/flags.js';
 import { encodeBytes } from '../../src/cli/kv/payload.js';
 import { printable, rawFlag } from '../../src/cli/kv/values.js';
+import type { Result } from '../../src/cli/results.js';
 
 export default class RegisterRead extends ClusterCommand<typeof RegisterRead> {
   static override summary = 'read the register';
@@ -13,7 +14,7 @@ export default class RegisterRead extends ClusterCommand<typeof RegisterRead> {
   static override flags = { raw: rawFlag, consistency: consistencyFlag };
   static override kind = 'RegisterValue';
 
-  async execute() {
+  async execute(): Promise<Result<'RegisterValue'>> {
     const client = await this.nodes();
     const { consistency } = this.flags;
     const { value: bytes, version, modifiedIndex } = await client.register.read({ consistency });

@@ -3,7 +3,7 @@ import { fileArg, identityFlags } from '../../src/cli/command/flags.js';
 import { keyFileLines, toRecordLine } from '../../src/cli/snapshot/contents.js';
 import { requireLines } from '../../src/cli/status/events.js';
 import { ownSnapshot } from '../../src/input/formats.js';
-import { type OnProgress, openSnapshot, reporting } from '../../src/input/snapshot-input.js';
+import { type OnProgress, openSnapshot, reporting, type SnapshotInput } from '../../src/input/snapshot-input.js';
 import { LineWriter } from '../../src/output/interrupted.js';
 import { safeJson } from '../../src/output/json.js';
 import { progressBar } from '../../src/output/progress-bar.js';
@@ -24,19 +24,18 @@ export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
   static override flags = identityFlags;
   static override kind = 'SnapshotRecord';
 
-  async execute() {
+  async execute(): Promise<void> {
     requireLines(this.format, 'records');
     using bar = progressBar('decoding', 'bytes');
     const lines = new LineWriter(bar);
-    for await (const batch of linesOf(this.args.file, bar.update)) {
+    for await (const batch of linesOf(await openSnapshot(this.args.file, this.ageIdentity), bar.update)) {
       await lines.write(batch.map((line) => safeJson(JSON.stringify(line))).join('\n'));
       if (lines.gone.aborted) break;
     }
   }
 }
 
-async function* linesOf(path: string, onProgress: OnProgress): AsyncGenerator<object[]> {
-  const input = await openSnapshot(path);
+async function* linesOf(input: SnapshotInput, onProgress: OnProgress): AsyncGenerator<object[]> {
   if (input.format === ownSnapshot) {
     const { decodeSnapshot } = await import('../../src/snapshots/raftctl/contents.js');
     for await (const record of decodeSnapshot(await reporting(input, onProgress))) yield [toRecordLine(record)];

@@ -4,6 +4,7 @@ import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { stringifyWithRaw } from '../../src/cli/command/documents.js';
 import { fileArg, identityFlags, inGroup } from '../../src/cli/command/flags.js';
 import { encryptionFlags, selectionFlags } from '../../src/cli/kv/object-flags.js';
+import type { Result } from '../../src/cli/results.js';
 import {
   collectDifferences,
   type Differences,
@@ -44,7 +45,7 @@ export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   };
   static override kind = 'SnapshotDiff';
 
-  async execute() {
+  async execute(): Promise<Result<'SnapshotDiff'>> {
     const { before, after } = this.args;
     using reading = progressBar('reading', 'bytes');
     using comparing = progressBar('comparing', 'keys');
@@ -85,8 +86,8 @@ export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
     const filter = { prefix, namespace, resource };
     const compareValues = await valueComparer(encryptionFile, showsSecrets);
     await using inputs = new AsyncDisposableStack();
-    const before = inputs.adopt(await openSnapshot(this.args.before), discard);
-    const after = inputs.adopt(await openSnapshot(this.args.after), discard);
+    const before = inputs.adopt(await openSnapshot(this.args.before, this.ageIdentity), discard);
+    const after = inputs.adopt(await openSnapshot(this.args.after, this.ageIdentity), discard);
     const asksForKeys = isFiltered(filter) || encryptionFile !== undefined || showsSecrets;
     if (before.format === ownSnapshot && after.format === ownSnapshot && !asksForKeys) {
       const { diffSnapshots } = await import('../../src/snapshots/raftctl/contents.js');

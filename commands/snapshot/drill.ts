@@ -9,6 +9,7 @@ import {
   inputFlag,
   nameFlag,
 } from '../../src/cli/command/flags.js';
+import type { Result } from '../../src/cli/results.js';
 import { readPassword } from '../../src/clusters/access/credential-files.js';
 import { filesToVerify } from '../../src/operations/backup/backup-folder.js';
 import { comparisonText } from '../../src/operations/backup/compare.js';
@@ -33,12 +34,13 @@ export default class SnapshotDrill extends BaseCommand<typeof SnapshotDrill> {
   };
   static override kind = 'DrillList';
 
-  async execute() {
+  async execute(): Promise<Result<'DrillList'>> {
     const { user, 'password-file': passwordFile = '', 'bin-dir': binDir } = this.flags;
     for (const path of await removeLeftovers())
       this.progress(`removed the folder of a killed drill: ${escapeControl(path)}`);
     const options = {
       binDir,
+      identity: this.ageIdentity,
       login: user === undefined ? undefined : { name: user, password: await readPassword(passwordFile) },
       stateMachine: this.flags['state-machine'],
       timeoutMs: this.flags['wait-timeout'],

@@ -1,5 +1,6 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { fileArg, identityFlags, overwriteFlag } from '../../src/cli/command/flags.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 import { saveSnapshotFile } from '../../src/operations/backup/save.js';
@@ -22,17 +23,17 @@ export default class SnapshotExport extends BaseCommand<typeof SnapshotExport> {
   };
   static override flags = { overwrite: overwriteFlag, ...identityFlags };
   static override kind = 'SnapshotFile';
-  static override writesFiles = true;
+  static override readonly writesFiles = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'SnapshotFile'>> {
     const { snapshot, file } = this.args;
     await refuseToOverwrite(file, this.flags.overwrite);
     const { planEtcdSnapshot } = await import('../../src/snapshots/etcd/snapshot-writer.js');
     using bar = progressBar('exporting', 'bytes');
-    await using keys = await openKeyFile(await openSnapshot(snapshot), bar.update);
+    await using keys = await openKeyFile(await openSnapshot(snapshot, this.ageIdentity), bar.update);
     const chunks = (await planEtcdSnapshot(keys)).chunks();
     const saved = { path: file, ...(await saveSnapshotFile(file, { chunks, cancel() {} })), stale: null };
     const text = snapshotFileText(saved, 'written and verified', this.tableOptions.width);
-    return { data: snapshotFileData(saved), text, paths: [file] };
+    return { data: snapshotFileData(saved), changed: true, written: [saved.file], text, paths: [file] };
   }
 }

@@ -1,5 +1,6 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { fileArg, identityFlags, numberFlag } from '../../src/cli/command/flags.js';
+import type { Result } from '../../src/cli/results.js';
 import { inspectionOutput } from '../../src/cli/snapshot/report.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 import { progressBar } from '../../src/output/progress-bar.js';
@@ -23,10 +24,11 @@ export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect>
   };
   static override kind = 'SnapshotInspection';
 
-  async execute() {
+  async execute(): Promise<Result<'SnapshotInspection'>> {
     const { file } = this.args;
     using bar = progressBar('reading', 'bytes');
-    const inspected = await describeSnapshot(await openSnapshot(file), this.flags.depth, bar.update);
+    const input = await openSnapshot(file, this.ageIdentity);
+    const inspected = await describeSnapshot(input, this.flags.depth, bar.update);
     return inspectionOutput(file, inspected, this.tableOptions);
   }
 }

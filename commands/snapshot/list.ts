@@ -1,4 +1,5 @@
 import { memberArg } from '../../src/cli/command/flags.js';
+import type { Result } from '../../src/cli/results.js';
 import { SnapshotsCommand } from '../../src/cli/snapshot/snapshots.js';
 import { listSnapshots } from '../../src/client/snapshot.js';
 
@@ -15,7 +16,7 @@ export default class SnapshotList extends SnapshotsCommand<typeof SnapshotList> 
     ids: memberArg({ description: 'ids or names of the nodes [default: all]', multiple: true }),
   };
 
-  async execute() {
+  async execute(): Promise<Result<'SnapshotList'>> {
     const ids = await Promise.all((this.args.ids ?? []).map((word) => this.nodeId(word)));
     const client = await this.nodes();
     return this.onEachNode(ids, async (id) => (await listSnapshots(client.context, id)).snapshots);

@@ -11,6 +11,7 @@ import {
   reasonFlag,
   wholeClusterFlags,
 } from '../../src/cli/command/flags.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
 import type { Download } from '../../src/clusters/snapshots.js';
 import { type Encrypt, encryptionTo } from '../../src/input/age.js';
@@ -24,7 +25,6 @@ import {
   streamSnapshot,
   withRestarts,
 } from '../../src/operations/backup/save.js';
-import type { Output } from '../../src/output/result.js';
 import { escapeControl } from '../../src/output/style.js';
 import { refuseToOverwrite, standardOutput } from '../../src/output/write-file.js';
 
@@ -62,11 +62,11 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     reason: reasonFlag,
   };
   static override kind = 'SnapshotFile';
-  static override writesFiles = true;
+  static override readonly writesFiles = true;
 
   #encrypt: Encrypt | undefined;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'SnapshotFile'>> {
     this.#encrypt = await encryptionTo(this.flags.recipient, this.flags['recipients-file']);
     const { file } = this.args;
     const { dir } = this.flags;
@@ -78,14 +78,14 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     );
   }
 
-  async #toFile(path: string): Promise<Output> {
+  async #toFile(path: string) {
     const { overwrite, gzip } = this.flags;
     await refuseToOverwrite(path, overwrite);
     const saved = await this.#save((download) => saveSnapshotFile(path, download, { gzip, encrypt: this.#encrypt }));
-    return this.#output(path, saved);
+    return { ...this.#output(path, saved), written: [saved.file] };
   }
 
-  async #toPipe(): Promise<Output> {
+  async #toPipe() {
     const options = { gzip: this.flags.gzip, encrypt: this.#encrypt };
     // Encrypted bytes cannot be compressed later in the pipe.
     if (options.gzip && !options.encrypt)
@@ -96,7 +96,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     return { ...this.#output(standardOutput, saved), paths: [] };
   }
 
-  async #toFolder(folder: string): Promise<Output> {
+  async #toFolder(folder: string) {
     const { gzip, keep: last = 0, 'keep-daily': daily = 0, 'keep-weekly': weekly = 0 } = this.flags;
     await prepareBackupFolder(folder);
     const snapshots = await this.ability('snapshots');
@@ -113,7 +113,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     this.fail(error);
     const { data, text, paths } = this.#output(saved.path, saved);
     const lines = [text, ...removed.map((path) => `removed  ${escapeControl(path)}`)];
-    return { data: { ...data, removed }, text: lines.join('\n'), paths };
+    return { data: { ...data, removed }, changed: true, written: [saved.file], text: lines.join('\n'), paths };
   }
 
   /** Passes a download to `save`, and another one if its source is lost. */
@@ -144,6 +144,6 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
       mismatch?.isSuspect ? 'saved, but suspect' : 'saved and verified',
       this.tableOptions.width,
     );
-    return { data: snapshotFileData(saved), text, paths: [path] };
+    return { data: snapshotFileData(saved), changed: true, text, paths: [path] };
   }
 }

@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
 import { memberArg, numberFlag } from '../../src/cli/command/flags.js';
+import type { ChangeResult } from '../../src/cli/results.js';
 import { SnapshotsCommand } from '../../src/cli/snapshot/snapshots.js';
 import { findLeader } from '../../src/client/leadership.js';
 import { triggerSnapshot } from '../../src/client/snapshot.js';
@@ -19,16 +20,17 @@ export default class SnapshotTrigger extends SnapshotsCommand<typeof SnapshotTri
     all: Flags.boolean({ description: 'on every member' }),
     'keep-entries': numberFlag({ description: 'entries to keep for members that are down', default: 0 }),
   };
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'SnapshotList'>> {
     const named = await Promise.all((this.args.ids ?? []).map((word) => this.nodeId(word)));
     if (named.length > 0 && this.flags.all) throw usageError('give either nodes or --all');
     const client = await this.nodes();
     const ids = named.length > 0 || this.flags.all ? named : [(await findLeader(client.context)).leader.id];
-    return this.onEachNode(ids, async (id) => {
+    const output = await this.onEachNode(ids, async (id) => {
       const { snapshot } = await triggerSnapshot(client.context, id, this.flags['keep-entries']);
       return snapshot === undefined ? [] : [snapshot];
     });
+    return { ...output, changed: true };
   }
 }

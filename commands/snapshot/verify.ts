@@ -1,6 +1,7 @@
 import { durationMsOf, parseDuration } from '../../src/base/amounts.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { fileArg, flagType, identityFlags } from '../../src/cli/command/flags.js';
+import type { Result } from '../../src/cli/results.js';
 import { lockedFileOutput, snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
 import { checkLocked } from '../../src/input/age.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
@@ -34,7 +35,7 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   };
   static override kind = 'SnapshotFileList';
 
-  async execute() {
+  async execute(): Promise<Result<'SnapshotFileList'>> {
     const wanted = [];
     for (const given of this.args.files) {
       const found = await filesToVerify(given, this.flags['max-age']);
@@ -52,7 +53,7 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
       using bar = progressBar('verifying', 'bytes');
       const verified = {
         ...file,
-        snapshot: await verifySnapshot(await openSnapshot(file.path), bar.update),
+        snapshot: await verifySnapshot(await openSnapshot(file.path, this.ageIdentity), bar.update),
         stale: null,
       };
       files.push({ data: snapshotFileData(verified), text: snapshotFileText(verified, 'verified', width) });

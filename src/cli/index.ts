@@ -8,6 +8,6 @@
  * gRPC, chalk, cli-table3, modern-tar and yaml are loaded with `await import()`: a command pays only for what it uses.
  * No rule of the cluster is enforced here: the server decides.
  *
- * Read next: `command/base-command.ts`, `command/cluster-command.ts` and `member/change-command.ts`.
+ * Read next: `command/base-command.ts`, `command/cluster-command.ts` and `results.ts`.
  */
 export type { Envelope } from './command/documents.js';

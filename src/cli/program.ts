@@ -2,10 +2,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { Hook } from '@oclif/core';
-import { ExitCode } from '../base/error-codes.js';
-import { reasonOf, usageError } from '../base/errors.js';
-import { escapeControl } from '../output/style.js';
-import { writtenFiles } from '../output/write-file.js';
+import { usageError } from '../base/errors.js';
+import { endOnFailure, flushOutput } from '../output/stdout.js';
 
 /** Runs the command that the arguments name, and exits. @param root folder of the package */
 export async function runProgram(root: string): Promise<never> {
@@ -14,21 +12,13 @@ export async function runProgram(root: string): Promise<never> {
   process.env['UV_THREADPOOL_SIZE'] ||= '16';
   // A broken stderr must not change the exit code.
   process.stderr.on('error', () => undefined);
-  endOnFailure(process.stdout, (sentence) => {
-    const written = writtenFiles.map(({ path }) => `  ${escapeControl(path)} is written\n`);
-    process.stderr.write(`${sentence}\n${written.join('')}`);
-    process.exit(written.length > 0 ? ExitCode.partial : ExitCode.error);
-  });
+  endOnFailure(process.stdout);
   const argv = process.argv.slice(2);
   // The name of a command has up to three words, so a later flag never needs to move.
   const hasEarlyFlag = argv.slice(0, -1).some((word, place) => place < 3 && word.startsWith('-'));
   await dispatch(root, hasEarlyFlag ? (await import('./command/leading-flags.js')).commandFirst(argv) : argv);
   // Flush and exit explicitly: a pending connection to a dead machine would keep the process alive for minutes.
-  for (const stream of [process.stdout, process.stderr]) {
-    if (stream.writable && stream.writableLength > 0) await new Promise((written) => stream.write('', written));
-  }
-  // A write error arrives on the next turn of the event loop.
-  await new Promise(setImmediate);
+  await flushOutput();
   process.exit();
 }
 
@@ -65,14 +55,6 @@ async function dispatch(root: string, argv: readonly string[]): Promise<unknown>
   const { default: command } = createRequire(join(root, 'package.json'))(fileOf(name));
   command.id = name.join(':');
   return command.run(argv.slice(name.length), alone);
-}
-
-/** Calls `exit` if stdout cannot be written, as on a full disk. A closed pipe, as with `head`, is not a failure. */
-export function endOnFailure(stdout: NodeJS.EventEmitter, exit: (sentence: string) => void): void {
-  stdout.prependListener('error', (error: NodeJS.ErrnoException) => {
-    if (error.code === 'EPIPE') return;
-    exit(`error: the result cannot be written to standard output: ${reasonOf(error)}`);
-  });
 }
 
 /** oclif hook: reports an unknown command as a usage error. */

@@ -1,4 +1,5 @@
 /** A private copy of a cluster, restored from a snapshot for a drill. */
+import type { AgeIdentity } from '../input/age.js';
 import type { Keys } from './keys/keys.js';
 import type { Target } from './model.js';
 
@@ -7,6 +8,8 @@ export interface CopyOptions {
   readonly folder: string;
   /** The folder of the product's programs, if they are not on the path. */
   readonly binDir: string | undefined;
+  /** For an encrypted snapshot. */
+  readonly identity: AgeIdentity | undefined;
   readonly login: Target['login'];
   /** The module of a custom state machine. */
   readonly stateMachine: string | undefined;

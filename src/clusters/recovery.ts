@@ -1,5 +1,6 @@
 /** Restores and recoveries that the operator runs with the product's own tools. Nothing here runs them. */
 
+import type { AgeIdentity } from '../input/age.js';
 import type { OnProgress } from '../input/snapshot-input.js';
 import type { SnapshotMember } from '../snapshots/key-file.js';
 
@@ -26,6 +27,8 @@ export interface PlanOptions {
   readonly dataDir: string | undefined;
   /** The distribution that runs the members. By default, the one that the data shows. */
   readonly distribution?: string | undefined;
+  /** For encrypted files. */
+  readonly identity?: AgeIdentity | undefined;
   readonly acceptedRisks: readonly string[];
   /** False if no endpoints were named. The members in the files are still checked. */
   readonly asksEndpoints: boolean;

@@ -8,7 +8,7 @@ import { toQuorumData, unknownVoters } from './quorum.js';
 /** The cluster as `status --json` prints it, with the same fields for every kind. Unknown values are null. */
 export type StatusData = ReturnType<typeof toStatusData>;
 /** One member in `status`. */
-export type MemberRow = ReturnType<typeof toMemberRow>;
+export type MemberRow = ReturnType<typeof withDetails>['nodes'][number];
 
 /** The part of a configuration that a node belongs to; `-` if it is not a member. */
 export type SetName = 'voter' | 'learner' | 'voter(in)' | 'voter(out)' | 'learner(next)' | '-';
@@ -40,7 +40,7 @@ export function toStatusData(seen: Observation, now: Date) {
 }
 
 /** Adds the fields that only this kind has. */
-export function withDetails(data: StatusData, { details, members }: Observation): StatusData {
+export function withDetails(data: StatusData, { details, members }: Observation) {
   return { ...data, ...details, nodes: data.nodes.map((row, at) => ({ ...row, ...members[at]?.details })) };
 }
 

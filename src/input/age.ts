@@ -6,20 +6,20 @@ import { CREDENTIAL_BYTES_MAX, inputChunks } from './read-input.js';
 
 const library = () => import('age-encryption');
 
-/** The identity file of the running command. It is read once, because it may be a pipe. */
-let identity: { readonly path: string; keys?: Promise<string[]> } | undefined;
-
-/** Sets the identity for all snapshots that this command opens, however deep in the code. */
-export function useIdentity(path: string | undefined): void {
-  // Messages and hints show the path.
-  if (path?.includes('AGE-SECRET-KEY-'))
-    throw usageError('--identity takes the name of a file, and not the key itself');
-  identity = path ? { path } : undefined;
+/** A file with private keys of age. */
+export interface AgeIdentity {
+  readonly path: string;
+  /** Reads the file only once, because it may be a pipe. @throws RaftctlError E_USAGE */
+  keys(): Promise<string[]>;
 }
 
-/** The path of that file. */
-export function identityPath(): string | undefined {
-  return identity?.path;
+/** The identity that `--identity` names, if any. @throws RaftctlError E_USAGE */
+export function ageIdentityAt(path: string | undefined): AgeIdentity | undefined {
+  if (!path) return undefined;
+  // Messages and hints show the path.
+  if (path.includes('AGE-SECRET-KEY-')) throw usageError('--identity takes the name of a file, and not the key itself');
+  let keys: Promise<string[]> | undefined;
+  return { path, keys: () => (keys ??= keyLines(path, 'an identity of age')) };
 }
 
 /** The lines of a file of `age-keygen`, or of a list of recipients, without comments. */
@@ -35,15 +35,19 @@ async function keyLines(path: string, wanted: string): Promise<string[]> {
  * Decrypts as it reads. No byte is yielded before its block is authenticated.
  * @throws RaftctlError E_USAGE without a fitting identity; E_CORRUPT
  */
-export async function* decrypted(name: string, chunks: AsyncIterableIterator<Buffer>): AsyncGenerator<Buffer> {
+export async function* decrypted(
+  name: string,
+  chunks: AsyncIterableIterator<Buffer>,
+  identity: AgeIdentity | undefined,
+): AsyncGenerator<Buffer> {
   try {
     if (identity === undefined) {
       throw usageError(`${name} is encrypted with age`, 'add --identity FILE, with the private key');
     }
     const { path } = identity;
-    identity.keys ??= keyLines(path, 'an identity of age');
+    const keys = await identity.keys();
     const decrypter = new (await library()).Decrypter();
-    for (const key of await identity.keys) {
+    for (const key of keys) {
       try {
         decrypter.addIdentity(key);
       } catch {

@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { orError, RaftctlError } from '../base/errors.js';
+import type { AgeIdentity } from './age.js';
 import { etcdSnapshot, ownSnapshot } from './formats.js';
 import { inputChunks } from './read-input.js';
 import { discard, openSnapshot, type SnapshotInput } from './snapshot-input.js';
@@ -9,9 +10,9 @@ import { discard, openSnapshot, type SnapshotInput } from './snapshot-input.js';
  * database of an etcd member, which is called `db`.
  * @throws RaftctlError E_USAGE, E_CORRUPT
  */
-export async function openRestoreSource(path: string): Promise<SnapshotInput> {
-  if (basename(path) !== 'db') return openSnapshot(path);
-  const input = await orError(openSnapshot(path));
+export async function openRestoreSource(path: string, identity?: AgeIdentity): Promise<SnapshotInput> {
+  if (basename(path) !== 'db') return openSnapshot(path, identity);
+  const input = await orError(openSnapshot(path, identity));
   // A file is recognised by its first meta page. bbolt opens a member's database without that page too.
   if (input instanceof RaftctlError ? input.code === 'E_CORRUPT' : input.format === ownSnapshot) {
     if (!(input instanceof RaftctlError)) await discard(input);

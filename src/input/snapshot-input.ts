@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream';
 import { createGunzip, ZipFile, type ZlibOptions } from 'node:zlib';
 import { codeOf, messageOf, RaftctlError, reasonOf, usageError } from '../base/errors.js';
 import { shellWord } from '../base/shell-word.js';
-import { decrypted } from './age.js';
+import { type AgeIdentity, decrypted } from './age.js';
 import {
   age,
   binaryFormatOf,
@@ -37,7 +37,8 @@ export interface SnapshotInput extends NamedChunks {
   readonly file?: string | undefined;
   /** The compression that was added to it. */
   readonly packing?: 'gzip' | 'zip' | undefined;
-  readonly isEncrypted?: boolean;
+  /** The identity that has decrypted it, if it is encrypted. */
+  readonly identity?: AgeIdentity | undefined;
   /** The file is the only copy of an etcd member's data, so it is read as bbolt would. */
   readonly isSurvivor?: boolean;
   /** The path, as the user has typed it. */
@@ -53,12 +54,16 @@ export type OnProgress = (done: number, total?: number) => void;
  * Opens a snapshot of any kind of cluster, and decrypts age and unpacks gzip, or a zip file with one entry, as it is read.
  * @throws RaftctlError E_USAGE if the file is unreadable or has another format; E_CORRUPT
  */
-export async function openSnapshot(path: string, name = inputName(path)): Promise<SnapshotInput> {
+export async function openSnapshot(
+  path: string,
+  identity?: AgeIdentity,
+  name = inputName(path),
+): Promise<SnapshotInput> {
   if (path === STANDARD_INPUT && process.stdin.isTTY) throw usageError('a snapshot is not read from a terminal');
   const chunks = inputChunks(path, (stats) => {
     if (stats.isCharacterDevice()) throw usageError(`${name} is a device, and not a snapshot`);
   });
-  return recogniseSnapshot(name, chunks, path);
+  return recogniseSnapshot(name, chunks, path, identity);
 }
 
 /** Like `openSnapshot`, for bytes that are already on their way. @param path where they come from, if they are stored */
@@ -66,10 +71,11 @@ export async function recogniseSnapshot(
   name: string,
   input: AsyncIterator<Buffer>,
   path?: string,
+  identity?: AgeIdentity,
 ): Promise<SnapshotInput> {
   const given = await peek(input);
   const isEncrypted = binaryFormatOf(given.head) === age;
-  const stored = isEncrypted ? await peek(decrypted(name, given.chunks)) : given;
+  const stored = isEncrypted ? await peek(decrypted(name, given.chunks, identity)) : given;
   const outer = binaryFormatOf(stored.head);
   const isFile = path !== undefined && !isEncrypted && !(await isStream(path));
   // A zip file is read from its end, so it cannot come from a pipe.
@@ -81,7 +87,8 @@ export async function recogniseSnapshot(
   const format =
     binaryFormatOf(head) ?? textFormatOf(head) ?? (head[0] === 0 || head[8] === 0x0a ? ownSnapshot : undefined);
   if (format === ownSnapshot || (format !== undefined && restoreCommands.has(format))) {
-    return { name, format, chunks, path, packing, isEncrypted, file: isFile && !packing ? path : undefined };
+    const file = isFile && !packing ? path : undefined;
+    return { name, format, chunks, path, packing, file, identity: isEncrypted ? identity : undefined };
   }
   await chunks.return?.();
   // Only damage in the first bytes of its gzip keeps such an archive from being recognised.
@@ -110,10 +117,11 @@ const restoreCommands: ReadonlyMap<Format, string> = new Map([
 /** Like `openSnapshot`, but it names and refuses the snapshot of another product, except `other`. */
 export async function openOwnSnapshot(
   path: string,
+  identity?: AgeIdentity,
   purpose: 'read' | 'restore' = 'read',
   other?: Format,
 ): Promise<SnapshotInput> {
-  const input = await openSnapshot(path);
+  const input = await openSnapshot(path, identity);
   if (input.format === ownSnapshot || input.format === other) return input;
   await discard(input);
   const message = `${input.name} is ${input.format.name}, which this command cannot ${purpose}`;
@@ -212,9 +220,9 @@ async function isStream(path: string): Promise<boolean> {
  * @param other the format of another product that the caller takes too
  * @throws RaftctlError as `openSnapshot`
  */
-export async function openStoredSnapshot(path: string, other?: Format): Promise<SnapshotInput> {
+export async function openStoredSnapshot(path: string, identity?: AgeIdentity, other?: Format): Promise<SnapshotInput> {
   await refuseStream(path);
-  return openOwnSnapshot(path, 'restore', other);
+  return openOwnSnapshot(path, identity, 'restore', other);
 }
 
 /** @throws RaftctlError E_USAGE for a path that can be read only once */
@@ -226,9 +234,13 @@ export async function refuseStream(path: string): Promise<void> {
 
 /** Prepares one of our own snapshots for two passes. The first pass copies a pipe to a temporary file. */
 export async function inTwoPasses(first: SnapshotInput) {
-  const { path, onProgress } = first;
+  const { path, identity, onProgress } = first;
   if (path !== undefined && !(await isStream(path))) {
-    return { first, second: async () => reporting(await openOwnSnapshot(path), onProgress), close: async () => {} };
+    return {
+      first,
+      second: async () => reporting(await openOwnSnapshot(path, identity), onProgress),
+      close: async () => {},
+    };
   }
   const copy = await namelessFile().catch(cannotCopy);
   async function* copied() {

@@ -41,6 +41,31 @@ export interface MemberFigures {
   readonly electionsPaused: boolean | null;
 }
 
+/** The fields of `status --json` that only one kind has, and that no table shows. */
+export interface ClusterDetails {
+  readonly log?: LogData;
+  /** `node` is 0 for an alarm of the whole cluster. */
+  readonly alarms?: readonly { readonly type: string; readonly node: MemberId }[];
+  /** Nodes of a later incarnation that claimed to be members and were refused. */
+  readonly copies?: readonly { readonly id: number; readonly address: string; readonly incarnation: number }[];
+}
+
+/** The same for one member. */
+export interface MemberDetails {
+  readonly log?: LogData | null;
+  readonly progress?: ProgressData | null;
+  readonly space?: string | null;
+  readonly spaceSince?: string | null;
+  readonly cooldownMs?: number | null;
+  readonly clockAheadMs?: number | null;
+  readonly credentialsProblem?: string | null;
+  /** Acknowledged entries that it has lost. */
+  readonly lost?: { readonly first: number; readonly last: number; readonly byOthers: boolean } | null;
+  readonly dataDir?: string;
+  /** The type of its seal, such as `shamir`. */
+  readonly seal?: string;
+}
+
 /** A configuration. The index is 0 if the cluster does not tell it. */
 export interface ConfigData<Id extends MemberId = number> {
   readonly index: number;

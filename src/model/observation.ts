@@ -5,7 +5,15 @@
 import type { X509Certificate } from 'node:crypto';
 import type { RaftctlError } from '../base/errors.js';
 import type { MemberId } from '../base/member-id.js';
-import type { ClockData, ClusterFigures, CommitMark, Latency, MemberFigures } from './figures.js';
+import type {
+  ClockData,
+  ClusterDetails,
+  ClusterFigures,
+  CommitMark,
+  Latency,
+  MemberDetails,
+  MemberFigures,
+} from './figures.js';
 import type { Vitals } from './vitals.js';
 
 export type { MemberId };
@@ -53,7 +61,7 @@ export interface Observation {
   readonly latency?: Latency | undefined;
   readonly figures?: Partial<ClusterFigures> | undefined;
   /** Further fields of `status --json`. They replace general fields of the same name, and no table shows them. */
-  readonly details: Details;
+  readonly details: ClusterDetails;
 }
 
 /** The cause of an outage. Its fields replace those of the general finding. */
@@ -151,7 +159,7 @@ export interface Member<Id extends MemberId = MemberId> {
   /** Only if the command has measured them, which takes seconds. */
   readonly vitals?: Vitals | undefined;
   /** Further fields of this member in `status --json`, as in `Observation`. */
-  readonly details: Details;
+  readonly details: MemberDetails;
 }
 
 /** The settings of a cluster that promotes and removes members by itself. */
@@ -190,9 +198,6 @@ export interface NotChecked {
   readonly check: string;
   readonly reason: string;
 }
-
-/** Plain data that only one kind has. */
-export type Details = Readonly<Record<string, unknown>>;
 
 /** Something that is wrong with a cluster, or worth knowing. */
 export interface Finding {

@@ -1,7 +1,6 @@
 import { resolve } from 'node:path';
 import { RaftctlError, rethrowAfterChanges } from '../base/errors.js';
 import { nodeList } from '../base/words.js';
-import type { OnProgress } from '../input/snapshot-input.js';
 import {
   type RestoredNode,
   type RestorePlan,
@@ -18,12 +17,12 @@ import {
 } from '../storage/offline/index.js';
 import { noteOfPlan, shortId } from './recover.js';
 import { backupPath } from './reset.js';
-import { openRestoredState, originOf, readRestorable } from './restored-snapshot.js';
+import { openRestoredState, originOf, type ReadOptions, readRestorable } from './restored-snapshot.js';
 
 /** The steps of a restore, in order. Each is reported before it starts. */
 export type RestoreStep = 'check' | 'build' | 'copy' | 'begin' | 'install' | 'end';
 
-interface RestoreOptions {
+interface RestoreOptions extends ReadOptions {
   readonly dataDir: string;
   /** The snapshot file of the plan. */
   readonly file: string;
@@ -34,7 +33,6 @@ interface RestoreOptions {
   /** Folder for the backup. Default: the parent of the data directory. */
   readonly backupDir: string | undefined;
   readonly onStep?: (step: RestoreStep) => void;
-  readonly onProgress?: OnProgress;
 }
 
 /**
@@ -64,7 +62,8 @@ export async function applyRestore(plan: RestorePlan & RestoreResult, options: R
       await build(plan, options, staging, id).catch(async (thrown: unknown) => {
         // The wrong file may fail in any way before its end.
         const isRefused = thrown instanceof RaftctlError && thrown.code === 'E_REFUSED';
-        if (!isRefused) checkFile(plan, options.file, (await readRestorable(options.file)).sha256);
+        const { file, identity } = options;
+        if (!isRefused) checkFile(plan, file, (await readRestorable(file, { identity })).sha256);
         throw thrown;
       });
       if (note === undefined) {
@@ -142,8 +141,8 @@ async function build(
   folder: string,
   nodeId: number,
 ): Promise<void> {
-  const { file, planId, onProgress } = options;
-  await using state = await openRestoredState(file, plan, onProgress);
+  const { file, planId } = options;
+  await using state = await openRestoredState(file, plan, options);
   await withStore(folder, { nodeId, stateMachine: plan.stateMachine }, async (store) => {
     await store.adopt(plan.clusterId, plan.stateMachine, plan.incarnation.after);
     await installRecords(store, state.header, state.chunks);

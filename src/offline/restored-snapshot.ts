@@ -4,6 +4,7 @@ import { DATA_FORMAT } from '../base/peer-facts.js';
 import { ConfState } from '../gen/raft/v1/raft.js';
 import { BootstrapSpec } from '../gen/raftctl/v1/cluster.js';
 import { SnapshotFileHeader } from '../gen/raftctl/v1/storage.js';
+import type { AgeIdentity } from '../input/age.js';
 import { etcdSnapshot } from '../input/formats.js';
 import { discard, type OnProgress, openStoredSnapshot, reporting, withSha256 } from '../input/snapshot-input.js';
 import { NeededKeys } from '../kubernetes/encryption.js';
@@ -43,16 +44,23 @@ function isRewritten(key: Uint8Array, stateMachine: string): boolean {
   return stateMachine === 'kv' && (key[1] === Table.revisions || key[1] === Table.restored);
 }
 
-async function openRestorable(path: string, onProgress: OnProgress | undefined) {
-  return reporting(await openStoredSnapshot(path, etcdSnapshot), onProgress);
+/** How a snapshot file is read. */
+export interface ReadOptions {
+  /** For an encrypted file. */
+  readonly identity?: AgeIdentity | undefined;
+  readonly onProgress?: OnProgress | undefined;
+}
+
+async function openRestorable(path: string, { identity, onProgress }: ReadOptions) {
+  return reporting(await openStoredSnapshot(path, identity, etcdSnapshot), onProgress);
 }
 
 /** Verifies a snapshot file and returns the facts that a restore needs. @throws RaftctlError as `readSnapshotFile` */
 export async function readRestorable(
   path: string,
-  onProgress?: OnProgress,
+  options: ReadOptions = {},
 ): Promise<SnapshotFacts & { readonly excerpt?: Excerpt }> {
-  const opened = await openRestorable(path, onProgress);
+  const opened = await openRestorable(path, options);
   if (opened.format === etcdSnapshot) {
     await using file = await openImport(opened);
     return await importFacts(file);
@@ -107,11 +115,11 @@ export interface Excerpt {
 export async function restoredSha256(
   path: string,
   plan: RestorePlan,
-  { excerpt, onProgress }: { excerpt?: Excerpt | undefined; onProgress?: OnProgress | undefined } = {},
+  { excerpt, ...options }: ReadOptions & { excerpt?: Excerpt | undefined } = {},
 ): Promise<string> {
   await using state = excerpt
     ? restoredState(plan, { ...excerpt, isCopied: true, chunks: [excerpt.records] })
-    : await openRestoredState(path, plan, onProgress);
+    : await openRestoredState(path, plan, options);
   for await (const _ of state.chunks);
   return state.resultSha256();
 }
@@ -121,15 +129,15 @@ export async function restoredSha256(
  * hashes are known after the last chunk.
  * @throws RaftctlError as `readSnapshotFile`
  */
-export async function openRestoredState(path: string, plan: RestorePlan, onProgress?: OnProgress) {
+export async function openRestoredState(path: string, plan: RestorePlan, options: ReadOptions) {
   if (plan.snapshot.imported) {
-    const keys = await openImport(await openRestorable(path, onProgress));
+    const keys = await openImport(await openRestorable(path, options));
     const chunks = importedChunks(keys, plan.start.index);
     const state = restoredState(plan, { bootstrap: firstMembers(plan), isCopied: false, chunks });
     return { ...state, fileSha256: () => keys.sha256, [Symbol.asyncDispose]: () => keys[Symbol.asyncDispose]() };
   }
-  const { bootstrap, formatVersion } = await readSnapshotHeader(path);
-  const input = withSha256(await openRestorable(path, onProgress));
+  const { bootstrap, formatVersion } = await readSnapshotHeader(await openStoredSnapshot(path, options.identity));
+  const input = withSha256(await openRestorable(path, options));
   const state = restoredState(plan, {
     bootstrap,
     isCopied: formatVersion === DATA_FORMAT,

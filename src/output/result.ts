@@ -1,13 +1,16 @@
 /** The result of a command, and its warnings. */
 
 import type { MemberId } from '../model/observation.js';
+import type { WrittenFile } from './write-file.js';
 
 /** The result of a command, in every output format. */
-export interface Output {
+export interface Output<Data = unknown> {
   /** `data` of the JSON or YAML document. */
-  readonly data: unknown;
-  /** Whether the command has changed something, if `data` does not say so. */
+  readonly data: Data;
+  /** Absent if the command is not one that changes something. */
   readonly changed?: boolean;
+  /** The files that it has written. No later failure may claim that they are missing. */
+  readonly written?: readonly WrittenFile[];
   /** Text for people, without the final newline. A function is called only if the text is printed. */
   readonly text: string | (() => string | Promise<string>);
   /** Lines of `-o name`, such as `member/3`. `-q` prints the part after the slash. */
@@ -18,6 +21,11 @@ export interface Output {
   readonly value?: string | undefined;
   /** Instead of `text`, also for `-q`: stored data, which is written unchanged. */
   readonly content?: string | Uint8Array;
+}
+
+/** The result of a command that can change a cluster or a file. Tools such as Ansible read `changed`. */
+export interface ChangeOutput<Data = unknown> extends Output<Data> {
+  readonly changed: boolean;
 }
 
 /** A problem that does not fail the command. */

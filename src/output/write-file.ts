@@ -37,14 +37,11 @@ async function refuseSpecialFile(path: string): Promise<void> {
 }
 
 /** A file that is complete and has its name. */
-interface WrittenFile {
+export interface WrittenFile {
   readonly path: string;
   /** Why its name could not be flushed. */
   readonly unflushed?: string | undefined;
 }
-
-/** The files that the running command has written. From here on, no failure may claim that they are missing. */
-export const writtenFiles: WrittenFile[] = [];
 
 /**
  * Replaces a file atomically: `fill` writes a temporary file, which is flushed and renamed. An error or a signal
@@ -57,7 +54,7 @@ export async function writeWholeFile<Result>(
   mode: 0o600 | 0o644,
   fill: (file: FileHandle, partialPath: string) => Promise<Result>,
   finalPath?: (result: Result, partialPath: string) => Promise<string>,
-): Promise<Result> {
+): Promise<WrittenFile & { readonly result: Result }> {
   await refuseSpecialFile(path);
   // A unique name keeps concurrent writers from corrupting each other's file.
   const partial = `${path}.${crypto.randomUUID().slice(-12)}.partial`;
@@ -82,8 +79,7 @@ export async function writeWholeFile<Result>(
   } finally {
     removeHandler();
   }
-  writtenFiles.push({ path: written, unflushed: await flushFolderOf(written) });
-  return result;
+  return { path: written, unflushed: await flushFolderOf(written), result };
 }
 
 /** The name that a temporary file of `writeWholeFile` was to get. Undefined for any other file. */
@@ -107,7 +103,7 @@ export async function flushFolderOf(path: string): Promise<string | undefined> {
  * Writes a new file, and never overwrites one.
  * @throws RaftctlError E_CONFLICT if it exists; E_USAGE or E_DISK if it cannot be written
  */
-export function writeNewFile(path: string, text: string, mode: 0o600 | 0o644): void {
+export function writeNewFile(path: string, text: string, mode: 0o600 | 0o644): WrittenFile {
   checkFileName(path);
   try {
     const file = openSync(path, 'wx', mode);
@@ -124,7 +120,7 @@ export function writeNewFile(path: string, text: string, mode: 0o600 | 0o644): v
     }
     cannotWrite(path)(thrown);
   }
-  writtenFiles.push({ path });
+  return { path };
 }
 
 function fillAndClose(file: number, text: string, mode: number): void {
@@ -139,7 +135,7 @@ function fillAndClose(file: number, text: string, mode: number): void {
 }
 
 /** Replaces a JSON file atomically. @throws RaftctlError E_USAGE, E_DISK */
-export function writeDocumentFile(path: string, document: object, mode: 0o600 | 0o644 = 0o600): Promise<void> {
+export function writeDocumentFile(path: string, document: object, mode: 0o600 | 0o644 = 0o600): Promise<WrittenFile> {
   const text = `${JSON.stringify(document, null, 2)}\n`;
   return writeWholeFile(path, mode, (file) => file.writeFile(text));
 }

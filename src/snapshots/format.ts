@@ -2,7 +2,8 @@
 
 import type { Format } from '../input/formats.js';
 import type { SnapshotInput } from '../input/snapshot-input.js';
-import type { Details, NotChecked } from '../model/observation.js';
+import type { ConfigData } from '../model/figures.js';
+import type { NotChecked } from '../model/observation.js';
 import type { KeySource, SnapshotMember } from './key-file.js';
 import type { FullLineage } from './lineage.js';
 
@@ -34,8 +35,30 @@ export interface VerifiedSnapshot {
   /** The checks that "verified" rests on. */
   readonly checked: readonly string[];
   readonly notChecked: readonly NotChecked[];
-  /** Further fields of JSON output. */
-  readonly details: Details;
+  readonly details: SnapshotDetails;
+}
+
+/** The fields of JSON output that only some formats have. */
+export interface SnapshotDetails {
+  readonly revision?: number | null;
+  readonly keys?: number | null;
+  // Our own files, in `snapshot inspect`.
+  readonly createdAt?: string;
+  readonly clusterId?: string;
+  readonly clusterName?: string | null;
+  readonly incarnation?: number | null;
+  readonly stateMachine?: string;
+  readonly config?: ConfigData;
+  // The files of etcd.
+  readonly compactRevision?: number | null;
+  readonly leases?: number;
+  readonly consistentIndex?: number | null;
+  readonly clusterVersion?: string | null;
+  readonly authEnabled?: boolean;
+  readonly alarms?: readonly string[];
+  // The archives of Vault, Nomad and Consul.
+  readonly stateBytes?: number;
+  readonly hasSealedSums?: boolean;
 }
 
 /** The result of `snapshot inspect`. */

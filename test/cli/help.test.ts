@@ -9,8 +9,8 @@ import { ExitCode } from '../../src/base/error-codes.js';
 import { verbMethods } from '../../src/cli/command/verb-methods.js';
 import RaftctlHelp from '../../src/cli/help/help.js';
 import { exitMeanings, helpTopics } from '../../src/cli/help/topics.js';
-import { endOnFailure } from '../../src/cli/program.js';
 import { findContext } from '../../src/clusters/choosing/contexts.js';
+import { endOnFailure } from '../../src/output/stdout.js';
 import { bareConfig, documentOf, runCommand } from './run-command.js';
 
 afterEach(() => {
@@ -97,7 +97,7 @@ describe('a result that cannot be written', () => {
   function failing(code: string): string[] {
     const stdout = new PassThrough();
     const sentences: string[] = [];
-    endOnFailure(stdout, (sentence) => sentences.push(sentence));
+    endOnFailure(stdout, [], (sentence) => sentences.push(sentence));
     stdout.emit('error', Object.assign(new Error(`${code}: write`), { code }));
     return sentences;
   }

@@ -100,8 +100,8 @@ describe('the exit code says whether the file is there', () => {
 
   class Write extends BaseCommand<typeof Write> {
     async execute() {
-      await writeDocumentFile(join(folder, 'plan.json'), {});
-      return { data: null, text: 'written' };
+      const written = [await writeDocumentFile(join(folder, 'plan.json'), {})];
+      return { data: null, written, text: 'written' };
     }
   }
 

@@ -2,6 +2,7 @@ import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { reasonFlag } from '../../../src/cli/command/flags.js';
 import { needlessYesFlag, waitFlags } from '../../../src/cli/member/change-flags.js';
+import type { ChangeResult } from '../../../src/cli/results.js';
 import { abortAndSettle, changeStatusOutput } from '../../../src/operations/members/joint/change-status.js';
 
 export default class MemberChangeAbort extends ClusterCommand<typeof MemberChangeAbort> {
@@ -16,11 +17,11 @@ export default class MemberChangeAbort extends ClusterCommand<typeof MemberChang
   static override args = { id: Args.string({ description: 'id of the change' }) };
   static override flags = { reason: reasonFlag, yes: needlessYesFlag, ...waitFlags };
   static override kind = 'ChangeStatus';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'ChangeStatus'>> {
     const { data, error } = await abortAndSettle(await this.nodes(), this.args.id ?? '', this.flags, this.progress);
     this.fail(error);
-    return changeStatusOutput(data, this.tableOptions.width);
+    return { ...changeStatusOutput(data, this.tableOptions.width), data, changed: true };
   }
 }

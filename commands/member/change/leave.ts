@@ -1,6 +1,7 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { needlessYesFlag } from '../../../src/cli/member/change-flags.js';
+import type { ChangeResult } from '../../../src/cli/results.js';
 import { leaveJoint } from '../../../src/client/member-changes.js';
 import { configText, toConfigData } from '../../../src/model/configuration.js';
 import { silentVoterWarnings } from '../../../src/operations/members/joint/change-status.js';
@@ -17,13 +18,13 @@ export default class MemberChangeLeave extends ClusterCommand<typeof MemberChang
   static override args = { id: Args.string({ description: 'id of the change' }) };
   static override flags = { yes: needlessYesFlag };
   static override kind = 'Configuration';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Configuration'>> {
     const client = await this.nodes();
     const { configIndex, confState } = await leaveJoint(client.context, this.args.id ?? '');
     for (const warning of await silentVoterWarnings(client)) this.caution(warning);
     const data = toConfigData(configIndex, confState);
-    return { data, text: configText(data) };
+    return { data, changed: true, text: configText(data) };
   }
 }

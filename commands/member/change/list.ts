@@ -1,5 +1,6 @@
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../../src/cli/command/flags.js';
+import type { Result } from '../../../src/cli/results.js';
 import { hasLeader } from '../../../src/client/leadership.js';
 import { listChanges } from '../../../src/client/member-changes.js';
 import { toRecordData } from '../../../src/operations/members/joint/change-data.js';
@@ -16,7 +17,7 @@ export default class MemberChangeList extends ClusterCommand<typeof MemberChange
   static override flags = { limit: numberFlag({ description: 'show at most N changes', min: 1 }) };
   static override kind = 'ChangeList';
 
-  async execute() {
+  async execute(): Promise<Result<'ChangeList'>> {
     const client = await this.nodes();
     const [records, isLed] = await Promise.all([
       listChanges(client.context, this.flags.limit),

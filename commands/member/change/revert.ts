@@ -1,6 +1,7 @@
 import { Args } from '@oclif/core';
 import { changeCommandFlags, promotionFlags } from '../../../src/cli/member/change-flags.js';
 import { MemberCommand } from '../../../src/cli/member/member-command.js';
+import type { ChangeResult } from '../../../src/cli/results.js';
 
 export default class MemberChangeRevert extends MemberCommand<typeof MemberChangeRevert> {
   static override summary = 'undo a finished membership change';
@@ -15,9 +16,9 @@ export default class MemberChangeRevert extends MemberCommand<typeof MemberChang
   static override flags = promotionFlags;
   static override baseFlags = changeCommandFlags;
   static override kind = 'Change';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Change' | 'StepChange'>> {
     const engine = await this.jointEngine();
     return this.carryOut(await engine.revert(this.args.id));
   }

@@ -1,5 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
+import type { Result } from '../../../src/cli/results.js';
 import { changeStatusOutput, fetchChange, pollChange } from '../../../src/operations/members/joint/change-status.js';
 
 export default class MemberChangeStatus extends ClusterCommand<typeof MemberChangeStatus> {
@@ -15,7 +16,7 @@ export default class MemberChangeStatus extends ClusterCommand<typeof MemberChan
   static override flags = { watch: Flags.boolean({ description: 'print every update until the change ends' }) };
   static override kind = 'ChangeStatus';
 
-  async execute() {
+  async execute(): Promise<Result<'ChangeStatus'>> {
     const client = await this.nodes();
     let { data, end } = await fetchChange(client, this.args.id ?? '');
     if (this.flags.watch) {

@@ -2,6 +2,7 @@ import { Args } from '@oclif/core';
 import { RaftctlError } from '../../../src/base/errors.js';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { waitFlags } from '../../../src/cli/member/change-flags.js';
+import type { Result } from '../../../src/cli/results.js';
 import { watchChange } from '../../../src/client/member-changes.js';
 import { phaseNames } from '../../../src/client/wire-names.js';
 import { stillRunning } from '../../../src/operations/members/joint/change-data.js';
@@ -21,7 +22,7 @@ export default class MemberChangeWatch extends ClusterCommand<typeof MemberChang
   static override flags = { 'wait-timeout': waitFlags['wait-timeout'] };
   static override kind = 'ChangeStatus';
 
-  async execute() {
+  async execute(): Promise<Result<'ChangeStatus'>> {
     const client = await this.nodes();
     const { data: before, end: ended } = await fetchChange(client, this.args.id ?? '');
     if (before.endedAt !== null) {

@@ -1,6 +1,7 @@
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { memberArg, wholeClusterFlags } from '../../../src/cli/command/flags.js';
 import { setElections } from '../../../src/cli/node/leading.js';
+import type { ChangeResult } from '../../../src/cli/results.js';
 
 export default class NodeElectionPause extends ClusterCommand<typeof NodeElectionPause> {
   static override summary = 'keep a node from becoming the leader';
@@ -14,9 +15,9 @@ export default class NodeElectionPause extends ClusterCommand<typeof NodeElectio
   static override baseFlags = wholeClusterFlags;
   static override args = { id: memberArg({ description: 'id or name of the node', required: true }) };
   static override kind = 'Elections';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'Elections'>> {
     const id = await this.nodeId(this.args.id);
     return setElections(await this.nodes(), id, true);
   }

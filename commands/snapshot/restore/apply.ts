@@ -11,6 +11,7 @@ import {
 } from '../../../src/cli/command/flags.js';
 import { readSealed } from '../../../src/cli/recovery/plan-command.js';
 import { restoreConfirmedBy, restoredText, restoreStepText } from '../../../src/cli/recovery/restore.js';
+import type { ChangeResult } from '../../../src/cli/results.js';
 import { resolveNode } from '../../../src/input/member-names.js';
 import { confirmName } from '../../../src/output/confirm.js';
 import { progressBar } from '../../../src/output/progress-bar.js';
@@ -33,9 +34,9 @@ export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRes
     ...identityFlags,
   };
   static override kind = 'RestoreApply';
-  static override mutating = true;
+  static override readonly mutating = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'RestoreApply'>> {
     const { 'data-dir': dataDir, 'backup-dir': backupDir, snapshot: file, id, confirm } = this.flags;
     const { plan: planFile } = this.args;
     const plan = await readSealed('RestorePlan', planFile);
@@ -47,6 +48,7 @@ export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRes
       dataDir,
       backupDir,
       file,
+      identity: this.ageIdentity,
       nodeId,
       planId: plan.sha256,
       onStep: (step) => {
@@ -60,7 +62,12 @@ export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRes
     const data = { ...node, others: plan.members.map(({ id }) => id).filter((id) => id !== node.id) };
     return {
       data,
-      text: restoredText(data, { plan: planFile, snapshot: file }, plan.stateMachine === 'kv'),
+      changed: !node.already,
+      text: restoredText(
+        data,
+        { plan: planFile, snapshot: file, identity: this.ageIdentity },
+        plan.stateMachine === 'kv',
+      ),
       names: [`node/${node.id}`],
     };
   }

@@ -28,6 +28,7 @@ import {
   restoreConfirmedBy,
   restorePlanText,
 } from '../../../src/cli/recovery/restore.js';
+import type { ChangeResult } from '../../../src/cli/results.js';
 import { Risk } from '../../../src/clusters/recovery.js';
 import { resolvePlaces } from '../../../src/input/member-names.js';
 import { localUser } from '../../../src/operations/members/local-user.js';
@@ -66,9 +67,9 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
     }),
   };
   static override kind = 'RestorePlan';
-  static override writesFiles = true;
+  static override readonly writesFiles = true;
 
-  async execute() {
+  async execute(): Promise<ChangeResult<'RestorePlan' | 'ManualPlan'>> {
     // The parsed addresses have lost their schemes.
     const peers = this.raw.flatMap((token) => (token.type === 'flag' && token.flag === 'peer' ? token.input : []));
     const other = await this.planOtherKind('RESTORE PLAN', [this.args.snapshot], (recovery, options) =>
@@ -79,7 +80,10 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
     const { peer, learner, name, reason, 'same-cluster': isSame } = this.flags;
     const { snapshot } = this.args;
     const out = this.outFile(this.flags);
-    const { excerpt, ...facts } = await withProgressBar('reading', (update) => readRestorable(snapshot, update));
+    const identity = this.ageIdentity;
+    const { excerpt, ...facts } = await withProgressBar('reading', (onProgress) =>
+      readRestorable(snapshot, { identity, onProgress }),
+    );
     const voters = peer && (await ofFlag('--peer', () => resolvePlaces(peer, facts)));
     const learners = learner && (await ofFlag('--learner', () => resolvePlaces(learner, facts)));
     const plan = planRestore(facts, {
@@ -109,12 +113,12 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
       withProgressBar('computing the result', async (onProgress) =>
         sealDocument('RestorePlan', {
           ...plan,
-          resultSha256: await restoredSha256(snapshot, plan, { excerpt, onProgress }),
+          resultSha256: await restoredSha256(snapshot, plan, { excerpt, identity, onProgress }),
         }),
       );
     const next = applySteps(
       plan.members.map(({ id }) => id),
-      { plan: out ?? '', snapshot },
+      { plan: out ?? '', snapshot, identity },
     ).join('\n');
     return this.save(
       { data, text, next, names: plan.members.map(({ id }) => `node/${id}`) },

@@ -3,12 +3,11 @@ import { Command } from '@oclif/core/command';
 import { type RaftctlError, usageError } from '../../base/errors.js';
 import type { Context } from '../../clusters/access/choice.js';
 import { clusterVariables } from '../../clusters/access/variables.js';
-import { useIdentity } from '../../input/age.js';
-import type { Output, Warning } from '../../output/result.js';
+import { type AgeIdentity, ageIdentityAt } from '../../input/age.js';
+import type { ChangeOutput, Output, Warning } from '../../output/result.js';
+import { endOnFailure, flushOutput } from '../../output/stdout.js';
 import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../../output/style.js';
 import { fitMessage, type TableOptions } from '../../output/table.js';
-import { writtenFiles } from '../../output/write-file.js';
-import { showsChange } from './changed.js';
 import {
   type ClusterIdentity,
   colorChoiceOf,
@@ -33,12 +32,12 @@ import type { LongList } from './long-list.js';
 export abstract class BaseCommand<C extends typeof Command> extends Command {
   static override baseFlags = outputFlags;
   static override flags = {};
-  /** Name of the type of `data`. */
+  /** The name of the type of `data`, from `Results`. */
   static kind = 'Object';
   /** Whether the command may change the cluster. If so, its errors say what was changed. */
-  static mutating = false;
+  static readonly mutating: boolean = false;
   /** Whether its job is to write files. Its document then has `changed` too. */
-  static writesFiles = false;
+  static readonly writesFiles: boolean = false;
 
   protected flags!: Interfaces.InferredFlags<Omit<C['baseFlags'], keyof C['flags']> & C['flags']>;
   protected args!: Interfaces.InferredArgs<C['args']>;
@@ -55,6 +54,8 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   protected resultStream: NodeJS.WritableStream = process.stdout;
   /** Set by a command whose `data` has the placeholder of this list. */
   protected longList: LongList | undefined;
+  /** The file of `--identity`, which opens encrypted snapshots. */
+  protected ageIdentity: AgeIdentity | undefined;
   protected source: Source | undefined;
   protected identity: ClusterIdentity | undefined;
   /** Whether the output suggested commands that do not name their cluster. */
@@ -65,7 +66,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   readonly #warnings: Warning[] = [];
 
   /** Does the work. A command that streams its output returns nothing. */
-  protected abstract execute(): Promise<Output | undefined> | Promise<void>;
+  protected abstract execute(): Promise<OutputOf<C> | undefined> | Promise<void>;
 
   override async init(): Promise<void> {
     await super.init();
@@ -76,7 +77,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     this.values = flags;
     this.args = args as typeof this.args;
     await this.#printAs(flags);
-    useIdentity(this.values['identity'] as string | undefined);
+    this.ageIdentity = ageIdentityAt(this.values['identity'] as string | undefined);
     // Node replaces invalid bytes by this character, so two different keys would become the same.
     if (this.argv.some((word) => word.includes('\ufffd'))) {
       const hint = String.raw`give such values in a file or on standard input, and such keys as "a\xff" to raftctl kv txn`;
@@ -86,13 +87,18 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   }
 
   async run(): Promise<void> {
-    writtenFiles.length = 0;
-    const output = await this.execute();
-    for (const { path, unflushed } of writtenFiles) {
+    const output: Output | void = await this.execute();
+    if (output === undefined) return;
+    const { written = [] } = output;
+    if (written.length === 0) return this.#print(output);
+    for (const { path, unflushed } of written) {
       const message = `${path} is written, but a power cut may still undo that: its folder was not flushed: ${unflushed}`;
       if (unflushed !== undefined) this.caution({ code: 'W_NOT_FLUSHED', message });
     }
-    if (output !== undefined) await this.#print(output);
+    const paths = written.map(({ path }) => path);
+    using _ = endOnFailure(process.stdout, paths);
+    await this.#print(output);
+    await flushOutput();
   }
 
   /** If there is an error, prints it after the output and exits with its code. The first error wins. */
@@ -219,13 +225,12 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     else await this.longList.write(text, this.resultStream);
   }
 
-  /** A change that may have happened counts. Undefined for a command that changes nothing. */
+  /** If the command has failed, its error decides, and a change that may have happened counts. */
   #hasChanged(output: Output | undefined, failure: RaftctlError | undefined): boolean | undefined {
-    if (output?.changed !== undefined) return output.changed;
-    if (writtenFiles.length > 0) return true;
+    if (failure === undefined || (output !== undefined && this.#isFailureInOutput)) return output?.changed;
+    if (output?.written?.length) return true;
     if (!this.mutating && !(this.ctor as typeof BaseCommand).writesFiles) return undefined;
-    if (this.values['dry-run']) return false;
-    return failure === undefined || failure.code === 'E_DIFFERS' ? showsChange(output?.data) : failure.changed !== 'no';
+    return failure.changed !== 'no' && !this.values['dry-run'];
   }
 
   protected override async finally(error: Error | undefined): Promise<void> {
@@ -241,6 +246,9 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     process.stderr.write(`${isDocument(this.format) ? firstLine : whole}\n`);
   }
 }
+
+/** A command that can change something must say whether it has. */
+type OutputOf<C> = C extends { readonly mutating: true } | { readonly writesFiles: true } ? ChangeOutput : Output;
 
 type Values = Record<string, unknown>;
 

@@ -38,15 +38,25 @@ export abstract class ContextCommand<C extends typeof Command> extends BaseComma
 
 /** A context in a document. */
 export function contextData(context: Context & { readonly file: string }) {
-  const { name, kind, endpoints, region, clusterId, tls, tokenFile, user, passwordFile, file } = context;
-  const { mode, ca, caFolder, cert, key, serverName, skipVerify = false } = tls;
-  const orNull = <Fields extends object>(fields: Fields) =>
-    Object.fromEntries(Object.entries(fields).map(([field, value]) => [field, value ?? null]));
+  const { name, kind = null, endpoints, region = null, clusterId = null, tls, file } = context;
+  const { tokenFile = null, user = null, passwordFile = null } = context;
+  const {
+    mode = null,
+    ca = null,
+    caFolder = null,
+    cert = null,
+    key = null,
+    serverName = null,
+    skipVerify = false,
+  } = tls;
   return {
     name,
-    ...orNull({ kind, endpoints, region, clusterId }),
-    tls: orNull({ mode, ca, caFolder, cert, key, serverName, skipVerify }),
-    auth: orNull({ tokenFile, user, passwordFile }),
+    kind,
+    endpoints,
+    region,
+    clusterId,
+    tls: { mode, ca, caFolder, cert, key, serverName, skipVerify },
+    auth: { tokenFile, user, passwordFile },
     protected: context.protected,
     file,
   };

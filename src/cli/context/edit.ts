@@ -9,7 +9,7 @@ import { shellWord } from '../../base/shell-word.js';
 import { readInputFile } from '../../input/read-input.js';
 import { isMapping, needsQuotes, yamlBytesMax } from '../../input/yaml-file.js';
 import { endings, onFatalSignal } from '../../output/interrupted.js';
-import { cannotWrite, writeWholeFile } from '../../output/write-file.js';
+import { cannotWrite, type WrittenFile, writeWholeFile } from '../../output/write-file.js';
 
 /** Every scalar stays as it was written. */
 const parseOptions = { schema: 'failsafe', customTags: ['null' as const], uniqueKeys: false };
@@ -20,7 +20,10 @@ const lockPace = { intervalMs: 20, timeoutMs: 10_000 };
  * @param change runs while no other command can change the file, and must first check that it is valid
  * @throws RaftctlError E_USAGE or E_DISK if it cannot be written; E_CONFLICT if it stays locked
  */
-export async function editConfig<Result>(file: string, change: (config: Document) => Promise<Result>): Promise<Result> {
+export async function editConfig<Result>(
+  file: string,
+  change: (config: Document) => Promise<Result>,
+): Promise<{ result: Result; written: WrittenFile[] }> {
   const path = existsSync(file) ? await realpath(file) : file;
   if (existsSync(path) && !(await stat(path)).isFile()) throw usageError(`${file} is not a regular file`);
   await mkdir(dirname(path), { recursive: true, mode: 0o700 }).catch(cannotWrite(file));
@@ -31,14 +34,14 @@ export async function editConfig<Result>(file: string, change: (config: Document
   const config = documents.find(({ contents }) => isMap(contents)) ?? documents[0]!;
   const before = JSON.stringify(config);
   const result = await change(config);
-  if (JSON.stringify(config) === before) return result;
+  if (JSON.stringify(config) === before) return { result, written: [] };
   // A rename would also replace a read-only file.
   if (old) await access(path, constants.W_OK).catch(cannotWrite(file));
-  await writeWholeFile(path, 0o600, async (partial) => {
+  const written = await writeWholeFile(path, 0o600, async (partial) => {
     await partial.writeFile(textLike(text, documents));
     if (old) await partial.chown(old.uid, old.gid).then(() => partial.chmod(old.mode));
   });
-  return result;
+  return { result, written: [written] };
 }
 
 /** Without it, one of two concurrent changes would be lost. */

@@ -10,7 +10,7 @@ import { type Assessment, assess, diagnose, doctorError, outageOf } from '../../
 import { isUncertain } from '../../diagnosis/cluster-rules.js';
 import { answers } from '../../diagnosis/members.js';
 import { measure, withVitals } from '../../operations/measuring/measure.js';
-import type { Output, Warning } from '../../output/result.js';
+import type { Warning } from '../../output/result.js';
 import { escapeControl } from '../../output/style.js';
 import { renderTable, type TableOptions, usualWidth } from '../../output/table.js';
 import { originOf, toEnvelope } from '../command/documents.js';
@@ -92,7 +92,7 @@ export async function askFleet(
   command: keyof typeof questions,
   timing: Timing,
   options: TableOptions & { readonly wide: boolean },
-): Promise<Output & { readonly error: RaftctlError | undefined }> {
+) {
   const { contexts } = await listContexts(configFiles(process.env, undefined));
   if (contexts.length === 0) throw usageError('there is no context', 'to save one: raftctl context add --help');
   const all = new Array<Answer>(contexts.length);

@@ -28,6 +28,9 @@ interface Part {
   readonly missing?: { readonly what: string; readonly reason: string };
 }
 
+/** `bundle` in the data of `doctor`. */
+export type BundleData = Awaited<ReturnType<typeof writeBundle>>['bundle'];
+
 /**
  * Collects a bundle, and writes it as a gzipped tar file that only its owner can read. Parts that cannot be fetched
  * are listed in the result and in `manifest.json`.
@@ -52,8 +55,8 @@ export async function writeBundle(
   const files: Files = { 'manifest.json': { createdAt: now, clusterId: seen.cluster.id, clientVersion, missing } };
   for (const part of parts) Object.assign(files, part.files);
   const archive = await pack(files, now);
-  await writeWholeFile(file, 0o600, (handle) => handle.writeFile(archive));
-  return { file, bytes: archive.length, files: Object.keys(files), missing };
+  const written = await writeWholeFile(file, 0o600, (handle) => handle.writeFile(archive));
+  return { bundle: { file, bytes: archive.length, files: Object.keys(files), missing }, written };
 }
 
 // Importing the enum would load gRPC.
@@ -129,7 +132,7 @@ async function pack(files: Files, mtime: Date): Promise<Buffer> {
 }
 
 /** The size of a bundle, and its missing parts. */
-export function bundleText({ file, bytes, files, missing }: Awaited<ReturnType<typeof writeBundle>>, width: number) {
+export function bundleText({ file, bytes, files, missing }: BundleData, width: number) {
   const lines = [
     `wrote ${file}: ${counted(files.length, 'file')}, ${formatBytes(bytes)}`,
     ...missing.map(({ what, reason }) => `  without ${what}: ${reason}`),

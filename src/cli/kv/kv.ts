@@ -10,7 +10,6 @@ import type {
   WriteResult,
 } from '../../client/index.js';
 import type { Keys } from '../../clusters/keys/keys.js';
-import type { Output } from '../../output/result.js';
 import { stringifyWithRaw } from '../command/documents.js';
 import type { OutputFormat } from '../command/flags.js';
 import { readPayload } from './payload.js';
@@ -30,13 +29,14 @@ export function toKvValueData(key: string, pair: PreviousPair | undefined) {
 }
 
 /** Output of `kv put`, `kv delete` and `kv cas`: `greeting version 3 index 42`. etcd tells no index. */
-export function kvWriteOutput(key: string, response: WriteResult, requestId: RequestId, applied: boolean): Output {
+export function kvWriteOutput(key: string, response: WriteResult, requestId: RequestId, applied: boolean) {
   const { index = null, term = null, version, duplicate } = response;
   const prev = response.previous === undefined ? null : toKvValueData(key, response.previous);
   const data = { key, index, term, requestId, version, applied, duplicate, prev };
   const result = version === 0 ? 'deleted' : `version ${version}`;
   const text = `${storedText(key)} ${result}${index === null ? '' : ` index ${index}`}${duplicate ? APPLIED_BEFORE : ''}`;
-  return applied ? { data, text, names: [`key/${storedText(key)}`] } : { data, text: '' };
+  const changed = applied && !duplicate;
+  return applied ? { data, changed, text, names: [`key/${storedText(key)}`] } : { data, changed, text: '' };
 }
 
 /** Output of `kv delete --prefix`. */
@@ -44,7 +44,7 @@ export function prefixDeletedOutput(
   prefix: string,
   result: { deleted: number; revision: number; duplicate: boolean },
   requestId: RequestId,
-): Output {
+) {
   const text = `${counted(result.deleted, 'key')} deleted, revision ${result.revision}${result.duplicate ? APPLIED_BEFORE : ''}`;
   return {
     data: { prefix, ...result, requestId },
@@ -55,7 +55,7 @@ export function prefixDeletedOutput(
 }
 
 /** Output of `kv txn`. The text is laid out like that of etcdctl. */
-export function txnOutput(txn: KvTxnResult, requestId: RequestId): Output {
+export function txnOutput(txn: KvTxnResult, requestId: RequestId) {
   const results = txn.results.map((result) =>
     result.op === 'get' ? { ...result, pairs: result.pairs.map((pair) => toKvValueData(pair.key, pair)) } : result,
   );
@@ -89,8 +89,12 @@ export function kvEventLine(event: KvEvent, format: OutputFormat): string {
   if (format === 'quiet') return keyText(event);
   if (format === 'name') return `key/${keyText(event)}`;
   if (format !== 'ndjson') return `${version} ${type} ${keyText(event)}${type === 'put' ? ` ${valueText(event)}` : ''}`;
-  const value = type === 'put' ? valueData(event) : { value: null };
-  return stringifyWithRaw({ type, ...keyData(event), ...value, version }, JSON.stringify);
+  return stringifyWithRaw(toKvEventData(event), JSON.stringify);
+}
+
+export function toKvEventData(event: KvEvent) {
+  const { type, version } = event;
+  return { type, ...keyData(event), ...(type === 'put' ? valueData(event) : { value: null }), version };
 }
 
 interface ExpectFlags {
@@ -122,11 +126,12 @@ export function noSuchKey(key: string, revision?: number): RaftctlError {
 }
 
 /** Output of `register write` and `register cas`: `version 3 index 42`. */
-export function registerWriteOutput(response: WriteResult, requestId: string, applied: boolean): Output {
+export function registerWriteOutput(response: WriteResult, requestId: string, applied: boolean) {
   const { index, term, version, duplicate } = response;
   const text = applied ? `version ${version} index ${index}${duplicate ? APPLIED_BEFORE : ''}` : '';
   return {
     data: { index, term, requestId, version, applied, duplicate },
+    changed: applied && !duplicate,
     text,
     value: applied ? String(version) : undefined,
   };

@@ -4,7 +4,6 @@ import { counted } from '../../base/words.js';
 import type { Client, ProposeOptions, ProposeOutcome, ProposeResult } from '../../client/index.js';
 import { RefusalMark } from '../../client/refusal-mark.js';
 import { isJson } from '../../input/read-file.js';
-import type { Output } from '../../output/result.js';
 import { APPLIED_BEFORE } from './kv.js';
 import { encodeBytes, type Proposals } from './payload.js';
 
@@ -16,7 +15,7 @@ export async function proposeAll(
   client: Client,
   items: Proposals,
   options: ProposeOptions,
-): Promise<{ output: Output; error?: RaftctlError }> {
+): Promise<{ output: ReturnType<typeof proposalOutput>; error?: RaftctlError }> {
   const tally = new Tally();
   if (items instanceof Uint8Array) tally.add({ ok: true, position: 0, ...(await client.propose(items, options)) });
   else await proposeBatch(client, items, options, tally);
@@ -133,7 +132,7 @@ function batchError({ count, failed, expired, refusal, stop }: Tally, requestId:
 }
 
 /** `firstIndex` is that of the earliest result that the cluster has kept. */
-function proposalOutput({ index, term, result: bytes }: ProposeResult, tally: Tally, requestId: string): Output {
+function proposalOutput({ index, term, result: bytes }: ProposeResult, tally: Tally, requestId: string) {
   const { count, duplicates, firstIndex, failed, forgotten } = tally;
   const encoded = bytes.length === 0 ? undefined : encodeBytes(bytes);
   const result = { result: encoded?.data ?? null, resultEncoding: encoded?.dataEncoding ?? null };
@@ -143,7 +142,7 @@ function proposalOutput({ index, term, result: bytes }: ProposeResult, tally: Ta
   const some = duplicates > 0 ? ` (${duplicates} of them applied before)` : '';
   const text = `${position} term ${term}${duplicate ? APPLIED_BEFORE : some}`;
   const data = { index, term, requestId, ...result, duplicate, count, duplicates, firstIndex, failed };
-  return { data, text, names: [`entry/${index}`] };
+  return { data, changed: !duplicate, text, names: [`entry/${index}`] };
 }
 
 /** The warning for a cluster with the state machine `kv`, on which a proposal has no effect. */

@@ -5,7 +5,7 @@ import { shellWord } from '../../base/shell-word.js';
 import type { KvPair } from '../../client/index.js';
 import { lastDeletion, readerOf } from '../../clusters/keys/file-reader.js';
 import type { KeyReader } from '../../clusters/keys/keys.js';
-import { identityPath } from '../../input/age.js';
+import type { AgeIdentity } from '../../input/age.js';
 import { inputName } from '../../input/read-input.js';
 import { openSnapshot, type SnapshotInput } from '../../input/snapshot-input.js';
 import { placeOf } from '../../kubernetes/keys.js';
@@ -17,16 +17,21 @@ import { noSuchKey } from './kv.js';
 /** Verifies a file, and runs work on it with a progress bar. @throws RaftctlError E_USAGE, E_CORRUPT */
 export async function withKeyFile<Result>(
   path: string,
+  identity: AgeIdentity | undefined,
   work: (file: KeyFile) => Promise<Result>,
-  open: (path: string) => Promise<SnapshotInput> = openSnapshot,
+  open: (path: string, identity?: AgeIdentity) => Promise<SnapshotInput> = openSnapshot,
 ): Promise<Result> {
   using bar = progressBar(`reading ${inputName(path)}`, 'bytes');
-  await using file = await openKeyFile(await open(path), bar.update);
+  await using file = await openKeyFile(await open(path, identity), bar.update);
   return await work(file);
 }
 
-export function withFileReader<Result>(path: string, work: (keys: KeyReader) => Promise<Result>): Promise<Result> {
-  return withKeyFile(path, (file) => work(readerOf(file)));
+export function withFileReader<Result>(
+  path: string,
+  identity: AgeIdentity | undefined,
+  work: (keys: KeyReader) => Promise<Result>,
+): Promise<Result> {
+  return withKeyFile(path, identity, (file) => work(readerOf(file)));
 }
 
 /**
@@ -35,17 +40,17 @@ export function withFileReader<Result>(path: string, work: (keys: KeyReader) => 
  */
 export function getFromFile(
   path: string,
+  identity: AgeIdentity | undefined,
   key: string,
   revision: number | undefined,
   kept: readonly string[],
 ): Promise<KvPair | RaftctlError> {
   if (key === '') checkKey(key);
-  return withKeyFile(path, async (file) => {
+  return withKeyFile(path, identity, async (file) => {
     const pair = await readerOf(file).get(key, { revision });
     if (pair !== undefined) return pair;
     const missing = noSuchKey(key, revision);
-    const identity = identityPath();
-    const source = [path, ...(identity ? ['--identity', identity] : [])].map(shellWord).join(' ');
+    const source = [path, ...(identity ? ['--identity', identity.path] : [])].map(shellWord).join(' ');
     const deleted = await lastDeletion(file, key);
     if (deleted === undefined) return missing.with({ hint: `raftctl kv list --snapshot ${source}` });
     const fact = `it was deleted at revision ${deleted}`;

@@ -9,7 +9,6 @@ import type { PrefixRow } from '../../clusters/keys/usage/prefix-tree.js';
 import type { Usage } from '../../clusters/keys/usage/tally.js';
 import { type CensusResult, REWRITE_SECRETS, type SecretCount } from '../../kubernetes/census.js';
 import { barMarks, stackedBar } from '../../output/bars.js';
-import type { Output } from '../../output/result.js';
 import { factsText } from '../../output/style.js';
 import { fitSentence, type TableOptions, usualWidth } from '../../output/table.js';
 import { encodeBytes } from './payload.js';
@@ -46,22 +45,22 @@ const nameColumnsMin = 20;
 const namespacesShown = 10;
 
 /** The report on the stored keys. */
-export function storedOutput(usage: StoredUsage, origin: Origin, layout: Layout): Output {
+export function storedOutput(usage: StoredUsage, origin: Origin, layout: Layout) {
   const { total, revision, oldestRevision, isPartial } = usage;
   const { source, prefix, database } = origin;
   const data = {
     ...{ source, prefix, revision, oldestRevision, database },
     ...{ historyEstimated: source === 'cluster', partial: isPartial, total },
     prefixes: usage.prefixes.map((row) => ({ ...rowData(row), ...figuresOf(row) })),
-    largest: usage.largest.map(({ name, liveBytes }) => ({ ...nameData('key', name), liveBytes })),
+    largest: usage.largest.map(({ name, liveBytes }) => ({ ...keyData(name), liveBytes })),
     mostRewritten: usage.rewritten.map(({ name, keys, liveBytes, oldRevisions, historyBytes }) => ({
-      ...nameData('key', name),
+      ...keyData(name),
       ...{ deleted: keys === 0, liveBytes, oldRevisions, historyBytes },
     })),
     leased: { keys: usage.leased.keys, liveBytes: usage.leased.liveBytes },
     leases: usage.leases.map(({ name, keys, liveBytes, common }) => ({
       ...{ id: leaseText(name), keys, liveBytes },
-      ...nameData('prefix', common),
+      ...prefixData(common),
     })),
     ...(usage.kubernetes && { kubernetes: kubernetesData(usage.kubernetes, source) }),
   };
@@ -95,12 +94,12 @@ export function plainSecretsError({ kubernetes }: StoredUsage): RaftctlError | u
 }
 
 /** The report on the writes of a period. The tally has each write as an old revision. */
-export function writesOutput(usage: Usage, prefix: string, periodMs: number, layout: Layout): Output {
+export function writesOutput(usage: Usage, prefix: string, periodMs: number, layout: Layout) {
   const written = ({ oldRevisions, historyBytes }: Figures) => ({ writes: oldRevisions, bytes: historyBytes });
   const data = {
     ...{ prefix, periodMs, partial: usage.isPartial, total: written(usage.total) },
     prefixes: usage.prefixes.map((row) => ({ ...rowData(row), ...written(row) })),
-    mostWritten: usage.rewritten.map((key) => ({ ...nameData('key', key.name), ...written(key) })),
+    mostWritten: usage.rewritten.map((key) => ({ ...keyData(key.name), ...written(key) })),
   };
   return { data, text: () => writesReport(usage, periodMs, layout), names: prefixNames(usage) };
 }
@@ -277,13 +276,18 @@ function nameText(name: string): string {
   return storedText(dataEncoding === 'utf8' ? data : bytes);
 }
 
-function nameData(field: 'key' | 'prefix', name: string) {
-  const { data, dataEncoding } = encodeBytes(Buffer.from(name, 'latin1'));
-  return { [field]: data, [`${field}Encoding`]: dataEncoding };
+function keyData(name: string) {
+  const { data: key, dataEncoding: keyEncoding } = encodeBytes(Buffer.from(name, 'latin1'));
+  return { key, keyEncoding };
+}
+
+function prefixData(name: string) {
+  const { key: prefix, keyEncoding: prefixEncoding } = keyData(name);
+  return { prefix, prefixEncoding };
 }
 
 function rowData({ name, level, isRest }: PrefixRow) {
-  return { ...nameData('prefix', name), level, rest: isRest };
+  return { ...prefixData(name), level, rest: isRest };
 }
 
 function prefixNames({ prefixes }: Usage): string[] {

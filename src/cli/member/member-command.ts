@@ -13,7 +13,6 @@ import { JointEngine } from '../../operations/members/joint/engine.js';
 import type { ChangeOptions } from '../../operations/members/options.js';
 import { StepEngine } from '../../operations/members/single-steps/engine.js';
 import { canAsk } from '../../output/confirm.js';
-import type { Output } from '../../output/result.js';
 import type { MemberRequest } from '../../planning/members/request.js';
 import { ClusterCommand } from '../command/cluster-command.js';
 import { changeText, planText, toFitScreen } from './plan-text.js';
@@ -23,7 +22,7 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
   protected override readonly needsLeaderForNames = true;
 
   /** Plans, confirms and makes a change. */
-  protected async change(request: MemberRequest): Promise<Output> {
+  protected async change(request: MemberRequest) {
     return this.carryOut(await (await this.engine(request.verb)).prepare(request, false));
   }
 
@@ -44,14 +43,14 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
   }
 
   /** Runs a change, or with `--dry-run` shows its plan. */
-  protected async carryOut(change: Change): Promise<Output> {
+  protected async carryOut(change: Change) {
     if (!this.#options['dry-run']) return change.run();
     const plan = await change.plan();
     for (const warning of checkWarnings(plan.checks)) this.note(warning);
     this.advise(plan);
     this.fail(plan.refusal ?? toleranceError(plan, this.#options['require-tolerance']));
     const text = async () => `${await this.textOf(plan)}\nDry run: nothing was changed.`;
-    return { data: plan.data, text, names: plan.names };
+    return { data: plan.data, changed: false, text, names: plan.names };
   }
 
   protected textOf(plan: Plan): Promise<string> {

@@ -3,7 +3,6 @@ import { memberWord } from '../../base/member-id.js';
 import type { Client, ClientOptions } from '../../client/index.js';
 import type { Transfer } from '../../clusters/model.js';
 import type { Member } from '../../model/observation.js';
-import type { Output } from '../../output/result.js';
 import { escapeControl } from '../../output/style.js';
 import { ClusterCommand } from '../command/cluster-command.js';
 
@@ -12,7 +11,7 @@ export const yesFlag = Flags.boolean({ char: 'y', description: 'do not ask; only
 /** Base class of `leader transfer` and `leader step-down`. */
 export abstract class LeadershipCommand<C extends typeof Command> extends ClusterCommand<C> {
   static override kind = 'Transfer';
-  static override mutating = true;
+  static override readonly mutating = true;
 
   /** Names the cluster of another product before its leadership moves, and returns its members. */
   protected async introduce(): Promise<readonly Member[]> {
@@ -30,13 +29,15 @@ export abstract class LeadershipCommand<C extends typeof Command> extends Cluste
 }
 
 /** Output of `leader transfer` and `leader step-down`. `to` is null if there is no new leader yet. */
-export function transferOutput(transfer: Transfer, members: readonly Member[] = []): Output {
+export function transferOutput(transfer: Transfer, members: readonly Member[] = []) {
   const { from, to, term = null, elapsedMs: ms, unchanged } = transfer;
   const result = unchanged ? 'unchanged' : to === 0 ? 'stepped-down' : 'transferred';
-  const data = { from, to: to || null, term, ms, result };
+  const data = { from, to: to || null, term, ms, result } as const;
   const inTerm = term === null ? '' : ` in term ${term}`;
-  if (to === 0) return { data, text: `node ${from} stepped down${inTerm}` };
-  return { data, text: escapeControl(`node ${memberWord(to, members)} leads${inTerm}`), names: [`member/${to}`] };
+  const changed = !unchanged;
+  if (to === 0) return { data, changed, text: `node ${from} stepped down${inTerm}` };
+  const text = escapeControl(`node ${memberWord(to, members)} leads${inTerm}`);
+  return { data, changed, text, names: [`member/${to}`] };
 }
 
 /** The warning of a repeated request. */
@@ -48,8 +49,8 @@ export function sessionOf(command: string, requestId: string | undefined): Parti
 }
 
 /** Pauses or resumes elections on a node. */
-export async function setElections(client: Client, id: number, paused: boolean): Promise<Output> {
+export async function setElections(client: Client, id: number, paused: boolean) {
   const { unchanged, leader } = await client.setElections(id, paused ? 'paused' : 'enabled');
   const text = `elections are ${unchanged ? 'already ' : ''}${paused ? 'paused' : 'enabled'} on node ${id}`;
-  return { data: { id, paused, unchanged, leader: leader ?? null }, text, names: [`node/${id}`] };
+  return { data: { id, paused, unchanged, leader: leader ?? null }, changed: !unchanged, text, names: [`node/${id}`] };
 }

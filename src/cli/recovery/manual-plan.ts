@@ -1,10 +1,12 @@
 /** `snapshot restore plan` and `recover plan` for a kind of cluster whose own tools do the work. */
+
 import { stat } from 'node:fs/promises';
 import { optional, usageError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
 import type { Connector } from '../../clusters/choosing/connector.js';
 import { ownKind } from '../../clusters/choosing/kinds.js';
 import type { ManualPlan, ManualStep, Recovery } from '../../clusters/recovery.js';
+import type { AgeIdentity } from '../../input/age.js';
 import { ownSnapshot } from '../../input/formats.js';
 import { discard, openSnapshot } from '../../input/snapshot-input.js';
 import { escapeControl, type Style } from '../../output/style.js';
@@ -20,10 +22,11 @@ export async function recoveryOf(
   connector: Connector,
   typed: string | undefined,
   [first]: readonly string[],
+  identity: AgeIdentity | undefined,
   command: string,
 ): Promise<Recovery | undefined> {
   if (typed === ownKind.name) return undefined;
-  if (typed === undefined && first !== undefined && !(await mayBeForeign(first))) return undefined;
+  if (typed === undefined && first !== undefined && !(await mayBeForeign(first, identity))) return undefined;
   const { kind } = (await (typed === undefined ? optional(connector.detect()) : connector.detect())) ?? {};
   if (kind === ownKind && typed !== undefined) {
     throw usageError(`the endpoints are raftctl's own nodes, and --kind says ${typed}`, 'give others with -e');
@@ -35,10 +38,10 @@ export async function recoveryOf(
 }
 
 /** Whether a path is a folder, or another product's snapshot. A pipe is left unread. */
-async function mayBeForeign(path: string): Promise<boolean> {
+async function mayBeForeign(path: string, identity: AgeIdentity | undefined): Promise<boolean> {
   const found = await stat(path).catch(() => undefined);
   if (!found?.isFile()) return found?.isDirectory() === true;
-  const input = await optional(openSnapshot(path));
+  const input = await optional(openSnapshot(path, identity));
   if (input !== undefined) await discard(input);
   return input !== undefined && input.format !== ownSnapshot;
 }

@@ -3,7 +3,6 @@ import { counted, formatBytes, nameOrDefault } from '../../base/words.js';
 import { serviceText } from '../../clusters/raftctl/diagnosis/cluster-data.js';
 import { configText, toConfigData } from '../../model/configuration.js';
 import type { LookedAt, OfflineInfo, offlineCheck } from '../../offline/inspection.js';
-import type { Output } from '../../output/result.js';
 import { factsText } from '../../output/style.js';
 import { renderTable, type TableOptions } from '../../output/table.js';
 
@@ -17,7 +16,7 @@ export function offlineHeader({ dataDir, nodeId, database }: LookedAt): string {
 }
 
 /** Output of `offline info`. */
-export function offlineInfoOutput({ configIndex, confState, ...info }: OfflineInfo, options: TableOptions): Output {
+export function offlineInfoOutput({ configIndex, confState, ...info }: OfflineInfo, options: TableOptions) {
   const { clusterId, clusterName, incarnation, instance, stateMachine, hardState, applied, log } = info;
   const supersededBy = info.supersededBy ?? null;
   const config = toConfigData(configIndex, confState);

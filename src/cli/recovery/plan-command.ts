@@ -9,7 +9,7 @@ import { documents } from '../../input/formats.js';
 import { readDocument } from '../../input/read-file.js';
 import { canAsk, confirmName } from '../../output/confirm.js';
 import { withProgressBar } from '../../output/progress-bar.js';
-import type { Output } from '../../output/result.js';
+import type { ChangeOutput, Output } from '../../output/result.js';
 import { refuseExisting, writeDocumentFile } from '../../output/write-file.js';
 import { type Documents, openDocument } from '../../planning/recovery/index.js';
 import { BaseCommand } from '../command/base-command.js';
@@ -39,8 +39,14 @@ export const planFileFlags = {
   reason: reasonFlag,
 };
 
-type PlanOutput = Output & {
-  readonly data: { readonly file: string | null; readonly createdAt: string };
+/** The fields that the data of each plan has. */
+interface PlanData {
+  /** Null for a dry run. */
+  readonly file: string | null;
+  readonly createdAt: string;
+}
+
+type PlanOutput<Data> = Output<Data> & {
   readonly text: string;
   /** The next step, once the plan is written. */
   readonly next: string;
@@ -56,7 +62,7 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
     title: string,
     files: readonly string[],
     makePlan: (recovery: Recovery, options: PlanOptions) => Promise<ManualPlan>,
-  ): Promise<Output | undefined> {
+  ): Promise<ChangeOutput<ManualPlan> | undefined> {
     const flags = { ...this.values, timeout: this.values['dial-timeout'] } as ConnectionFlags;
     const dataDir = this.values['data-dir'] as string | undefined;
     const isTyped = (flag: string) => this.raw.some((token) => token.type === 'flag' && token.flag === flag);
@@ -69,7 +75,7 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
     try {
       // Only raftctl's own clusters have names. The variables may well be those of the cluster that the data leaves.
       const kind = flags.kind ?? (isTyped('name') ? ownKind.name : undefined);
-      const recovery = await recoveryOf(connector, kind, files, this.id?.replaceAll(':', ' ') ?? '');
+      const recovery = await recoveryOf(connector, kind, files, this.ageIdentity, this.id?.replaceAll(':', ' ') ?? '');
       if (recovery === undefined && dataDir === undefined) return undefined;
       if (recovery === undefined) throw usageError('--data-dir is only for etcd', 'leave it out, or add --kind etcd');
       if (connector.chosen?.found) this.progress(foundText(connector.chosen));
@@ -81,6 +87,7 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
       const plan = await withProgressBar('reading', (onProgress) =>
         makePlan(recovery, {
           dataDir,
+          identity: this.ageIdentity,
           acceptedRisks: (this.values['accept-risk'] as string[] | undefined) ?? [],
           asksEndpoints: !connector.chosen?.isDefault || files.length === 0,
           now: new Date(),
@@ -93,7 +100,7 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
     }
   }
 
-  async #manualOutput(title: string, plan: ManualPlan): Promise<Output> {
+  async #manualOutput(title: string, plan: ManualPlan): Promise<ChangeOutput<ManualPlan>> {
     this.kind = 'ManualPlan';
     for (const { id, facts } of plan.acceptedRisks) {
       for (const fact of facts) this.caution({ code: 'W_RISK_ACCEPTED', message: `${id}: ${fact}` });
@@ -105,7 +112,12 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
     }));
     const data = { ...plan, steps };
     const text = await manualPlanText(title, data, this.style, this.tableOptions);
-    return { data, text, names: plan.members.map(({ name }) => `member/${name}`) };
+    return {
+      data,
+      changed: this.values['dry-run'] !== true,
+      text,
+      names: plan.members.map(({ name }) => `member/${name}`),
+    };
   }
 
   /** The file to write; null for a dry run. @throws RaftctlError E_USAGE if neither is given */
@@ -116,9 +128,13 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
   }
 
   /** Shows the plan, has the user type `name`, and writes the sealed document. A dry run only shows the plan. */
-  protected async save(output: PlanOutput, name: string, seal: () => Promise<object>): Promise<Output> {
+  protected async save<Data extends PlanData, Sealed extends object>(
+    output: PlanOutput<Data>,
+    name: string,
+    seal: () => Promise<Sealed>,
+  ): Promise<ChangeOutput<Data | (Sealed & Data)>> {
     const { data, text, next } = output;
-    if (data.file === null) return { ...output, text: `${text}\nNothing was written.` };
+    if (data.file === null) return { ...output, changed: false, text: `${text}\nNothing was written.` };
     // An existing plan may already be applied on some node, so it is never replaced.
     await refuseExisting(
       data.file,
@@ -132,9 +148,10 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
     // An incarnation counts seconds, so the next plan must not get the same one.
     const createdMs = Date.parse(data.createdAt);
     await pause(Math.max(0, Math.min(1000, createdMs + 1000 - (createdMs % 1000) - Date.now())));
-    await writeDocumentFile(data.file, document);
     return {
       ...output,
+      changed: true,
+      written: [await writeDocumentFile(data.file, document)],
       data: { ...document, ...data },
       text: `${isPrompted ? `written: ${data.file}` : text}\n${next}`,
     };

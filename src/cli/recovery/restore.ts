@@ -2,7 +2,7 @@ import { hostOf } from '../../base/address.js';
 import { shellWord } from '../../base/shell-word.js';
 import { formatIds } from '../../base/units.js';
 import { counted, nameOrDefault } from '../../base/words.js';
-import { identityPath } from '../../input/age.js';
+import type { AgeIdentity } from '../../input/age.js';
 import { neededKeysText } from '../../kubernetes/encryption.js';
 import { escapeControl, factsText, type Style } from '../../output/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../../output/table.js';
@@ -179,11 +179,11 @@ function certificatesText({ certificates, ...plan }: RestorePlanData): string {
 interface RestoreFiles {
   readonly plan: string;
   readonly snapshot: string;
+  readonly identity?: AgeIdentity | undefined;
 }
 
-function snapshotFlags({ snapshot }: RestoreFiles): string {
-  const identity = identityPath();
-  return `--snapshot ${shellWord(snapshot)}${identity === undefined ? '' : ` --identity ${shellWord(identity)}`}`;
+function snapshotFlags({ snapshot, identity }: RestoreFiles): string {
+  return `--snapshot ${shellWord(snapshot)}${identity === undefined ? '' : ` --identity ${shellWord(identity.path)}`}`;
 }
 
 /** The command to run on each of these nodes. */

@@ -9,12 +9,12 @@ import { encodeBytes } from '../kv/payload.js';
 import { toEventData } from '../status/events.js';
 
 /** One line of `snapshot decode`. */
-export function toRecordLine({ name, bytes, content }: ReadableRecord): object {
+export function toRecordLine({ name, bytes, content }: ReadableRecord) {
   return { type: content.type, name, bytes, ...fieldsOf(content) };
 }
 
 /** The lines for a file of another format, in batches. They have the types and fields of ours, as far as those apply. */
-export async function* keyFileLines(file: KeyFile): AsyncGenerator<object[]> {
+export async function* keyFileLines(file: KeyFile) {
   const { revision, compactedRevision: compacted, members } = file;
   yield [{ type: 'kv-revisions', name: 'kv-revisions', revision, compacted }];
   for await (const leases of file.leases())
@@ -33,7 +33,7 @@ export async function* keyFileLines(file: KeyFile): AsyncGenerator<object[]> {
 }
 
 /** As in `kv get`, the `version` of a key is the revision of its last write. */
-function changeFields(change: KeyPair, modifiedIndex: number | null): object {
+function changeFields(change: KeyPair, modifiedIndex: number | null) {
   const { data: key, dataEncoding: keyEncoding } = encodeBytes(change.key);
   const { data: value, dataEncoding: valueEncoding } = encodeBytes(change.value);
   const { modRevision: version, version: puts, createRevision, lease } = change;
@@ -41,7 +41,7 @@ function changeFields(change: KeyPair, modifiedIndex: number | null): object {
   return { key, keyEncoding, ...written, version, modifiedIndex };
 }
 
-function fieldsOf(content: ReadableRecord['content']): object {
+function fieldsOf(content: ReadableRecord['content']) {
   switch (content.type) {
     case 'kv':
     case 'kv-change': {

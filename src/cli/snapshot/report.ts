@@ -1,6 +1,5 @@
 /** The output of `snapshot save`, `verify` and `inspect`, for every format. */
 import { formatBytes } from '../../base/words.js';
-import type { Output } from '../../output/result.js';
 import { escapeControl, factsText } from '../../output/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../../output/table.js';
 import type { RecordGroup, SnapshotDescription, VerifiedSnapshot } from '../../snapshots/format.js';
@@ -82,7 +81,7 @@ function checkLines({ checked, notChecked }: Pick<VerifiedSnapshot, 'checked' | 
 }
 
 /** Output of `snapshot inspect`. */
-export function inspectionOutput(path: string, file: InFormat<SnapshotDescription>, options: TableOptions): Output {
+export function inspectionOutput(path: string, file: InFormat<SnapshotDescription>, options: TableOptions) {
   const { id, facts, sha256, members = [], groups } = file;
   const text = async () => {
     const parts = [factsText([...facts, ['SHA256', sha256]])];

@@ -3,7 +3,6 @@ import { RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 import { viewCluster } from '../../client/cluster-view.js';
 import type { SnapshotInfo } from '../../client/index.js';
-import type { Output } from '../../output/result.js';
 import { renderTable, type TableOptions } from '../../output/table.js';
 import { ClusterCommand } from '../command/cluster-command.js';
 import { wholeClusterFlags } from '../command/flags.js';
@@ -11,13 +10,18 @@ import { type SnapshotData, toSnapshotData } from '../status/nodes.js';
 
 type NodeSnapshot = SnapshotData & { readonly node: number };
 
+export interface SnapshotListData {
+  readonly snapshots: readonly NodeSnapshot[];
+  readonly failed: readonly (Pick<RaftctlError, 'code' | 'message'> & { readonly node: number })[];
+}
+
 /** Base class of `snapshot list` and `snapshot trigger`. */
 export abstract class SnapshotsCommand<C extends typeof Command> extends ClusterCommand<C> {
   static override baseFlags = wholeClusterFlags;
   static override kind = 'SnapshotList';
 
   /** Asks the given nodes in parallel, or all nodes if none is given. One failure does not hide the other results. */
-  protected async onEachNode(given: readonly number[], ask: (id: number) => Promise<SnapshotInfo[]>): Promise<Output> {
+  protected async onEachNode(given: readonly number[], ask: (id: number) => Promise<SnapshotInfo[]>) {
     const client = await this.nodes();
     const nodes = given.length > 0 ? [] : (await viewCluster(client.context)).nodes;
     const ids = [...new Set(given), ...nodes.map(({ id }) => id)];

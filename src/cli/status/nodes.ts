@@ -11,13 +11,12 @@ import { flapsText } from '../../clusters/raftctl/diagnosis/network-rules.js';
 import type { MemberRow } from '../../diagnosis/status-data.js';
 import { configText, toConfigData } from '../../model/configuration.js';
 import { filledColumns, identityColumns } from '../../operations/members/member-columns.js';
-import type { Output } from '../../output/result.js';
 import { factsText } from '../../output/style.js';
 import { type Columns, renderColumns, renderTable, type TableOptions } from '../../output/table.js';
 import { closest } from '../command/errors.js';
 
 /** The output of `node show`: one node's own view. */
-export async function nodeOutput(status: NodeStatus, client: Client, options: TableOptions): Promise<Output> {
+export async function nodeOutput(status: NodeStatus, client: Client, options: TableOptions) {
   // A node that cannot describe its log is still worth showing.
   const log = await getLogInfo(client.context, status.id).catch(() => undefined);
   const data = toNodeDetailData(status, log);

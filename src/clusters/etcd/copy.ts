@@ -29,10 +29,12 @@ export const startCopy: StartCopy = async (path, options) => {
 
   onStep('restoring it with etcdutl');
   const plain = join(folder, 'snapshot.db');
-  await writeFile(plain, (await openSnapshot(path)).chunks, { mode: 0o600 }).catch((cause: unknown) => {
-    if (cause instanceof RaftctlError) throw cause;
-    throw new RaftctlError('E_DISK', `cannot write to ${folder}: ${reasonOf(cause)}`, { hint: spaceHint });
-  });
+  await writeFile(plain, (await openSnapshot(path, options.identity)).chunks, { mode: 0o600 }).catch(
+    (cause: unknown) => {
+      if (cause instanceof RaftctlError) throw cause;
+      throw new RaftctlError('E_DISK', `cannot write to ${folder}: ${reasonOf(cause)}`, { hint: spaceHint });
+    },
+  );
   // The caller has verified the hash, and a copy of a member's database has no hash.
   const restore = owner.use(run(etcdutl, ['snapshot', 'restore', plain, '--skip-hash-check=true', ...member], options));
   if ((await restore.ended) !== 0) throw restore.failure('etcdutl cannot restore it');

@@ -1,6 +1,5 @@
 /** The remedies for servers of Vault, Nomad and Consul. */
 
-import { textAt } from '../../base/json-fields.js';
 import { startOrReconnect } from '../../base/lost-quorum.js';
 import { memberWord } from '../../base/member-id.js';
 import { quotedWord, shellWord } from '../../base/shell-word.js';
@@ -26,7 +25,7 @@ export const agentAdvice: Advice = {
   recover(seen) {
     const survivors = survivorsOf(seen);
     const names = survivors.map(({ name }) => name).join(' and ');
-    const dataDirOf = ({ details }: Member) => textAt(details, 'dataDir') ?? 'DATA_DIR';
+    const dataDirOf = ({ details }: Member) => details.dataDir ?? 'DATA_DIR';
     const peers = survivors.map(({ id, peerAddresses }) => [String(id), peerAddresses[0] ?? ''] as const);
     return [
       `only if the others are gone for good (the last writes may be lost): stop ${names}`,

@@ -30,7 +30,7 @@ const adviceFor = ({ tool }: Product): Advice => ({
     return best ? recoverySteps({ id: String(best.id), name: best.name, address: best.peerAddresses[0] }) : [];
   },
   startNeeds: ({ details }) =>
-    details['seal'] === 'shamir' ? 'it will start sealed: have the unseal keys ready' : undefined,
+    details.seal === 'shamir' ? 'it will start sealed: have the unseal keys ready' : undefined,
 });
 
 export function openCluster(target: Target, product = vault): Cluster {

@@ -76,7 +76,7 @@ function accept({ details, index }: VerifiedSnapshot, applied: number): void {
     );
   }
   // If its seal fails, Vault has already sent the other entries and the status 200.
-  if (details['hasSealedSums'] === true) return;
+  if (details.hasSealedSums === true) return;
   throw new RaftctlError('E_CORRUPT', 'the snapshot lacks SHA256SUMS.sealed, which a restore needs', {
     hint: 'check that Vault reaches its seal, such as the KMS',
   });

@@ -7,7 +7,13 @@ import { counted } from '../../base/words.js';
 import type { Download, SnapshotOrigin } from '../../clusters/snapshots.js';
 import { openSnapshot } from '../../input/snapshot-input.js';
 import type { Warning } from '../../output/result.js';
-import { cannotWrite, checkFileName, flushFolderOf, unfinishedName, writtenFiles } from '../../output/write-file.js';
+import {
+  cannotWrite,
+  checkFileName,
+  flushFolderOf,
+  unfinishedName,
+  type WrittenFile,
+} from '../../output/write-file.js';
 import type { VerifiedSnapshot } from '../../snapshots/format.js';
 import { continues, type FullLineage, type Lineage, relationOf } from '../../snapshots/lineage.js';
 import { verifySnapshot } from '../../snapshots/readers.js';
@@ -57,6 +63,7 @@ export interface BackupRun extends SnapshotOrigin {
 /** A new backup in a folder. */
 export interface AddedBackup extends SavedSnapshot {
   readonly path: string;
+  readonly file: WrittenFile;
   /** Undefined if it must not replace any other. */
   readonly backup: (BackupFile & PlacedBackup) | undefined;
   readonly warning: Warning | undefined;
@@ -157,7 +164,7 @@ export async function removeExpired(folder: string, added: AddedBackup, retentio
   const { backup, path, snapshot } = added;
   const nothing = { removed: [], warnings: [] };
   if (backup === undefined) return nothing;
-  if (!writtenFiles.some((file) => file.path === path && file.unflushed === undefined)) {
+  if (added.file.unflushed !== undefined) {
     return { ...nothing, error: notRemoved(backup, ['the new one may not survive a power cut']) };
   }
   const all = await orError(listBackups(folder));

@@ -11,7 +11,7 @@ import { binaryFormatOf, peek, raftArchive } from '../../input/formats.js';
 import { type OnProgress, openSnapshot, recogniseSnapshot, type SnapshotInput } from '../../input/snapshot-input.js';
 import { progressBar } from '../../output/progress-bar.js';
 import { escapeControl } from '../../output/style.js';
-import { writeWholeFile } from '../../output/write-file.js';
+import { type WrittenFile, writeWholeFile } from '../../output/write-file.js';
 import type { VerifiedSnapshot } from '../../snapshots/format.js';
 import { type InFormat, verifySnapshot } from '../../snapshots/readers.js';
 
@@ -33,19 +33,29 @@ export interface SavedSnapshot {
 }
 
 /** Saves a snapshot atomically. It gets its name after it has been verified: on its way, or else read back. */
-export function saveSnapshotFile(path: string, download: Download, options: SaveOptions = {}) {
+export async function saveSnapshotFile(
+  path: string,
+  download: Download,
+  options: SaveOptions = {},
+): Promise<SavedSnapshot & { readonly file: WrittenFile }> {
   const fill = async (file: FileHandle, partial: string) => {
     const append = (bytes: Uint8Array) => file.appendFile(bytes).catch(cannotWriteSnapshot);
     if (options.encrypt !== undefined || download.isReadInOrder) return passThrough(download, append, options);
     const chunks = asAnnounced(download);
     for await (const chunk of options.gzip ? gzipped(chunks) : chunks) await append(chunk);
     using bar = progressBar('verifying', 'bytes');
-    const verified = verifyDownload(download, openSnapshot(partial, nameOf(download)), bar.update, options.revisions);
+    const verified = verifyDownload(
+      download,
+      openSnapshot(partial, undefined, nameOf(download)),
+      bar.update,
+      options.revisions,
+    );
     // The disk writes while the processor verifies.
     const [snapshot] = await Promise.all([verified, file.datasync()]);
     return compared(snapshot, download);
   };
-  return writeWholeFile(path, 0o600, fill, options.finalPath);
+  const { result, ...file } = await writeWholeFile(path, 0o600, fill, options.finalPath);
+  return { ...result, file };
 }
 
 async function* gzipped(input: AsyncIterator<Buffer>): AsyncGenerator<Buffer> {

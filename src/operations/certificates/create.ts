@@ -8,7 +8,7 @@ import { type ClientRole, clientRoles, isClientRole } from '../../base/permissio
 import { CertificateAuthority, newClusterId, newToken, tokenLine } from '../../credentials/index.js';
 import { findDuplicate } from '../../input/values.js';
 import { renderTable, type TableOptions } from '../../output/table.js';
-import { cannotWrite, writeNewFile } from '../../output/write-file.js';
+import { cannotWrite, type WrittenFile, writeNewFile } from '../../output/write-file.js';
 import {
   authorityDays,
   authorityName,
@@ -28,7 +28,7 @@ interface CertsPlan {
 }
 
 /** `data` of `certs create`. */
-export type CertsData = ReturnType<typeof createCerts>;
+export type CertsData = Omit<ReturnType<typeof createCerts>, 'written'>;
 
 /** Parses `1=db-1.example,10.0.0.1`. @throws RaftctlError E_USAGE */
 export function parseNodeCertificate(text: string) {
@@ -79,27 +79,25 @@ export function createCerts(plan: CertsPlan, now: Date) {
     newFiles.push([key, made.key, 0o600], [cert, made.cert, 0o644]);
     return { identity: formatIdentity(identity), cert, key, expires: notAfter.toISOString() };
   });
-  writeAllOrNone(dir, newFiles);
-  return { clusterId, dir, ca: join(dir, 'ca.pem'), isNewCa, files };
+  const written = writeAllOrNone(dir, newFiles);
+  return { clusterId, dir, ca: join(dir, 'ca.pem'), isNewCa, files, written };
 }
 
 type NewFile = Parameters<typeof writeNewFile>;
 
 /** Files of a failed attempt would block the next one. */
-function writeAllOrNone(dir: string, files: readonly NewFile[]): void {
-  const written: string[] = [];
+function writeAllOrNone(dir: string, files: readonly NewFile[]): WrittenFile[] {
+  const written: WrittenFile[] = [];
   try {
     if (mkdirSync(dir, { recursive: true, mode: 0o700 }) !== undefined) chmodSync(dir, 0o700);
-    for (const [path, text, mode] of files) {
-      writeNewFile(path, text, mode);
-      written.push(path);
-    }
+    for (const file of files) written.push(writeNewFile(...file));
+    return written;
   } catch (thrown) {
-    for (const path of written) rmSync(path);
+    for (const { path } of written) rmSync(path);
     if (thrown instanceof RaftctlError) throw thrown;
     // Node's recursive mkdir reports a read-only file system as ENOENT.
     if (codeOf(thrown) === 'ENOENT') throw usageError(`--dir ${dir}: no folder can be made there`);
-    cannotWrite(dir)(thrown);
+    return cannotWrite(dir)(thrown);
   }
 }
 
@@ -150,8 +148,8 @@ export async function certsText(data: CertsData, options: TableOptions): Promise
 export function makeToken(name: string, role: ClientRole, file: string) {
   parseClientName(name);
   const token = newToken();
-  writeNewFile(file, `${token}\n`, 0o600);
-  return { name, role, file, line: tokenLine(role, name, token) };
+  const written = writeNewFile(file, `${token}\n`, 0o600);
+  return { name, role, file, line: tokenLine(role, name, token), written: [written] };
 }
 
 function parseClientName(text: string): string {

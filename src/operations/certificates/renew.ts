@@ -13,7 +13,7 @@ import { type CertificateAuthority, isCertifiedBy, withFirstCertificate } from '
 import { CREDENTIAL_BYTES_MAX } from '../../input/read-input.js';
 import { escapeControl } from '../../output/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../../output/table.js';
-import { writeWholeFile } from '../../output/write-file.js';
+import { type WrittenFile, writeWholeFile } from '../../output/write-file.js';
 import {
   authorityDays,
   authorityName,
@@ -38,7 +38,7 @@ interface RenewalPlan {
 }
 
 /** `data` of `certs renew`. */
-export type RenewalData = Awaited<ReturnType<typeof renewCerts>>;
+export type RenewalData = Omit<Awaited<ReturnType<typeof renewCerts>>, 'written'>;
 
 interface CertificateFile {
   readonly path: string;
@@ -77,15 +77,16 @@ export async function renewCerts(plan: RenewalPlan, now: Date) {
     ...(withAuthority ? [{ ...ca, ...validFor(authorityDays, now) }] : []),
     ...chosen.map((file) => ({ ...file, ...validFor(file.days, now) })),
   ];
-  const written: string[] = [];
+  const written: WrittenFile[] = [];
   for (const renewal of dryRun ? [] : renewals) {
     const text = withFirstCertificate(renewal.text, authority.renew(renewal.certificate, renewal));
-    await replaceFile(renewal.path, text).catch((thrown: unknown) => {
+    const file = await replaceFile(renewal.path, text).catch((thrown: unknown) => {
       if (written.length === 0) throw thrown;
       const hint = 'all files are usable; remove the cause, and run the command again';
-      throw new RaftctlError('E_PARTIAL', messageOf(thrown), { facts: written, changed: 'yes', hint });
+      const facts = written.map(({ path }) => `${path} is renewed`);
+      throw new RaftctlError('E_PARTIAL', messageOf(thrown), { facts, changed: 'yes', hint });
     });
-    written.push(`${renewal.path} is renewed`);
+    written.push(file);
   }
   const renewed = renewals.map(({ path, certificate, notAfter }) => {
     const identity = identityIn(certificate.subjectAltName);
@@ -97,7 +98,7 @@ export async function renewCerts(plan: RenewalPlan, now: Date) {
       expires: notAfter.toISOString(),
     };
   });
-  return { dir, dryRun, renewed, skipped: found.filter((file) => 'reason' in file) };
+  return { dir, dryRun, renewed, skipped: found.filter((file) => 'reason' in file), written };
 }
 
 function openAuthority(dir: string, isRenewed: boolean): CertificateAuthority {
@@ -182,7 +183,7 @@ function daysOf({ certificate: { validFromDate, validToDate } }: CertificateFile
   return Math.max(1, Math.round((validToDate.getTime() - validFromDate.getTime()) / DAY_MS));
 }
 
-function replaceFile(path: string, text: string): Promise<void> {
+function replaceFile(path: string, text: string): Promise<WrittenFile> {
   const { uid, gid, mode } = lstatSync(path);
   return writeWholeFile(path, 0o600, async (file) => {
     await file.writeFile(text);

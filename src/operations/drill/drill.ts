@@ -30,7 +30,7 @@ export async function runDrill(
   options: Omit<CopyOptions, 'folder' | 'signal'>,
 ): Promise<{ drill: Drill; error?: RaftctlError | undefined }> {
   await refuseStream(path);
-  const input = await openSnapshot(path);
+  const input = await openSnapshot(path, options.identity);
   const load = input.format === ownSnapshot ? () => import('./own-copy.js') : copyStarters.get(input.format);
   if (load === undefined) {
     await discard(input);
@@ -38,7 +38,7 @@ export async function runDrill(
   }
   options.onStep(`verifying ${path}`);
   const { format, details } = await withProgressBar('verifying', (update) => verifySnapshot(input, update));
-  if (details['keys'] === 0) {
+  if (details.keys === 0) {
     throw new RaftctlError('E_UNHEALTHY', `${path} has no keys`, {
       hint: 'the cluster was empty; look for an older backup',
     });
@@ -55,7 +55,7 @@ export async function runDrill(
   if (keys === undefined) return without('its state machine has no keys');
 
   options.onStep('comparing the keys');
-  await using file = await openKeyFile(await openSnapshot(path));
+  await using file = await openKeyFile(await openSnapshot(path, options.identity));
   using bar = progressBar('comparing', 'keys');
   const comparison = await orError(compareWithFile(keys, file, copy.keepsRevisions, bar.update));
   if (comparison instanceof RaftctlError) {

@@ -19,9 +19,12 @@ import { validFor } from '../certificates/authority-folder.js';
 
 const HOST = '127.0.0.1';
 
-export const startCopy: StartCopy = async (path, { folder, stateMachine, timeoutMs, onStep }) => {
+export const startCopy: StartCopy = async (
+  path,
+  { folder, identity: ageIdentity, stateMachine, timeoutMs, onStep },
+) => {
   onStep('restoring it');
-  const facts = await readRestorable(path);
+  const facts = await readRestorable(path, { identity: ageIdentity });
   stateMachine ??= builtInName(facts.stateMachine);
   await using owner = new AsyncDisposableStack();
   // The plan needs the address. This keeps the port until the node takes it.
@@ -39,10 +42,10 @@ export const startCopy: StartCopy = async (path, { folder, stateMachine, timeout
     reason: 'drill',
   };
   const plan = planRestore(facts, { ...request, createdAt: now.toISOString() });
-  const resultSha256 = await restoredSha256(path, plan, facts);
+  const resultSha256 = await restoredSha256(path, plan, { excerpt: facts.excerpt, identity: ageIdentity });
   await applyRestore(
     { ...plan, resultSha256 },
-    { dataDir, file: path, planId: resultSha256, nodeId: 1, backupDir: undefined },
+    { dataDir, file: path, identity: ageIdentity, planId: resultSha256, nodeId: 1, backupDir: undefined },
   );
 
   onStep('starting a node');

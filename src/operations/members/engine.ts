@@ -4,22 +4,55 @@
  */
 import { RaftctlError } from '../../base/errors.js';
 import type { MemberId } from '../../base/member-id.js';
-import type { Membership } from '../../clusters/membership.js';
-import type { Output, Warning } from '../../output/result.js';
+import type { Membership, Start } from '../../clusters/membership.js';
+import type { ChangeOutput, Warning } from '../../output/result.js';
 import type { MemberRequest, UpdateRequest } from '../../planning/members/request.js';
-import type { Actor } from '../../planning/members/single-steps/plan.js';
+import type { Actor, StepPlan } from '../../planning/members/single-steps/plan.js';
+import type { ChangeData } from './joint/change-data.js';
 import type { Comparison, ListedCluster } from './member-diff.js';
 
 export interface Engine {
   /** The `kind` of its documents, for a plan alone and for a change. */
-  readonly kinds: { readonly plan: string; readonly change: string };
+  readonly kinds: { readonly plan: 'Plan' | 'StepPlan'; readonly change: 'Change' | 'StepChange' };
   /** Resolves the words. @param isForFile the plan is saved, so it must not continue an earlier change */
   prepare(request: MemberRequest, isForFile: boolean): Promise<Change>;
   /** The change that makes the members those of a file. It always shows its plan, and asks. */
   declare(declaration: Declaration, isForFile: boolean): Promise<Change>;
   /** @throws RaftctlError E_WRONG_CLUSTER; E_CONFLICT if the plan would be different now */
   load(file: PlanFile, path: string): Promise<Change>;
-  update(request: UpdateRequest): Promise<Output>;
+  update(request: UpdateRequest): Promise<ChangeOutput<UpdatedMemberData>>;
+}
+
+/** `data` of a plan or a change of the engine `joint`. Only the change of a member file has `moves`. */
+export type JointChangeData = ChangeData & { readonly moves?: readonly Move[] };
+
+/** A member that gets a new address. */
+export interface Move {
+  readonly id: number;
+  readonly from: string;
+  readonly to: string;
+}
+
+/** `data` of a plan of the engine `single-steps`. */
+export interface StepPlanData extends StepPlan {
+  readonly unchanged: boolean;
+}
+
+/** `data` of its change. */
+export interface StepChangeData extends StepPlanData {
+  readonly dryRun: boolean;
+  /** The new members that the operator must start. */
+  readonly start: readonly (Start & { readonly name: string })[];
+}
+
+/** `data` of `member update`. */
+export interface UpdatedMemberData {
+  readonly id: MemberId;
+  readonly name: string;
+  readonly address: string;
+  readonly zone: string | null;
+  readonly priority: number | null;
+  readonly changed: boolean;
 }
 
 /**
@@ -33,7 +66,7 @@ export interface Change {
   /** Changes nothing. */
   plan(): Promise<Plan>;
   /** Asks for the confirmation, and makes the change. */
-  run(): Promise<Output>;
+  run(): Promise<ChangeOutput<JointChangeData | StepChangeData>>;
 }
 
 /** The fields that every plan file has. The others belong to the engine that `kind` names. */
@@ -60,8 +93,10 @@ export interface Plan {
   readonly advice: readonly string[];
   readonly unchanged: boolean;
   readonly refusal: RaftctlError | undefined;
-  /** For `--json`. */
-  readonly data: object;
+  /** For the `--json` of a dry run. */
+  readonly data: JointChangeData | StepChangeData;
+  /** For that of `member plan`, if it differs. */
+  readonly planData?: StepPlanData;
   /** For `-o name`. */
   readonly names: readonly string[];
   /** The content of its plan file. */

@@ -10,7 +10,6 @@ import { type MemberRow, type SetName, setOf, toStatusData } from '../../diagnos
 import { resolveMember } from '../../input/member-names.js';
 import { toConfigData } from '../../model/configuration.js';
 import type { MemberId, Observation } from '../../model/observation.js';
-import type { Output } from '../../output/result.js';
 import { factsText } from '../../output/style.js';
 import { type Columns, renderColumns, renderTable, type TableOptions } from '../../output/table.js';
 import { identityColumns, livenessText } from './member-columns.js';
@@ -155,7 +154,7 @@ function urlTable(members: readonly MemberData[], wide: boolean, options: TableO
 }
 
 /** Output of `member show`, for a member or a removed voter. @throws RaftctlError E_NOT_FOUND */
-export function memberOutput({ members, removed, announced }: MemberListData, word: string): Output {
+export function memberOutput({ members, removed, announced }: MemberListData, word: string) {
   const id = idOf(word, members, [...announced, ...removed]);
   const found = [...members, ...removed].find((candidate) => candidate.id === id);
   if (found !== undefined) {

@@ -1,10 +1,11 @@
 /** Says what etcd's file holds, and opens its keys. All functions throw as the methods of `Database` do. */
+
 import { RaftctlError } from '../../base/errors.js';
 import { orUnknown } from '../../base/units.js';
 import { counted, formatBytes } from '../../base/words.js';
 import { asFile, type SnapshotInput } from '../../input/snapshot-input.js';
 import type { NotChecked } from '../../model/observation.js';
-import type { SnapshotDescription } from '../format.js';
+import type { SnapshotDescription, SnapshotDetails } from '../format.js';
 import type { KeyPair, KeySource } from '../key-file.js';
 import { KeyGroups } from '../key-groups.js';
 import { type ItemCodec, lastOfEachKey } from '../sort.js';
@@ -84,7 +85,7 @@ function description(contents: Contents, file: Database): SnapshotDescription {
     clusterVersion: settings.clusterVersion ?? null,
     authEnabled: settings.authEnabled ?? false,
     alarms: [...contents.alarms],
-  };
+  } satisfies SnapshotDetails;
   return {
     id: String(revision),
     // Before 3.5, etcd stores no term, and advances its index only when it writes a key.

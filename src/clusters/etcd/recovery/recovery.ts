@@ -26,10 +26,10 @@ export function etcdRecovery(connection: EtcdConnection, ports: PeerPorts, site:
   });
 
   /** The files come first. They take long, and the state of the members must be fresh. */
-  async function gather(paths: readonly string[], { dataDir, asksEndpoints, onProgress }: PlanOptions) {
+  async function gather(paths: readonly string[], { dataDir, asksEndpoints, identity, onProgress }: PlanOptions) {
     if (dataDir !== undefined && !isAbsolute(dataDir)) throw usageError('--data-dir: must be an absolute path');
     const files: Source[] = [];
-    for (const path of new Set(paths)) files.push(await readSource(path, onProgress));
+    for (const path of new Set(paths)) files.push(await readSource(path, identity, onProgress));
     const answer = asksEndpoints ? await orError(connection.survey()) : undefined;
     // A refusal comes from a running member.
     if (answer instanceof RaftctlError && (!answer.retryable || files.length === 0)) {

@@ -4,7 +4,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { optional, usageError } from '../../../base/errors.js';
 import { memberName } from '../../../base/member-id.js';
-import { identityPath } from '../../../input/age.js';
+import type { AgeIdentity } from '../../../input/age.js';
 import { etcdSnapshot } from '../../../input/formats.js';
 import { openRestoreSource } from '../../../input/restore-source.js';
 import { asFile, discard, type OnProgress, reporting, type SnapshotInput } from '../../../input/snapshot-input.js';
@@ -49,14 +49,18 @@ interface StoredFile extends Pick<SnapshotInput, 'packing'> {
 }
 
 /** Verifies a snapshot, a database, or the database of a data directory. @throws RaftctlError E_USAGE, E_CORRUPT */
-export async function readSource(name: string, onProgress?: OnProgress): Promise<Source> {
+export async function readSource(
+  name: string,
+  identity: AgeIdentity | undefined,
+  onProgress?: OnProgress,
+): Promise<Source> {
   const found = await stat(name).catch(() => undefined);
   const isDirectory = found?.isDirectory() === true;
   if (name === '-' || (found !== undefined && !isDirectory && !found.isFile())) {
     throw usageError(`${name} is not a file, and the plan must copy it`, 'save it to a file, and name that');
   }
   const path = isDirectory ? join(name, 'member', 'snap', 'db') : name;
-  const input = await reporting(await openRestoreSource(path), onProgress);
+  const input = await reporting(await openRestoreSource(path, identity), onProgress);
   if (input.format !== etcdSnapshot) {
     await discard(input);
     throw usageError(`${path} is ${input.format.name}, which etcd cannot restore`, 'raftctl snapshot --help');
@@ -83,7 +87,7 @@ export async function readSource(name: string, onProgress?: OnProgress): Promise
     hasKubernetesKeys: signs.hasKeys,
     distribution: signs.distribution,
     encryptionKeys: signs.needed.labels(),
-    file: { path, sha256, packing: input.packing, identity: input.isEncrypted ? identityPath() : undefined },
+    file: { path, sha256, packing: input.packing, identity: input.identity?.path },
     log,
     alarms: [...contents.alarms],
     mayLackNames: contents.mayHaveOldRecords,

@@ -7,7 +7,7 @@ import type { ChangeMembersRequest, ChangePlan, ChangeRecord, Client } from '../
 import { findLeader } from '../../../client/leadership.js';
 import { changeMembers, listMembers, watchChange } from '../../../client/member-changes.js';
 import { checkNames } from '../../../client/wire-names.js';
-import type { Output } from '../../../output/result.js';
+import type { ChangeOutput } from '../../../output/result.js';
 import { escapeControl } from '../../../output/style.js';
 import { fitParts } from '../../../output/table.js';
 import { type Change, checkWarnings, type Dialogue, type Plan } from '../engine.js';
@@ -23,7 +23,7 @@ import { toPlanFile } from './plan-file.js';
 /** A change that the leader runs. A caller that has shown the plan, and has asked, passes `asked`. */
 export interface JointChange extends Change {
   plan(): Promise<Plan & { readonly data: ChangeData }>;
-  run(consent?: 'asked'): Promise<Output & { readonly data: ChangeData }>;
+  run(consent?: 'asked'): Promise<ChangeOutput<ChangeData>>;
 }
 
 type JointPlan = Awaited<ReturnType<JointChange['plan']>>;
@@ -60,7 +60,8 @@ export class JointChanges {
 
   output(data: ChangeData): JointOutput {
     const empty = data.phase === 'done' ? this.dialogue.suggest(emptyLearnersLine(data)) : '';
-    return { data, text: `${changeLine(data, this.dialogue.width)}\n${empty}`.trimEnd(), names: [`change/${data.id}`] };
+    const text = `${changeLine(data, this.dialogue.width)}\n${empty}`.trimEnd();
+    return { data, changed: !data.unchanged, text, names: [`change/${data.id}`] };
   }
 
   async #plan(request: ChangeMembersRequest, advice: readonly string[]): Promise<JointPlan> {

@@ -9,12 +9,11 @@ import { checkJoiners } from '../../../client/joiners.js';
 import { findLeader } from '../../../client/leadership.js';
 import { listMembersOfLeader, updateMember } from '../../../client/member-changes.js';
 import { escapeControl } from '../../../output/style.js';
-import { type Change, type Check, checkWarnings, type Dialogue, type Plan } from '../engine.js';
+import { type Change, type Check, checkWarnings, type Dialogue, type Move, type Plan } from '../engine.js';
 import { localUser } from '../local-user.js';
 import type { Comparison } from '../member-diff.js';
 import type { ChangeData } from './change-data.js';
 import type { JointChange, JointChanges } from './changes.js';
-import type { Move } from './plan-file.js';
 import type { ChangeTarget } from './request.js';
 
 /** The target is bound to the configuration that was compared. @throws RaftctlError E_USAGE */
@@ -56,7 +55,7 @@ export class DeclaredChange implements Change {
   async plan(): Promise<Plan & { own: ChangeData; data: { moves: readonly Move[] } }> {
     const [plan, current] = [await this.change.plan(), await listMembersOfLeader(this.parts.nodes.context)];
     const moves = this.moves.filter(({ id, to }) => !current.members.some((it) => it.id === id && it.address === to));
-    const checks: Check[] = [];
+    const checks: ChangeData['checks'] = [];
     for (const move of moves) checks.push(await this.#check(move, plan.data, current));
     const unchanged = plan.unchanged && moves.length === 0;
     const stepOf = ({ id, to }: Move) => `set the address of ${nameIn(current.members, id)} to ${to}`;
@@ -80,7 +79,7 @@ export class DeclaredChange implements Change {
     const warnings = checkWarnings(plan.checks);
     if (refusal !== undefined) {
       dialogue.fail(refusal);
-      return { data: { ...data, dryRun: false }, text: () => dialogue.textOf(plan) };
+      return { data: { ...data, dryRun: false }, changed: false, text: () => dialogue.textOf(plan) };
     }
     if (unchanged) {
       // The leader would record the request, and a periodic run would push the real changes out of its list.
@@ -101,15 +100,15 @@ export class DeclaredChange implements Change {
     if (moves.length === 0) return { ...output, data: { ...output.data, moves } };
     const lines = moves.map(({ id, from, to }) => escapeControl(`node ${id}  address ${from} -> ${to}`));
     const text = [...(output.data.unchanged ? [] : [output.text]), ...lines].join('\n');
-    return { ...output, data: { ...output.data, unchanged: false, moves }, text };
+    return { ...output, data: { ...output.data, unchanged: false, moves }, changed: true, text };
   }
 
   /**
    * A node that restarts at a new address tells the cluster itself. So an outdated file would cut it off.
    * @throws RaftctlError E_CONFLICT; as `checkJoiners` if another node answers there
    */
-  async #check({ id, from, to }: Move, plan: ChangeData, { members }: ListMembersResponse): Promise<Check> {
-    const verdict = (status: string, message: string) => ({ id: 'address-answers', status, message });
+  async #check({ id, from, to }: Move, plan: ChangeData, { members }: ListMembersResponse) {
+    const verdict = (status: 'ok' | 'warn' | 'fail', message: string) => ({ id: 'address-answers', status, message });
     if (!members.some((member) => member.id === id && member.address === from)) {
       const hint = 'make a new plan: raftctl member plan --help';
       throw new RaftctlError('E_CONFLICT', `the plan is stale: node ${id} is no longer at ${from}`, { hint });

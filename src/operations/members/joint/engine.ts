@@ -8,8 +8,8 @@ import type { ChangeRecord, Client, ListMembersResponse, Member } from '../../..
 import { listChanges, listMembers, listMembersOfLeader, promoteChange } from '../../../client/member-changes.js';
 import { eachOnce, resolveNode } from '../../../input/member-names.js';
 import { findDuplicate, parseId } from '../../../input/values.js';
-import type { Output } from '../../../output/result.js';
 import type { Joiner, MemberRequest, SetsRequest, UpdateRequest } from '../../../planning/members/request.js';
+import type { Move } from '../engine.js';
 import { type Change, type Declaration, type Dialogue, type Engine, type PlanFile, wrongCluster } from '../engine.js';
 import { localUser } from '../local-user.js';
 import { toMemberListData } from '../member-list.js';
@@ -19,7 +19,7 @@ import { fetchChange, refuseStuckPromotion } from './change-status.js';
 import { type JointChange, JointChanges } from './changes.js';
 import { DeclaredChange, declaredTarget } from './declared.js';
 import { resolveJoiner, withOwnNames } from './joiner.js';
-import { earlierResult, isJointPlanFile, type Move, plannedRequest } from './plan-file.js';
+import { earlierResult, isJointPlanFile, plannedRequest } from './plan-file.js';
 import { type ChangeTarget, type JointOptions, toRequest } from './request.js';
 import { begunReversal, refuseRevert, reversal, reversalLine } from './reversal.js';
 import * as targets from './target.js';
@@ -28,7 +28,7 @@ import { applyUpdate, zoneWarnings } from './update.js';
 type TargetOf = (members: ListMembersResponse) => ChangeTarget;
 
 export class JointEngine implements Engine {
-  readonly kinds = { plan: 'Plan', change: 'Change' };
+  readonly kinds = { plan: 'Plan', change: 'Change' } as const;
   readonly #changes: JointChanges;
   #members: Promise<ListMembersResponse> | undefined;
 
@@ -75,7 +75,7 @@ export class JointEngine implements Engine {
     return file.moves === undefined ? change : this.#declared(change, file.moves, reason);
   }
 
-  async update({ member, address, ...fields }: UpdateRequest): Promise<Output> {
+  async update({ member, address, ...fields }: UpdateRequest) {
     const { 'if-config-index': ifConfigIndex = 0, reason = '' } = this.options;
     const { requireReason, caution, ask } = this.dialogue;
     const id = await this.#id(member);

@@ -93,7 +93,7 @@ export function restingPhases({ explicitLeave, promotion }: Partial<ChangeMember
 }
 
 /** An event as `ndjson` documents: one for each node that is catching up, or else just one. */
-export function eventDocuments({ changeId, phase, text, catchUp }: ChangeMembersResponse): object[] {
+export function eventDocuments({ changeId, phase, text, catchUp }: ChangeMembersResponse) {
   const head = { kind: 'ChangeEvent', changeId, phase: phaseNames[phase] };
   const ts = new Date().toISOString();
   if (catchUp.length === 0) return [{ ...head, text, ts }];

@@ -3,18 +3,12 @@ import type { ChangeMembersRequest, ChangeRecord, Client } from '../../../client
 import { listMembersOfLeader } from '../../../client/member-changes.js';
 import { isMapping } from '../../../input/yaml-file.js';
 import { sameSets, settledSets, wantedSets } from '../../../planning/members/index.js';
+import type { Move } from '../engine.js';
 import { type ChangeData, endOf } from './change-data.js';
 import { fetchChange } from './change-status.js';
 
 /** The content of a plan file for raftctl's own nodes. Only the plan of a member file has `moves`. */
 type JointPlanFile = ReturnType<typeof toPlanFile> & { readonly moves?: readonly Move[] };
-
-/** A new address of a member. The command checks it, and sets it after the change. */
-export interface Move {
-  readonly id: number;
-  readonly from: string;
-  readonly to: string;
-}
 
 /**
  * Builds a plan file.

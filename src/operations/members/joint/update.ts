@@ -4,7 +4,7 @@ import type { Client, UpdateMemberRequest } from '../../../client/index.js';
 import { checkJoiners } from '../../../client/joiners.js';
 import { findLeader } from '../../../client/leadership.js';
 import { updateMember } from '../../../client/member-changes.js';
-import type { Output, Warning } from '../../../output/result.js';
+import type { Warning } from '../../../output/result.js';
 import { escapeControl } from '../../../output/style.js';
 import { fatalZone, idsIn } from '../../../planning/members/placement/distances.js';
 import { braces, nounWithIds } from '../../../planning/members/words.js';
@@ -18,7 +18,7 @@ export async function applyUpdate(
   client: Client,
   request: UpdateMemberRequest,
   accept: (warning: Warning) => Promise<void>,
-): Promise<Output> {
+) {
   const { id, address, name, zone, priority } = request;
   if ([address, name, zone, priority].every((value) => value === undefined)) {
     throw usageError('nothing to change: give --address, --name, --zone or --priority', 'raftctl member update --help');
@@ -38,7 +38,7 @@ export async function applyUpdate(
   if (data.zone) parts.push(`zone ${data.zone}`);
   if (data.priority !== null) parts.push(`priority ${data.priority}`);
   if (!changed) parts.push('(unchanged)');
-  return { data, text: escapeControl(parts.join('  ')), names: [`member/${id}`] };
+  return { data, changed, text: escapeControl(parts.join('  ')), names: [`member/${id}`] };
 }
 
 /**

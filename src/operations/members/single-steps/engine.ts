@@ -4,7 +4,6 @@ import { RaftctlError, usageError } from '../../../base/errors.js';
 import { MAX_LAG_DEFAULT } from '../../../base/limits.js';
 import type { StepMembership } from '../../../clusters/membership.js';
 import { beforeFatalSignal } from '../../../output/interrupted.js';
-import type { Output } from '../../../output/result.js';
 import { escapeControl } from '../../../output/style.js';
 import type { MemberRequest, UpdateRequest } from '../../../planning/members/request.js';
 import { risksOf, stepRefusal } from '../../../planning/members/single-steps/checks.js';
@@ -19,6 +18,7 @@ import {
   type Engine,
   type Plan,
   type PlanFile,
+  type StepChangeData,
   wrongCluster,
 } from '../engine.js';
 import type { ChangeOptions } from '../options.js';
@@ -27,6 +27,8 @@ import { isStepPlanFile, restOf, type StepPlanFile, type StepSettings } from './
 import { continueHint, pollMs, StepRun } from './run.js';
 import { outlineOf, resultText, startText } from './text.js';
 
+type StepChangePlan = Plan & { readonly data: StepChangeData };
+
 /** These need a cluster that runs and records the change itself, or that stores more about a member. */
 const jointFlags = [
   ...['explicit-leave', 'if-config-index', 'request-id', 'stall', 'max-rounds', 'promote-when', 'leader-after'],
@@ -34,7 +36,7 @@ const jointFlags = [
 ];
 
 export class StepEngine implements Engine {
-  readonly kinds = { plan: 'StepPlan', change: 'StepChange' };
+  readonly kinds = { plan: 'StepPlan', change: 'StepChange' } as const;
 
   constructor(
     private readonly cluster: StepMembership,
@@ -42,15 +44,15 @@ export class StepEngine implements Engine {
     private readonly dialogue: Dialogue,
   ) {}
 
-  prepare(request: MemberRequest, isForFile: boolean): Promise<Change> {
-    return this.#prepare(() => request, isForFile);
+  prepare(request: MemberRequest): Promise<Change> {
+    return this.#prepare(() => request);
   }
 
-  declare(declaration: Declaration, isForFile: boolean): Promise<Change> {
-    return this.#prepare((roster) => declaredRequest(declaration, roster, this.cluster), isForFile);
+  declare(declaration: Declaration): Promise<Change> {
+    return this.#prepare((roster) => declaredRequest(declaration, roster, this.cluster));
   }
 
-  async #prepare(requestFor: (roster: Roster) => MemberRequest, isForFile: boolean): Promise<Change> {
+  async #prepare(requestFor: (roster: Roster) => MemberRequest): Promise<Change> {
     await this.#refuseFlags(this.cluster.learners ? [] : ['max-lag']);
     // etcd itself accepts a learner that has 90 % of the leader's index, which may be millions of entries behind.
     const { 'accept-risk': acceptRisks = [], 'max-lag': maxLag = MAX_LAG_DEFAULT, reason = '' } = this.options;
@@ -61,7 +63,7 @@ export class StepEngine implements Engine {
       throw usageError(`${unknown} cannot be accepted as a risk`, `risks: ${risks.join(', ')}`);
     const request = requestFor(roster);
     const goal = goalOf(request, roster, (message) => this.dialogue.caution({ code: 'W_ASSUMED_DONE', message }));
-    return this.#change(planSteps(goal, roster), roster, { acceptRisks, maxLag, reason }, isForFile);
+    return this.#change(planSteps(goal, roster), roster, { acceptRisks, maxLag, reason });
   }
 
   async load(file: PlanFile, path: string): Promise<Change> {
@@ -69,10 +71,10 @@ export class StepEngine implements Engine {
     if (roster.clusterId !== file.clusterId || !isStepPlanFile(file)) throw wrongCluster(file, path, roster.clusterId);
     const { acceptRisks, maxLag } = file;
     const settings = { acceptRisks, maxLag, reason: this.options.reason ?? file.reason };
-    return this.#change(restOf(file, roster), roster, settings, false);
+    return this.#change(restOf(file, roster), roster, settings);
   }
 
-  async update(request: UpdateRequest): Promise<Output> {
+  async update(request: UpdateRequest) {
     await this.#refuseFlags(['name']);
     const addresses = this.cluster.addresses!;
     if (request.address === undefined) throw usageError('nothing to change: give the peer URL with --address');
@@ -102,32 +104,33 @@ export class StepEngine implements Engine {
       await addresses.set(id, address);
     }
     const text = escapeControl(`member ${id}  ${name || '-'}  ${address}${changed ? '' : '  (unchanged)'}`);
-    return { data: { id, name, address, zone: null, priority: null, changed }, text, names: [`member/${id}`] };
+    return { data: { id, name, address, zone: null, priority: null, changed }, changed, text, names: [`member/${id}`] };
   }
 
-  async #change(steps: StepPlan, roster: Roster, settings: StepSettings, isForFile: boolean): Promise<Change> {
+  async #change(steps: StepPlan, roster: Roster, settings: StepSettings): Promise<Change> {
     const unchanged = steps.steps.length === 0;
     const cluster = await this.dialogue.clusterLine(steps.clusterId);
     const dryRun = this.options['dry-run'] ?? false;
-    const plan: Plan = {
+    const plan: StepChangePlan = {
       heading: `for ${cluster}`,
       clusterId: steps.clusterId,
       ...outlineOf(steps),
       advice: [],
       unchanged,
       refusal: stepRefusal(steps.checks, settings.acceptRisks, roster.rules),
-      data: isForFile ? { ...steps, unchanged } : { ...steps, dryRun, unchanged, start: [] },
+      data: { ...steps, dryRun, unchanged, start: [] },
+      planData: { ...steps, unchanged },
       names: [],
       file: async () => ({ kind: 'StepPlanFile', ...steps, ...settings }) satisfies StepPlanFile,
     };
     return { plan: async () => plan, run: () => this.#run(steps, plan, settings) };
   }
 
-  async #run(steps: StepPlan, plan: Plan, settings: StepSettings): Promise<Output> {
+  async #run(steps: StepPlan, plan: StepChangePlan, settings: StepSettings) {
     const { progress, note, fail, requireReason, confirm, textOf } = this.dialogue;
     for (const warning of checkWarnings(plan.checks)) note(warning);
     fail(plan.refusal);
-    if (plan.refusal !== undefined) return { data: plan.data, text: () => textOf(plan) };
+    if (plan.refusal !== undefined) return { data: plan.data, changed: false, text: () => textOf(plan) };
     if (!plan.unchanged) requireReason(settings.reason);
     // Variables that were exported for another tool may have chosen the cluster.
     await confirm(async () => plan, 'always');
@@ -141,6 +144,7 @@ export class StepEngine implements Engine {
     const changed = members.filter(({ id, now, after, isNew }) => id !== null && (isNew || now !== after));
     return {
       data: { ...plan.data, members, start },
+      changed: !plan.unchanged,
       // An unfinished run has already shown how to start them.
       text: error ? '' : [resultText({ ...steps, members }), ...start.map(startText)].join('\n'),
       names: changed.map(({ id }) => `member/${id}`),
