@@ -1,5 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { RaftctlError, usageError } from '../../src/base/errors.js';
+import type { WarningCode } from '../../src/base/warning-codes.js';
 import { connectionFlags, fileFlag, flagType, inGroup, nameFlag } from '../../src/cli/command/flags.js';
 import { ContextCommand, contextData } from '../../src/cli/context/context-command.js';
 import { editConfig, setContext } from '../../src/cli/context/edit.js';
@@ -44,7 +45,7 @@ export default class ContextAdd extends ContextCommand<typeof ContextAdd> {
     const { file, argv, flags: typed } = this;
     if (!/^[A-Za-z0-9][\w.@-]{0,62}$/.test(name))
       throw usageError('a name has up to 63 letters, digits and the signs . _ @ -, and begins with a letter or digit');
-    const warn = (code: string, message: string) => this.caution({ code, message });
+    const warn = (code: WarningCode, message: string) => this.caution({ code, message });
     const { contexts: known } = await this.known();
     const { fields, source } = await newContext({ name, typed, argv, env: process.env, known, warn });
     const context = toContext(name, fields, file, (_, why) => {

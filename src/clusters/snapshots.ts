@@ -1,5 +1,6 @@
 /** The ability to download a backup, in terms that fit every kind. */
 
+import type { WarningCode } from '../base/warning-codes.js';
 import type { MemberId } from '../model/observation.js';
 import type { VerifiedSnapshot } from '../snapshots/format.js';
 
@@ -26,7 +27,7 @@ export interface SnapshotRequest {
   /** For the cluster's audit trail, if it has one. */
   readonly reason: string;
   /** Reports a change that the backup has needed. */
-  warn(code: `W_${string}`, message: string): void;
+  warn(code: WarningCode, message: string): void;
 }
 
 export const STALE_HINT = 'without a quorum, add --stale; recent writes may be missing';

@@ -104,7 +104,7 @@ export class Selector {
   /** Once all keys have been seen. */
   get warnings() {
     const message = `no key belongs to the resource ${[...this.unmatched].join(', ')}; kv usage lists the resources`;
-    return this.unmatched.size === 0 ? [] : [{ code: 'W_NO_RESOURCE', message }];
+    return this.unmatched.size === 0 ? [] : [{ code: 'W_NO_RESOURCE', message } as const];
   }
 }
 

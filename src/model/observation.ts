@@ -5,6 +5,7 @@
 import type { X509Certificate } from 'node:crypto';
 import type { RaftctlError } from '../base/errors.js';
 import type { MemberId } from '../base/member-id.js';
+import type { WarningCode } from '../base/warning-codes.js';
 import type {
   ClockData,
   ClusterDetails,
@@ -204,7 +205,7 @@ export interface Finding {
   /** The stable name in `doctor --json`. */
   readonly id: string;
   /** The stable code in `status --json` and `cluster health --json`. */
-  readonly code: `W_${string}`;
+  readonly code: WarningCode;
   /** `acts-now` does harm now, and a `warning` may do so later. A `note` is not a fault. */
   readonly severity: 'acts-now' | 'warning' | 'note';
   /** `doctor` omits notes, except those that help to explain slowness or an outage. */

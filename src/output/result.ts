@@ -1,5 +1,6 @@
 /** The result of a command, and its warnings. */
 
+import type { WarningCode } from '../base/warning-codes.js';
 import type { MemberId } from '../model/observation.js';
 import type { WrittenFile } from './write-file.js';
 
@@ -30,7 +31,7 @@ export interface ChangeOutput<Data = unknown> extends Output<Data> {
 
 /** A problem that does not fail the command. */
 export interface Warning {
-  readonly code: string;
+  readonly code: WarningCode;
   readonly message: string;
   readonly nodes?: readonly MemberId[];
 }

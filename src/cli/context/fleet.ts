@@ -2,6 +2,7 @@ import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { memberName } from '../../base/member-id.js';
 import { shellWord } from '../../base/shell-word.js';
+import type { WarningCode } from '../../base/warning-codes.js';
 import { counted } from '../../base/words.js';
 import type { ConnectionFlags, Context } from '../../clusters/access/choice.js';
 import { Connector } from '../../clusters/choosing/connector.js';
@@ -144,7 +145,7 @@ async function ask(context: Context, question: Question, timing: Timing) {
   };
 }
 
-function connectorOf(context: Context, timing: Timing, warn: (code: string, message: string) => void): Connector {
+function connectorOf(context: Context, timing: Timing, warn: (code: WarningCode, message: string) => void): Connector {
   const { timeout, 'dial-timeout': dialTimeout, 'no-discover': noDiscover } = timing;
   return new Connector({
     only: context,

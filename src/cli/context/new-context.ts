@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { isSecureUrl, normalizeAddress, socketPathOf, toSecureUrl } from '../../base/address.js';
 import { RaftctlError, reasonOf, refusePemAsPath, usageError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
+import type { WarningCode } from '../../base/warning-codes.js';
 import {
   addressesOf,
   type ClusterName,
@@ -36,7 +37,7 @@ interface Request {
   readonly env: NodeJS.ProcessEnv;
   /** The contexts that exist. */
   readonly known: readonly Context[];
-  warn(code: `W_${string}`, message: string): void;
+  warn(code: WarningCode, message: string): void;
 }
 
 type Exported = ExportedSettings & { readonly kind: string | undefined };

@@ -24,7 +24,7 @@ export async function kubernetesWarnings(keys: Keys, writes: readonly Write[]): 
     else if (count > 0) facts.push(`has ${counted(count, 'key')} under ${prefix}`);
   }
   if (facts.length === 0) return [];
-  const warnings = [{ code: 'W_KUBERNETES', message: `Kubernetes ${facts.join(' and ')}: ${advice}` }];
+  const warnings: Warning[] = [{ code: 'W_KUBERNETES', message: `Kubernetes ${facts.join(' and ')}: ${advice}` }];
   const seen = new Set<string>();
   for (const write of reaching) {
     const encryption = write.value === undefined ? undefined : encryptionOf(Buffer.from(write.value));

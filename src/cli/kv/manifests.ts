@@ -116,8 +116,8 @@ export class Manifests {
     const patch = `kubectl patch pv ${others.length > 0 ? 'NAME' : shellWord(volume ?? '')} -p '{"spec":{"claimRef":{"uid":null}}}'`;
     const released = `a claim that is created again stays Pending while its volume is Released; to bind it: ${patch}`;
     return [
-      ...(this.#zeroFields.size === 0 ? [] : [{ code: 'W_UNKNOWN_FIELD', message }]),
-      ...(volume === undefined ? [] : [{ code: 'W_VOLUME', message: released }]),
+      ...(this.#zeroFields.size === 0 ? [] : [{ code: 'W_UNKNOWN_FIELD', message } as const]),
+      ...(volume === undefined ? [] : [{ code: 'W_VOLUME', message: released } as const]),
       ...(this.selector?.warnings ?? []),
     ];
   }

@@ -149,7 +149,7 @@ function proposalOutput({ index, term, result: bytes }: ProposeResult, tally: Ta
 export function noKeyChanged(items: Proposals) {
   const command = (items instanceof Uint8Array && kvCommandOf(items)) || 'raftctl kv put KEY VALUE';
   const message = `no key changed: the state machine kv ignores these entries; to change a key: ${command}`;
-  return { code: 'W_NO_KEY_CHANGED', message };
+  return { code: 'W_NO_KEY_CHANGED', message } as const;
 }
 
 /** The command line for a command of `startNode`, such as `{"op":"put","key":"a","value":"b"}`. */

@@ -41,7 +41,10 @@ export function transferOutput(transfer: Transfer, members: readonly Member[] = 
 }
 
 /** The warning of a repeated request. */
-export const alreadyMoved = { code: 'W_UNCHANGED', message: 'the leadership has already moved for this --request-id' };
+export const alreadyMoved = {
+  code: 'W_UNCHANGED',
+  message: 'the leadership has already moved for this --request-id',
+} as const;
 
 /** The options of a client whose session stands for one command with one `--request-id`. */
 export function sessionOf(command: string, requestId: string | undefined): Partial<ClientOptions> {

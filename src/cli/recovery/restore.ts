@@ -86,7 +86,7 @@ export function keptZoneWarning(named: readonly PlacedNode[], before: SnapshotFa
   if (kept.length === 0) return undefined;
   const zones = kept.map(({ id, zone }) => `${id}@${zone}`).join(', ');
   const message = `members on new hosts keep their old zones (${zones}); to change one, write ID=HOST:PORT@ZONE`;
-  return { code: 'W_KEPT_ZONE', message, nodes: kept.map(({ id }) => id) };
+  return { code: 'W_KEPT_ZONE' as const, message, nodes: kept.map(({ id }) => id) };
 }
 
 /** A restore plan as text, for the operator to confirm. */

@@ -1,6 +1,7 @@
 /** The cluster that a command means, and its credentials. No file of credentials has been read yet. */
 import type { Stats } from 'node:fs';
 import { normalizeAddress } from '../../base/address.js';
+import type { WarningCode } from '../../base/warning-codes.js';
 import type { Client } from '../../client/index.js';
 import type { Cluster, Target } from '../model.js';
 
@@ -104,7 +105,7 @@ export interface Access {
   readonly flags: ConnectionFlags;
   readonly chosen: ChosenCluster;
   readonly env: NodeJS.ProcessEnv;
-  warn(code: `W_${string}`, message: string): void;
+  warn(code: WarningCode, message: string): void;
   /** Tells the user that a secret is not sent. @param hint how to give it */
   withhold(message: string, hint: string): void;
   /** Reads a secret from the terminal. Empty without a terminal. */

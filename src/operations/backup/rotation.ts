@@ -3,6 +3,7 @@
 import { lstat, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { optional, orError, RaftctlError, reasonOf } from '../../base/errors.js';
+import type { WarningCode } from '../../base/warning-codes.js';
 import { counted } from '../../base/words.js';
 import type { Download, SnapshotOrigin } from '../../clusters/snapshots.js';
 import { openSnapshot } from '../../input/snapshot-input.js';
@@ -185,7 +186,7 @@ export async function removeExpired(folder: string, added: AddedBackup, retentio
     );
   }
   const future = all.filter((file) => isInSeries(backup, file) && file.timeMs > Date.now() + CLOCK_SKEW_MS_MAX);
-  const keeping = (code: string, kept: readonly BackupFile[], which: string, advice: string) => {
+  const keeping = (code: WarningCode, kept: readonly BackupFile[], which: string, advice: string) => {
     const message = `keeping ${counted(kept.length, 'backup')} ${which}, such as ${kept[0]?.path}; ${advice}`;
     return kept.length === 0 ? [] : [{ code, message }];
   };

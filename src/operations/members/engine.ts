@@ -169,5 +169,10 @@ export function wrongCluster(file: PlanFile, path: string, clusterId: string): R
 export function checkWarnings(checks: readonly Check[]): Warning[] {
   return checks
     .filter(({ status }) => status === 'warn')
-    .map(({ id, message }) => ({ code: `W_${id.replaceAll('-', '_').toUpperCase()}`, message: `${id}: ${message}` }));
+    .map(({ id, message }) => ({ code: codeOfCheck(id), message: `${id}: ${message}` }));
+}
+
+/** A test holds this release's checks against the table. The check of a newer node may give a code outside it. */
+function codeOfCheck(id: string): Warning['code'] {
+  return `W_${id.replaceAll('-', '_').toUpperCase()}` as Warning['code'];
 }

@@ -52,9 +52,9 @@ export async function readMembers(cluster: Cluster) {
   const isOld = list.configIndex < config.index;
   const warning =
     seen.leader === undefined
-      ? { code: 'W_NO_LEADER', message: seen.isPartial ? partialText : mayBeOutdated }
+      ? { code: 'W_NO_LEADER' as const, message: seen.isPartial ? partialText : mayBeOutdated }
       : isOld
-        ? { code: 'W_OLD_MEMBERS', message: 'the node that answered has an outdated member list' }
+        ? { code: 'W_OLD_MEMBERS' as const, message: 'the node that answered has an outdated member list' }
         : undefined;
   return { seen, list, nodes, warning };
 }

@@ -82,7 +82,7 @@ export async function silentVoterWarnings(client: Client) {
     .filter((link) => confState?.voters.includes(link.id) && !isLinkAlive(link))
     .map(({ id }) => {
       const message = `voter ${nameIn(members, id)} does not answer the leader, ${effect}`;
-      return { code: 'W_UNREACHABLE', message, nodes: [id] };
+      return { code: 'W_UNREACHABLE' as const, message, nodes: [id] };
     });
 }
 
