@@ -28,7 +28,7 @@ import type { planRestart } from '../operations/restart/plan.js';
 import type { RestartRun } from '../operations/restart/run.js';
 import type { waitFor } from '../operations/waiting/conditions.js';
 import type { ChangeOutput, Output } from '../output/result.js';
-import type { Documents, Seal } from '../planning/recovery/index.js';
+import type { RecoveryPlan, RestorePlan, Sealed } from '../planning/recovery/index.js';
 import type { toAuditData } from './access/audit.js';
 import type { CheckData } from './access/certificate-check.js';
 import type { RawJson } from './command/documents.js';
@@ -171,16 +171,16 @@ export interface Results {
   SnapshotComparison: Comparison & { same: boolean };
   DrillList: { drills: (Drill & { proven: boolean })[] };
 
-  // Restores, recoveries and stopped nodes.
-  RestorePlan: PlanData<Omit<Documents['RestorePlan'], 'resultSha256'>> & {
-    resultSha256?: string;
+  // Restores, recoveries and stopped nodes. The plan of a dry run has no file and no seal.
+  RestorePlan: (RestorePlan | Sealed<'RestorePlan'>) & {
+    file: string | null;
     preferredZone: string | null;
     encryptionKeys: readonly string[] | undefined;
     certificates: string | null;
   };
   RestoreApply: RestoredData;
-  RecoveryFacts: Documents['RecoveryFacts'] & Seal & { file: string };
-  RecoveryPlan: PlanData<Documents['RecoveryPlan']>;
+  RecoveryFacts: Sealed<'RecoveryFacts'> & { file: string };
+  RecoveryPlan: (RecoveryPlan | Sealed<'RecoveryPlan'>) & { file: string | null };
   RecoveryApply: RecoveredData;
   RecoveryVerify: { ok: boolean; checks: RecoveryCheck[] };
   ManualPlan: ManualPlan;
@@ -229,9 +229,6 @@ export interface Results {
   Help: { subject: string; text: string };
   Completion: { shell: string; script: string };
 }
-
-/** A dry run has no file and no seal. */
-type PlanData<Plan> = Plan & Partial<Seal> & { file: string | null };
 
 type Of<Make extends (...args: never) => unknown> = Awaited<ReturnType<Make>>;
 type DataOf<Make extends (...args: never) => unknown> = Of<Make> extends { readonly data: infer Data } ? Data : never;

@@ -2,6 +2,7 @@
  * The result of one look at a cluster, in the same terms for every kind. A fact that is not known is absent, or has
  * the value `unknown`. It is never 0, and no rule reads it as "down" or as "fine".
  */
+
 import type { X509Certificate } from 'node:crypto';
 import type { RaftctlError } from '../base/errors.js';
 import type { MemberId } from '../base/member-id.js';
@@ -15,6 +16,7 @@ import type {
   MemberDetails,
   MemberFigures,
 } from './figures.js';
+import type { FindingId } from './finding-ids.js';
 import type { Vitals } from './vitals.js';
 
 export type { MemberId };
@@ -203,7 +205,7 @@ export interface NotChecked {
 /** Something that is wrong with a cluster, or worth knowing. */
 export interface Finding {
   /** The stable name in `doctor --json`. */
-  readonly id: string;
+  readonly id: FindingId;
   /** The stable code in `status --json` and `cluster health --json`. */
   readonly code: WarningCode;
   /** `acts-now` does harm now, and a `warning` may do so later. A `note` is not a fault. */

@@ -87,7 +87,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   }
 
   async run(): Promise<void> {
-    const output: Output | void = await this.execute();
+    const output: Output | undefined = (await this.execute()) ?? undefined;
     if (output === undefined) return;
     const { written = [] } = output;
     if (written.length === 0) return this.#print(output);

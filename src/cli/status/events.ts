@@ -110,12 +110,18 @@ export function requireLines(format: string, what = 'events'): void {
   throw usageError(`${what} are many documents: ${format} is for one`, 'use -o ndjson');
 }
 
-/** Runs a shell command with the event in its environment. @returns why it failed, if it did */
-export async function runForEvent(command: string, event: EventData, variables: NodeJS.ProcessEnv) {
+/** The variables that describe an event to the command of `watch --exec`. */
+export function eventVariables(event: EventData): NodeJS.ProcessEnv {
   const { seq, ts, type, term, node, cause, detail: text, changeId: change, who: by, reason } = event;
   const fields = { seq, ts, type, term, node, cause, text, change, by, reason, json: JSON.stringify(event) };
-  const env = { ...process.env, ...variables };
-  for (const [name, value] of Object.entries(fields)) env[`RAFTCTL_EVENT_${name.toUpperCase()}`] = String(value ?? '');
+  return Object.fromEntries(
+    Object.entries(fields).map(([name, value]) => [`RAFTCTL_EVENT_${name.toUpperCase()}`, String(value ?? '')]),
+  );
+}
+
+/** Runs a shell command with the event in its environment. @returns why it failed, if it did */
+export async function runForEvent(command: string, event: EventData, variables: NodeJS.ProcessEnv) {
+  const env = { ...process.env, ...variables, ...eventVariables(event) };
   try {
     const child = spawn(command, { shell: true, env, stdio: ['ignore', 'inherit', 'inherit'] });
     const [exitCode, signal] = await once(child, 'close');

@@ -47,4 +47,4 @@ export type {
   SnapshotFacts,
 } from './plans.js';
 export { planAgainHint, recoveredWithout } from './refusals.js';
-export { type Documents, openDocument, type Seal, sealDocument } from './sealed-document.js';
+export { type Documents, openDocument, type Sealed, sealDocument } from './sealed-document.js';

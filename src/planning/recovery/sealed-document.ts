@@ -13,19 +13,15 @@ export interface Documents {
 /** Raise the version of a plan if applying it gets another result. All nodes must start from the same state. */
 const formatVersions: Record<keyof Documents, number> = { RecoveryFacts: 1, RecoveryPlan: 2, RestorePlan: 2 };
 
-/** The fields that a document gets in its file. */
-export interface Seal {
-  readonly kind: keyof Documents;
+/** A document with the SHA-256 of all its other fields, as JSON without spaces. */
+export type Sealed<Kind extends keyof Documents> = Documents[Kind] & {
+  readonly kind: Kind;
   readonly formatVersion: number;
-  /** Of all other fields, as JSON without spaces. */
-  readonly sha256: string;
-}
-
-type Sealed<Kind extends keyof Documents> = Documents[Kind] & Seal;
+} & { readonly sha256: string };
 
 /** Adds kind, version and checksum to a document, for writing it to a file. */
 export function sealDocument<Kind extends keyof Documents>(kind: Kind, content: Documents[Kind]): Sealed<Kind> {
-  const body: Omit<Seal, 'sha256'> & Documents[Kind] = { kind, formatVersion: formatVersions[kind], ...content };
+  const body = { kind, formatVersion: formatVersions[kind], ...content };
   return { ...body, sha256: digestOf(body) };
 }
 

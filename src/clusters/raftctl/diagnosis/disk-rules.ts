@@ -30,7 +30,7 @@ export const diskRules = {
       const usableBytes = usableBytesOf(status);
       const free = `the disk of ${name} has ${orUnknown(status.storage?.diskFreeBytes ?? null, formatBytes)} free`;
       const history = historyOf(view, status);
-      const finding = { id: 'disk', nodes: [id], evidence: [...useOf(status), ...history.evidence] };
+      const finding = { id: 'disk' as const, nodes: [id], evidence: [...useOf(status), ...history.evidence] };
       const next = [
         `free some space in ${status.storage?.dataDir} on ${name}`,
         ...history.next,
