@@ -29,7 +29,7 @@ const app = await Application.bootstrap({
     'TermLimit',
     'AwaitedChanges',
   ],
-  // The generated codecs cannot have comments, so test/raft/public-api.long.test.ts checks the variables.
+  // The generated codecs cannot have comments, so test/release/library.long.test.ts checks the variables.
   requiredToBeDocumented: ['Class', 'Interface', 'TypeAlias', 'Enum', 'Function', 'Method', 'Accessor'],
 });
 const project = await app.convert();

@@ -2,6 +2,7 @@
 // Runs all checks except the tests, on a built checkout. Changes nothing; `npm run fix` does.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { lastRelease } from '../dist/test/release/releases.js';
 
 process.chdir(`${import.meta.dirname}/..`);
 
@@ -11,6 +12,7 @@ const node = (...args) => run(process.execPath, args);
 const checks = {
   'protos are clean': () => tool('buf', 'lint'),
   'protos are formatted': () => tool('buf', 'format', '--diff', '--exit-code'),
+  [`protos keep the protocol of ${lastRelease.version}`]: breakingChanges,
   'sources are formatted and clean': () => tool('biome', 'check', '--error-on-warnings', '.'),
   ...(run('go', ['version']) === '' && { 'the Go code of the benchmarks is formatted and clean': lintGo }),
   'nothing is unused': () => tool('knip'),
@@ -33,6 +35,11 @@ for (const [name, check] of Object.entries(checks)) {
 if (failed.length > 0) {
   process.stdout.write(`${failed.length} of ${Object.keys(checks).length} checks failed\n`);
   process.exitCode = 1;
+}
+
+function breakingChanges() {
+  const pipeline = 'git archive "$0" buf.yaml proto | node_modules/.bin/buf breaking --against "-#format=tar"';
+  return run('bash', ['-o', 'pipefail', '-c', pipeline, lastRelease.commit]);
 }
 
 function lintGo() {

@@ -6,8 +6,6 @@ export default defineConfig({
   test: {
     include: ['test/raft/**/*.test.ts', 'test/transcripts/**/*.test.ts'],
     exclude: [
-      // These read the checkout, not what the core does.
-      'test/raft/{public-api,names}.test.ts',
       // These try all there is, or much by chance: too long to be asked again for each change.
       'test/raft/{malformed,random-histories,unchanged}.test.ts',
       'test/raft/{quorum/every-configuration,confchange/joint-is-simple-steps}.test.ts',

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { checkout } from '../harness/environment.js';
 
-/** The public interface of a folder, as the compiler sees it. */
+/** The public interface of an entry of the package, as the compiler sees it. */
 export interface PublicApi {
-  /** Every export with its signature, sorted; what a user's program can rely on. */
-  readonly text: string;
+  /** The exports and their members, with their types. */
+  readonly lines: readonly string[];
   /** Exports, and public members of exported classes, that are not documented. */
   readonly undocumented: readonly string[];
   /** Exports whose declaration says `any`. */
@@ -14,10 +14,12 @@ export interface PublicApi {
 }
 
 /** Reads the exports of each entry of the package. They share one program, because creating it is slow. */
-export function publicApis<Room extends string>(rooms: readonly Room[]): Record<Room, PublicApi> {
-  const { exports } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
-  const files = rooms.map((room) => join(checkout, exports[`./${room}`].types.replace(/dist\/(.*)\.d/, '$1')));
-  return apisOf(files, rooms, compilerOptions());
+export function libraryApis(): Record<string, PublicApi> {
+  const { name, exports } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
+  const entries = Object.keys(exports).filter((entry) => exports[entry].types);
+  const files = entries.map((entry) => join(checkout, exports[entry].types.replace(/dist\/(.*)\.d/, '$1')));
+  const names = entries.map((entry) => join(name, entry));
+  return apisOf(files, names, compilerOptions());
 }
 
 /** The same for any files, so that tests can plant mistakes. */
@@ -55,12 +57,12 @@ function describe(checker: ts.TypeChecker, exported: readonly ts.Symbol[]): Publ
     if (!isGenerated(symbol) && !isDocumented(checker, symbol)) undocumented.push(one.name);
     for (const declaration of symbol.declarations ?? []) {
       const shown = show(checker, one.name, declaration);
-      if (saysAny(shown)) untyped.push(one.name);
-      lines.push(shown);
+      if (shown.some(saysAny)) untyped.push(one.name);
+      lines.push(...shown);
       undocumented.push(...undocumentedMembers(checker, one.name, declaration));
     }
   }
-  return { text: `${lines.join('\n\n')}\n`, undocumented, untyped };
+  return { lines, undocumented, untyped };
 }
 
 /** The client's messages are documented in their proto files. */
@@ -72,19 +74,34 @@ function isDocumented(checker: ts.TypeChecker, symbol: ts.Symbol): boolean {
   return symbol.getDocumentationComment(checker).length > 0;
 }
 
-/** A member as a declaration file shows it, without body or comments. */
-function show(checker: ts.TypeChecker, name: string, declaration: ts.Declaration): string {
-  if (ts.isClassDeclaration(declaration)) return showClass(checker, name, declaration);
-  if (ts.isInterfaceDeclaration(declaration)) {
-    const heritage = (declaration.heritageClauses ?? []).map((clause) => ` ${clause.getText()}`).join('');
-    return `interface ${name}${parametersOf(declaration)}${heritage} {\n${membersOf(declaration.members)}}`;
+/** A declaration without bodies or comments. Each member has its own line, so that a new one loses no line. */
+function show(checker: ts.TypeChecker, name: string, declaration: ts.Declaration): string[] {
+  const withMembers = (head: string, members: readonly string[]) => [
+    head,
+    ...members.map((one) => `${head} { ${one} }`),
+  ];
+  if (ts.isClassDeclaration(declaration) || ts.isInterfaceDeclaration(declaration)) {
+    const isClass = ts.isClassDeclaration(declaration);
+    const head = `${isClass ? 'class' : 'interface'} ${name}${parametersOf(declaration)}`;
+    const members = isClass
+      ? publicMembers(declaration).map((member) => showMember(checker, member))
+      : declaration.members.map(textOf);
+    return [
+      ...withMembers(head, members),
+      ...(declaration.heritageClauses ?? []).map((one) => `${head} ${textOf(one)}`),
+    ];
   }
-  if (ts.isEnumDeclaration(declaration)) return `enum ${name} {\n${membersOf(declaration.members, ',')}}`;
-  if (ts.isTypeAliasDeclaration(declaration))
-    return `type ${name}${parametersOf(declaration)} = ${oneLine(declaration.type.getText())}`;
-  const type = checker.getTypeOfSymbol(symbolOf(checker, declaration));
+  if (ts.isEnumDeclaration(declaration)) return withMembers(`enum ${name}`, declaration.members.map(textOf));
+  if (ts.isTypeAliasDeclaration(declaration)) {
+    const head = `type ${name}${parametersOf(declaration)}`;
+    const { type } = declaration;
+    if (ts.isTypeLiteralNode(type)) return withMembers(head, type.members.map(textOf));
+    return ts.isUnionTypeNode(type)
+      ? type.types.map((one) => `${head} = | ${textOf(one)}`)
+      : [`${head} = ${textOf(type)}`];
+  }
   const kind = ts.isFunctionDeclaration(declaration) ? 'function' : 'const';
-  return `${kind} ${name}: ${checker.typeToString(type, declaration, printing)}`;
+  return [`${kind} ${name}: ${typeOf(checker, declaration)}`];
 }
 
 const printing = ts.TypeFormatFlags.NoTruncation | ts.TypeFormatFlags.UseAliasDefinedOutsideCurrentScope;
@@ -96,26 +113,21 @@ function symbolOf(checker: ts.TypeChecker, declaration: ts.Declaration): ts.Symb
   return symbol;
 }
 
-function parametersOf(declaration: ts.InterfaceDeclaration | ts.TypeAliasDeclaration): string {
+function parametersOf(declaration: ts.DeclarationWithTypeParameterChildren): string {
   const names = (declaration.typeParameters ?? []).map((parameter) => parameter.getText());
   return names.length === 0 ? '' : `<${names.join(', ')}>`;
 }
 
-function membersOf(members: ts.NodeArray<ts.Node>, end = ';'): string {
-  return members.map((member) => `  ${oneLine(member.getText()).replace(/[;,]$/, '')}${end}\n`).join('');
-}
-
-function showClass(checker: ts.TypeChecker, name: string, declaration: ts.ClassDeclaration): string {
-  const heritage = (declaration.heritageClauses ?? []).map((clause) => ` ${oneLine(clause.getText())}`).join('');
-  const members = publicMembers(declaration).map((member) => `  ${showMember(checker, member)};\n`);
-  return `class ${name}${heritage} {\n${members.join('')}}`;
+function textOf(node: ts.Node): string {
+  return oneLine(node.getText()).replace(/[;,]$/, '');
 }
 
 function publicMembers(declaration: ts.ClassDeclaration): readonly ts.ClassElement[] {
   return declaration.members.filter((member) => {
     const flags = ts.getCombinedModifierFlags(member);
-    const hidden = member.name !== undefined && ts.isPrivateIdentifier(member.name);
-    return !hidden && (flags & (ts.ModifierFlags.Private | ts.ModifierFlags.Protected)) === 0;
+    const isPrivate = member.name !== undefined && ts.isPrivateIdentifier(member.name);
+    const isHidden = ts.getJSDocTags(member).some(({ tagName }) => tagName.text === 'hidden');
+    return !isPrivate && !isHidden && (flags & (ts.ModifierFlags.Private | ts.ModifierFlags.Protected)) === 0;
   });
 }
 
@@ -128,15 +140,20 @@ function showMember(checker: ts.TypeChecker, member: ts.ClassElement): string {
     .filter((word) => word === 'static' || word === 'readonly');
   if (ts.isGetAccessor(member)) words.push('get');
   if (ts.isSetAccessor(member)) words.push('set');
-  const type = checker.getTypeOfSymbol(symbolOf(checker, member));
-  return [...words, `${member.name?.getText()}: ${checker.typeToString(type, member, printing)}`].join(' ');
+  return [...words, `${member.name?.getText()}: ${typeOf(checker, member)}`].join(' ');
 }
 
 function showParameter(checker: ts.TypeChecker, parameter: ts.ParameterDeclaration): string {
   const words = (ts.getModifiers(parameter) ?? []).map((modifier) => modifier.getText());
   const optional = parameter.initializer !== undefined || parameter.questionToken !== undefined ? '?' : '';
-  const type = checker.typeToString(checker.getTypeAtLocation(parameter), parameter, printing);
-  return [...words, `${parameter.name.getText()}${optional}: ${type}`].join(' ');
+  return [...words, `${parameter.name.getText()}${optional}: ${typeOf(checker, parameter)}`].join(' ');
+}
+
+/** A type that is written by its name stays a name. The compiler would spell out `ErrorCode`, which grows. */
+function typeOf(checker: ts.TypeChecker, declaration: ts.Declaration): string {
+  const written = ts.isParameter(declaration) || ts.isPropertyDeclaration(declaration) ? declaration.type : undefined;
+  if (written !== undefined && ts.isTypeReferenceNode(written)) return textOf(written);
+  return checker.typeToString(checker.getTypeOfSymbol(symbolOf(checker, declaration)), declaration, printing);
 }
 
 /** Code in one line, without its comments. */
