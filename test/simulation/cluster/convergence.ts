@@ -73,7 +73,7 @@ function lift({ running, machine }: SimulatedNode): void {
   });
 }
 
-/** Does what `--join` does, for each member that knows no member with the newest configuration (docs/security.md). */
+/** Does what `--join` does, for each member that knows no member with the newest configuration (docs/credentials.md). */
 function rejoinStranded(simulation: ClusterSimulation): void {
   const newest = simulation.newestApplied();
   if (newest === undefined) return;
