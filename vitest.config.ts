@@ -28,21 +28,30 @@ const withFakeClock = readdirSync('test', { recursive: true, encoding: 'utf8' })
   .map((file) => `test/${file}`)
   .filter((file) => file.endsWith('.test.ts') && readFileSync(file, 'utf8').includes('useFakeTimers'));
 
-/** Files that fake the clock, mock modules, or measure or fill the memory. Each needs its own process. */
+/** Files that fake the clock, mock modules, or fill the memory. Each needs its own process. */
 const alone = [
   ...withFakeClock,
-  'test/bench/core.test.ts',
   'test/daemon/run-daemon.test.ts',
   'test/simulation/cluster/cluster.test.ts',
   'test/storage/simulated-disk.test.ts',
   'test/tidy.test.ts',
 ];
 
-/** Tests of `npm run test:long`: other products, faults, exhaustive searches, overload, and many process starts. */
-const long = ['test/**/*.long.test.ts'];
-
-/** Tests that only `.ci/campaigns` runs. */
-const campaigns = ['test/**/*.campaign.test.ts'];
+/**
+ * The projects that `npm test` leaves out. A file is in the project that its name gives, as in `kill.long.test.ts`.
+ * The gate runs `long`, and `.ci/campaigns` runs the others.
+ */
+const named = [
+  // Faults, exhaustive searches, overload, many process starts, and each other product once.
+  'long',
+  // The other tests on real etcd, Vault, Nomad and Consul.
+  'products',
+  // The pages and the examples of the help, typed into a terminal, and each command run twice.
+  'manual',
+  // Tests that have a campaign of their own.
+  'campaign',
+];
+const filesOf = (project: string) => `test/**/*.${project}.test.ts`;
 
 /** Files that take minutes. If one of them started last, the other workers would be idle until it ends. */
 const slow =
@@ -75,14 +84,13 @@ export default defineConfig({
       {
         // The examples import the package by name. Test them against the sources, not against the last build.
         resolve: { alias: { 'raftctl/raft': fileURLToPath(new URL('src/raft/index.ts', import.meta.url)) } },
-        test: { ...shared, name: 'short', include: ['test/**/*.test.ts'], exclude: [...alone, ...long, ...campaigns] },
+        test: { ...shared, name: 'short', include: ['test/**/*.test.ts'], exclude: [...alone, ...named.map(filesOf)] },
       },
       { test: { ...shared, name: 'alone', include: alone, isolate: true } },
       // More workers or concurrent tests only make these slower: their servers then compete for the two cores.
-      {
-        test: { ...shared, name: 'long', include: long, maxConcurrency: 2, sequence: { groupOrder: 1 } },
-      },
-      { test: { ...shared, name: 'campaign', include: campaigns, sequence: { groupOrder: 2 } } },
+      ...named.map((name, at) => ({
+        test: { ...shared, name, include: [filesOf(name)], maxConcurrency: 2, sequence: { groupOrder: at + 1 } },
+      })),
     ],
   },
 });

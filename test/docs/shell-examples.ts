@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { binary } from '../harness/binary.js';
 import { type Setting, settings } from './settings.js';
@@ -8,6 +8,9 @@ export interface Step {
   readonly command: string;
   readonly exit: number;
 }
+
+/** The paths of the README and of all pages in the checkout. */
+export const pages = ['README.md', ...globSync('docs/**/*.md', { cwd: join(binary, '../..') })];
 
 export const fencedBlock = /^( *)```(.*)\n([\s\S]*?)^\1```$/gm;
 /** A line, with its here-documents, and the indented or closing lines after it. Or a whole script. */

@@ -1,25 +1,10 @@
-import { Config } from '@oclif/core';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { helpText } from '../../src/cli/help/help.js';
-import { helpTopics } from '../../src/cli/help/topics.js';
-import { checkout, hasPrograms } from '../harness/environment.js';
+import { hasPrograms } from '../harness/environment.js';
 import { ExampleShell, endless } from './example-shell.js';
+import { examples, inOneLine } from './examples.js';
 import { preparations, type Situation, situationOf } from './situations.js';
 
-const config = await Config.load(checkout);
 const hasJq = hasPrograms('jq');
-const page = (id: string) => helpText(config, id.split(':'), true);
-
-/** The examples as they are printed, with their line breaks. In a topic, each indented block is one script. */
-const examples = new Set([
-  ...config.commandIDs.flatMap((id) => /\nExamples:\n(.*?)\n\n/s.exec(page(id))![1]!.split(/(?<!\\)\n/)),
-  ...config.topics.flatMap(({ name }) => page(name).match(/^ {5}raftctl (.*\\\n)*.*/gm) ?? []),
-  ...Object.keys(helpTopics).flatMap((name) =>
-    page(name)
-      .split('\n\n')
-      .filter((block) => /^ {2}.*raftctl /.test(block)),
-  ),
-]);
 
 /** Exit codes that the help promises for an example. All others must exit with 0. */
 const promisedExits: readonly (readonly [RegExp, readonly number[]])[] = [
@@ -34,10 +19,7 @@ const changesNodes =
   /raftctl (member (add|apply|change (-|abort|leave|revert)|demote|promote|remove|replace)|node (reset|start|unfence)|cluster bootstrap|playground|check perf|recover apply|snapshot restore apply|\w+ cas)|--cooldown|--cacert|--priority|--exec/;
 
 const cases = [...examples].map((script) => {
-  const line = script
-    .replace(/\\?\n\s*/g, ' ')
-    .replace(/ +/g, ' ')
-    .trim();
+  const line = inOneLine(script);
   return { script, line, situation: situationOf(line), isChanging: changesNodes.test(line) && !/--dry-run/.test(line) };
 });
 // Examples share their nodes as long as none of them changes anything.
@@ -48,14 +30,6 @@ let shell: ExampleShell;
 let reusable: Situation | undefined;
 const closing: Promise<void>[] = [];
 afterAll(() => Promise.all([...closing, shell?.close()]));
-
-test('the examples of commands, procedures and topics are found', () => {
-  const written = config.commands.flatMap(({ examples = [] }) => examples);
-  const others = ['status -e 10.0.9.1', '--context lab', 'systemctl restart raftnode'].map((part) =>
-    expect.stringContaining(part),
-  );
-  expect(cases.map(({ line }) => line)).toEqual(expect.arrayContaining([...written, ...others]));
-});
 
 for (const { script, line, situation, isChanging } of cases) {
   test.skipIf(line.includes('| jq') && !hasJq)(line, async () => {

@@ -1,29 +1,15 @@
 import { expect, test } from 'vitest';
 import { afterThisTest } from '../clean-up.js';
-import { allCommands } from '../cli/all-commands.js';
 import type { CommandRun } from '../cli/run-command.js';
 import { describeWith } from '../clusters/describe-with.js';
 import { startEtcd } from '../clusters/etcd/cluster.js';
 import { ExampleShell, endless } from '../help/example-shell.js';
 import { situationOf } from '../help/situations.js';
-import { etcdPlaybook, playbooks, type Row, readOnly } from './playbooks.js';
+import { etcdPlaybook, playbooks, type Row } from './playbooks.js';
 
-const commands = new Map([...(await allCommands())].map(([id, command]) => [id.replaceAll(':', ' '), command]));
 /** The exit codes for something that is not found, invalid, not as expected, refused, or in conflict. */
 const refusals = [1, 2, 5, 9, 10];
 const timeoutMs = 300_000;
-
-test('every command is read-only, or has a row', () => {
-  const longestFirst = [...commands.keys()].sort((a, b) => b.length - a.length);
-  const commandOf = ([line]: Row) => longestFirst.find((name) => `${line} `.startsWith(`${name} `));
-  const tried = new Set(playbooks.flatMap(({ rows }) => rows.map(commandOf)));
-  expect([...readOnly, ...tried].sort()).toEqual([...commands.keys()].sort());
-  const writes = (name: string) => {
-    const command = commands.get(name)!;
-    return Reflect.get(command, 'mutating') || ['out', 'overwrite'].some((flag) => flag in (command.flags ?? {}));
-  };
-  expect(readOnly.filter(writes)).toEqual([]);
-});
 
 type Run = (script: string) => Promise<Pick<CommandRun, 'stdout' | 'stderr'> & { exitCode: number | null }>;
 

@@ -1,0 +1,34 @@
+import { describe } from 'vitest';
+import { openCluster as openConsul } from '../../src/clusters/consul/cluster.js';
+import { openCluster as openEtcd } from '../../src/clusters/etcd/cluster.js';
+import { afterThisFile } from '../clean-up.js';
+import { startConsul } from '../clusters/consul/cluster.js';
+import { describeWith } from '../clusters/describe-with.js';
+import { startEtcd } from '../clusters/etcd/cluster.js';
+import { story } from './claim-story.js';
+
+const timing = { timeoutMs: 20_000, dialTimeoutMs: 20_000, discover: true };
+
+/** A claim takes time to expire, so the kinds wait together. */
+describe.concurrent('the claim', () => {
+  describeWith('etcd', 'on etcd', () =>
+    story(async () => {
+      const etcd = await startEtcd({ members: 1 }, afterThisFile);
+      const endpoints = [etcd.member('infra1').clientUrl];
+      const maintain = ['cluster', 'maintain', '--defragment-all', '--force', '--yes'];
+      return {
+        home: etcd.home,
+        open: () => openEtcd({ ...timing, endpoints }),
+        start: (args) => etcd.startRaftctl(args),
+        maintain,
+      };
+    }),
+  );
+
+  describeWith('consul', 'on Consul', () =>
+    story(async () => {
+      const consul = await startConsul({ members: 1 }, afterThisFile);
+      return { home: consul.home, open: () => openConsul(consul.target), start: (args) => consul.startRaftctl(args) };
+    }),
+  );
+});
