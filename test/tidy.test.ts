@@ -4,7 +4,13 @@ import { dirname, join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { errorCodes } from '../src/base/error-codes.js';
 import { checkout } from './harness/environment.js';
-import { forbiddenGlobals, privateInterfaces, sharedTestState, wallClockReads } from './tidy/code-rules.js';
+import {
+  forbiddenGlobals,
+  measurements,
+  privateInterfaces,
+  sharedTestState,
+  wallClockReads,
+} from './tidy/code-rules.js';
 import {
   deadLinks,
   deadPaths,
@@ -50,6 +56,8 @@ describe('the checkout', () => {
     expect(forbiddenGlobals(tree)).toEqual([]));
 
   test('measures time with a clock that cannot be set back', () => expect(wallClockReads(tree)).toEqual([]));
+
+  test('has no test that measures time or memory', () => expect(measurements(tree)).toEqual([]));
 
   test('has no concurrent test that needs to be the current one', () => expect(sharedTestState(tree)).toEqual([]));
 
@@ -189,6 +197,18 @@ describe('planted violations', () => {
       'test/b.test.ts': `import { test } from 'vitest';\n${body.replace('()', '({ expect })')}`,
     });
     expect(sharedTestState(files)).toEqual([expect.stringContaining('test/a.test.ts')]);
+  });
+
+  test.each([
+    'expect(performance.now() - startMs).toBeLessThan(100);',
+    'expect(Date.now() - started).toBeLessThan(100);',
+    'const before = process.memoryUsage().heapUsed;',
+  ])('a measurement is found, except in a campaign: %s', (text) => {
+    const files = plant({ 'test/a.test.ts': text, 'test/b.campaign.test.ts': text, 'test/c.test.ts': '' });
+    expect(measurements(files, { 'test/c.test.ts': 'nothing' })).toEqual([
+      expect.stringContaining('test/a.test.ts measures'),
+      'test/c.test.ts needs no exception',
+    ]);
   });
 
   test('a deadline by the wall clock is found', () => {

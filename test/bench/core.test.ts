@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { type Benchmark, measureAll, tableOf } from '../../bench/core/harness.js';
-import { idleMemory } from '../../bench/core/idle-memory.js';
 import { replicationBenchmarks } from '../../bench/core/replication.js';
 import { singleNodeBenchmarks } from '../../bench/core/single-node.js';
 import { storageReads } from '../../bench/core/storage-reads.js';
@@ -30,12 +29,6 @@ test('replication counts each entry once, however many members apply it', () => 
   for (const one of replicationBenchmarks.filter(({ name }) => /batches of 64$/.test(name))) {
     expect([one.name, one.prepare().run()]).toEqual([one.name, 64]);
   }
-});
-
-test('an idle node needs some kilobytes', () => {
-  const bytes = idleMemory(200).measure();
-  expect(bytes).toBeGreaterThan(1000);
-  expect(bytes).toBeLessThan(20_000);
 });
 
 test('an entry of a group of one is read from storage once, and little else is asked', () => {

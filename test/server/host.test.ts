@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { expect, test } from 'vitest';
-import { sendBufferBytes } from '../../src/server/host.js';
+import fs, { existsSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { expect, test, vi } from 'vitest';
+import { processMemoryBytes, sendBufferBytes } from '../../src/server/host.js';
 
 const host = new URL('../../dist/src/server/host.js', import.meta.url);
 
@@ -18,6 +19,15 @@ test.runIf(process.platform === 'linux')(
     expect(execFileSync('sh', ['-c', command, process.execPath, script], { encoding: 'utf8' })).toBe('64\nmeasured\n');
   },
 );
+
+test('the memory of a process leaves out mapped files', () => {
+  const read = vi.spyOn(fs, 'readFileSync').mockReturnValue('VmRSS:\t 900 kB\nRssAnon:\t 100 kB\nRssFile:\t 800 kB\n');
+  syncBuiltinESMExports();
+  const bytes = processMemoryBytes();
+  read.mockRestore();
+  syncBuiltinESMExports();
+  expect(bytes).toBe(100 * 1024);
+});
 
 const sendBufferSizes = '/proc/sys/net/ipv4/tcp_wmem';
 

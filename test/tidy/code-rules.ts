@@ -139,6 +139,32 @@ export function wallClockReads(tree: SourceTree, allowed: Readonly<Record<string
   ];
 }
 
+/** Tests that read a real clock or the memory, each with the reason why no assertion depends on the figure. */
+export const measuringTests: Readonly<Record<string, string>> = {
+  'test/cli/lost-region.test.ts': 'a fake node reports the age of a link',
+  'test/clusters/etcd/changes.long.test.ts': 'the longest pause between writes is only printed',
+  'test/tidy.test.ts': 'it plants violations',
+};
+
+const memoryOrProcessor = /\b(memoryUsage|cpuUsage|resourceUsage|getHeap\w*Statistics|hrtime|eventLoopUtilization)\b/;
+/** An elapsed time, but not a date in the past such as `Date.now() - 3 * dayMs`. Or a reading that is kept in a list. */
+const elapsedTime =
+  /\b(performance\.now\(\) - [a-z]\w*|Date\.now\(\) - (start|beg[aiu]n|before))|push\(performance\.now/;
+
+/**
+ * No test of the gate asserts a time or a heap size that it has measured: other tests share its machine and its process.
+ * Count the work, use a fake clock, or assert the order of events. A figure belongs in a benchmark or a campaign.
+ */
+export function measurements(tree: SourceTree, allowed: Readonly<Record<string, string>> = measuringTests): string[] {
+  return [...tree].flatMap(([file, text]) => {
+    if (!/(?<!\.campaign)\.test\.ts$/.test(file)) return [];
+    const [use] =
+      memoryOrProcessor.exec(text) ?? (/\.useFakeTimers\(/.test(text) ? null : elapsedTime.exec(text)) ?? [];
+    if (file in allowed) return use === undefined ? `${file} needs no exception` : [];
+    return use === undefined ? [] : `${file} measures time or memory: ${use}`;
+  });
+}
+
 /** Vitest's imports work on the current test, and the first of several concurrent tests to end leaves none. */
 export function sharedTestState(tree: SourceTree): string[] {
   return [...tree].flatMap(([file, text]) => {

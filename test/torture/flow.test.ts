@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
 import { Flow } from './flow.js';
 import { Links } from './links.js';
@@ -82,9 +82,17 @@ test('a cut also holds back the close of the connection', async () => {
   await once(far, 'close');
 });
 
+/** Starts a fake clock that jumps to each timer. Returns a function that tells how far it has moved. */
+function startClock(): () => number {
+  vi.useFakeTimers({ toFake: ['performance', 'setTimeout', 'clearTimeout'] }).setTimerTickMode('nextTimerAsync');
+  onTestFinished(() => void vi.useRealTimers());
+  const startMs = performance.now();
+  return () => performance.now() - startMs;
+}
+
 test('a slow link delays bytes and keeps their order', async () => {
   links.between(1, 2).slow({ delayMs: 40, jitterMs: 30, bytesPerSecond: 1e9 });
-  const begun = performance.now();
+  const elapsedMs = startClock();
   let heard = '';
   far.on('data', (bytes) => {
     heard += bytes;
@@ -96,12 +104,12 @@ test('a slow link delays bytes and keeps their order', async () => {
   near.end();
   await once(far, 'end');
   expect(heard).toBe('01234');
-  expect(performance.now() - begun).toBeGreaterThanOrEqual(39);
+  expect(elapsedMs()).toBeGreaterThanOrEqual(40);
 });
 
 test('a link limits its bandwidth', async () => {
   links.between(1, 2).slow({ delayMs: 0, jitterMs: 0, bytesPerSecond: 100_000 });
-  const begun = performance.now();
+  const elapsedMs = startClock();
   let count = 0;
   far.on('data', (bytes) => {
     count += bytes.length;
@@ -109,7 +117,7 @@ test('a link limits its bandwidth', async () => {
   near.end(Buffer.alloc(20_000));
   await once(far, 'end');
   expect(count).toBe(20_000);
-  expect(performance.now() - begun).toBeGreaterThanOrEqual(199);
+  expect(elapsedMs()).toBeGreaterThanOrEqual(200);
 });
 
 test('a link applies backpressure and loses nothing', async () => {

@@ -196,23 +196,24 @@ describe('a peer is refused with a reason', () => {
 
 describe('a link', () => {
   it('reports the data directory, version and clock offset of its peer', async () => {
-    const [one, two] = [nodes.make(1), nodes.make(2, { identity: { version: '1.2.3' } })];
-    let jumpMs = 0;
-    Object.defineProperty(one.identity, 'wallClockMs', { get: () => Date.now() + jumpMs });
-    Object.defineProperty(two.identity, 'wallClockMs', { get: () => Date.now() + 700 });
+    let [nowMs, jumpMs] = [0, 0];
+    const startMs = Date.UTC(2030, 0);
+    const [one, two] = [nodes.make(1, { clock: () => nowMs }), nodes.make(2, { identity: { version: '1.2.3' } })];
+    Object.defineProperty(one.identity, 'wallClockMs', { get: () => startMs + nowMs + jumpMs });
+    Object.defineProperty(two.identity, 'wallClockMs', { get: () => startMs + nowMs + 700 });
     await cluster(one, two);
     await one.until(() => one.link(2).clockOffsetMs !== undefined);
     const { instance } = two.identity;
-    expect(one.link(2)).toMatchObject({ instance, version: '1.2.3' });
-    expect(Math.abs((one.link(2).clockOffsetMs ?? 0) - 700)).toBeLessThanOrEqual(252);
+    expect(one.link(2)).toMatchObject({ instance, version: '1.2.3', clockOffsetMs: 700 });
     // A jump of its own clock shows at once, before the next ping.
     jumpMs = 60_000;
-    expect(one.link(2).clockOffsetMs).toBeLessThan(-59_000);
+    expect(one.link(2).clockOffsetMs).toBe(700 - jumpMs);
     await two.stop();
     await one.until(() => !one.link(2).connected);
     expect(one.link(2).instance).toBeUndefined();
     // The clock of the stopped peer runs on, and can still outvote the one that has jumped.
-    expect(Math.abs((one.link(2).wallClockMs ?? 0) - Date.now())).toBeLessThan(30_000);
+    nowMs += 1000;
+    expect(one.link(2).wallClockMs).toBe(startMs + 1700);
   });
 
   it('is closed if its peer turns out to have the wrong data directory', async () => {

@@ -106,19 +106,21 @@ describe('status', () => {
   });
 
   test('is watched ten times a second at most', async () => {
+    // Four responses have three intervals between them. Timers fire in order, however busy the machine is.
+    const events: string[] = [];
+    setTimeout(() => events.push('290 ms'), 290);
     const watch = client.watchStatus({});
     watch.on('error', () => {});
-    const times: number[] = [];
+    let responses = 0;
     await new Promise<void>((resolve) => {
       watch.on('data', () => {
-        times.push(performance.now());
-        if (times.length === 4) resolve();
-        else node.change({ configIndex: times.length });
+        if (++responses === 4) resolve();
+        else node.change({ configIndex: responses });
       });
     });
+    events.push('fourth response');
     watch.cancel();
-    // The first response may be delayed. The last comes at least three intervals after the first was written.
-    expect((times.at(-1) ?? 0) - (times[1] ?? 0)).toBeGreaterThan(150);
+    expect(events).toEqual(['290 ms', 'fourth response']);
   });
 });
 
