@@ -33,7 +33,7 @@ let at: string[];
 
 beforeEach(async () => {
   nodes = await startTrio();
-  at = ['-e', nodes[0].address, '--timeout', '2s'];
+  at = ['-e', nodes[0].address];
 });
 afterEach(() => {
   for (const node of nodes) node.stop();
@@ -225,7 +225,8 @@ describe('member change abort', () => {
       node.on('getChange', () => waiting);
       node.on('abortChange', () => ({ change: record(), notedOnly: true }));
     }
-    const run = await abort('--json');
+    // The command waits this long for a leader.
+    const run = await abort('--json', '--timeout', '2s');
     expect(run.exitCode).toBe(8);
     expect(documentOf(run)).toMatchObject({ data: { notedBy: [1, 2, 3] }, errors: [{ code: 'E_PENDING' }] });
     expect(documentOf(run).errors[0]?.facts.join()).toMatchSnapshot();

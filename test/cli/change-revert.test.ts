@@ -12,7 +12,7 @@ let at: string[];
 
 beforeEach(async () => {
   nodes = await startTrio();
-  at = ['-e', nodes[0].address, '--timeout', '2s'];
+  at = ['-e', nodes[0].address];
 });
 afterEach(() => {
   for (const node of nodes) node.stop();

@@ -50,7 +50,7 @@ beforeEach(async () => {
   }));
   nodes[0].on('listChanges', () => ({ changes: [] }));
   nodes[0].onStream('changeMembers', () => telling(event(ChangePhase.PLANNED, 'planned', { plan, unchanged: true })));
-  at = ['-e', nodes[0].address, '--timeout', '2s'];
+  at = ['-e', nodes[0].address];
 });
 afterEach(() => {
   for (const node of nodes) node.stop();

@@ -45,7 +45,7 @@ beforeEach(async () => {
     const made = event(ChangePhase.PLANNED, 'planned', { plan: { ...plan, changeId: requestId } });
     return dryRun ? telling(made) : telling(...storyOf());
   });
-  at = ['-e', nodes[0].address, '--timeout', '2s'];
+  at = ['-e', nodes[0].address];
 });
 afterEach(() => {
   for (const node of nodes) node.stop();

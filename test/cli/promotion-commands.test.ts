@@ -33,7 +33,7 @@ beforeEach(async () => {
     removed: [],
   }));
   nodes[0].on('listChanges', () => ({ changes: [] }));
-  at = ['-e', nodes[0].address, '--timeout', '2s'];
+  at = ['-e', nodes[0].address];
 });
 afterEach(() => {
   for (const node of nodes) node.stop();

@@ -34,7 +34,7 @@ beforeEach(async () => {
   nodes = await startTrio();
   for (const node of nodes) node.status.log = { ...noLog, last: 9, lastTerm: 1, commit: 9, applied: 9 };
   e = ['-e', nodes[0].address];
-  at = [...e, '--timeout', '2s'];
+  at = [...e];
 });
 
 afterEach(() => {
@@ -327,7 +327,11 @@ describe('wait', () => {
 });
 
 describe('without a quorum', () => {
-  beforeEach(alone);
+  beforeEach(() => {
+    alone();
+    // The commands wait this long for a leader.
+    at.push('--timeout', '2s');
+  });
 
   test.each([
     ['status', Status, 'status', []],

@@ -16,7 +16,7 @@ describe('bootstrap', () => {
   beforeEach(async () => {
     nodes = [await FakeNode.start(1), await FakeNode.start(2)];
     for (const node of nodes) node.acceptBootstrap();
-    client = createClient({ endpoints: nodes.map(({ address }) => address), timeoutMs: 2000 });
+    client = createClient({ endpoints: nodes.map(({ address }) => address) });
   });
   afterEach(() => {
     client.close();
@@ -70,6 +70,9 @@ describe('bootstrap', () => {
 
   test('writes nothing if one node does not answer', async () => {
     nodes[1]?.stop();
+    // The client waits this long for the node.
+    client.close();
+    client = createClient({ endpoints: nodes.map(({ address }) => address), timeoutMs: 2000 });
     const error = await errorOf(client.bootstrap(plan()));
     expect([error.code, error.changed]).toEqual(['E_CONN_REFUSED', 'no']);
     expect(error.facts[1]).toBe(`n2  ${nodes[1]?.address}  refused the connection`);

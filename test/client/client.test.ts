@@ -14,6 +14,7 @@ import { saveSnapshot } from '../../src/client/snapshot.js';
 import { LogStatus, NodeStatus, Role, SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
 import type { PutRequest } from '../../src/gen/raftctl/v1/kv.js';
 import { listenOn } from '../../src/server/connections/listener.js';
+import { skipTime } from '../skip-time.js';
 import { waitUntil } from '../wait-until.js';
 import { errorOf, type FakeNode, notLeader, startTrio, withoutLeader } from './fake-node.js';
 
@@ -29,6 +30,9 @@ describe('a client of three nodes', () => {
     open.push(made);
     return made;
   }
+
+  /** A client whose timeout expires after the first failed attempt. */
+  const connectBriefly = () => connect({ timeoutMs: 60_000, onRetry: () => skipTime(60_000) });
 
   beforeEach(async () => {
     nodes = await startTrio();
@@ -153,7 +157,7 @@ describe('a client of three nodes', () => {
   });
 
   test('reports an unknown outcome with the request id for a retry', async () => {
-    const brief = connect({ timeoutMs: 600 });
+    const brief = connectBriefly();
     nodes[0].on('put', () => 'lost');
     const error = await errorOf(brief.kv.put('key', '1'));
     expect([error.code, error.changed]).toEqual(['E_OUTCOME_UNKNOWN', 'unknown']);
@@ -178,7 +182,7 @@ describe('a client of three nodes', () => {
   });
 
   test('treats a server-side timeout of a write as an unknown outcome', async () => {
-    const brief = connect({ timeoutMs: 600 });
+    const brief = connectBriefly();
     nodes[0].on('put', () => {
       withoutLeader(nodes);
       return 'expired';
@@ -191,7 +195,7 @@ describe('a client of three nodes', () => {
 
   test.each(['quorum', 'local'] as const)('says that a %s read without an answer changed nothing', async (kind) => {
     for (const node of nodes) node.on('get', () => 'expired');
-    const error = await errorOf(connect({ timeoutMs: 600 }).kv.get('key', { consistency: kind }));
+    const error = await errorOf(connectBriefly().kv.get('key', { consistency: kind }));
     expect(error).toMatchObject({ code: 'E_CONN_TIMEOUT', changed: 'no' });
   });
 
@@ -205,11 +209,15 @@ describe('a client of three nodes', () => {
   });
 
   test('does not retry a refused write just before the deadline', async () => {
-    const impatient = connect({ timeoutMs: 3000 });
     const overloaded = new RaftctlError('E_OVERLOADED', 'too much is under way', { retryable: true });
-    nodes[0].on('put', () => new Promise((resolve) => setTimeout(() => resolve(overloaded), 220)));
-    expect(await errorOf(impatient.kv.put('key', '1'))).toMatchObject({ code: 'E_OVERLOADED', changed: 'no' });
-    expect(nodes[0].requests('put').length).toBeGreaterThan(1);
+    // Each attempt takes 13 of the 60 minutes. After the third, less than the time of two attempts is left.
+    nodes[0].on('put', () => {
+      skipTime(nodes[0].requests('put').length * 13 * 60_000);
+      return overloaded;
+    });
+    const error = await errorOf(connect({ timeoutMs: 60 * 60_000 }).kv.put('key', '1'));
+    expect(error).toMatchObject({ code: 'E_OVERLOADED', changed: 'no' });
+    expect(nodes[0].requests('put')).toHaveLength(3);
   });
 
   test('gives up early on a full disk', async () => {

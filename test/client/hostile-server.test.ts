@@ -12,6 +12,7 @@ import { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { type Changed, ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import { ListEntriesResponse, LogServiceService } from '../../src/gen/raftctl/v1/log.js';
 import { UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
+import { skipTime } from '../skip-time.js';
 import { type FakeNode, notLeader, startTrio } from './fake-node.js';
 
 type Raw = sendUnaryData<Buffer>;
@@ -52,7 +53,7 @@ describe('bad input: responses of a server', () => {
   let client: Client;
   beforeEach(async () => {
     stranger = await new Stranger().start();
-    client = openClient({ endpoints: [stranger.address], timeoutMs: 1000 });
+    client = openClient({ endpoints: [stranger.address] });
   });
   afterEach(() => {
     client.close();
@@ -77,6 +78,8 @@ describe('bad input: responses of a server', () => {
   });
 
   test('no response at all', async () => {
+    client.close();
+    client = openClient({ endpoints: [stranger.address], timeoutMs: 1000 });
     await expect(viewCluster(client.context)).rejects.toMatchObject({ code: 'E_CONN_TIMEOUT', exitCode: 3 });
   });
 
@@ -119,7 +122,9 @@ describe('bad input: addresses that a node reports', () => {
   let client: Client;
   beforeEach(async () => {
     nodes = await startTrio();
-    client = openClient({ endpoints: [nodes[0].address], timeoutMs: 2000 });
+    let retries = 0;
+    const onRetry = () => ++retries === 5 && skipTime(60_000);
+    client = openClient({ endpoints: [nodes[0].address], timeoutMs: 60_000, onRetry });
   });
   afterEach(() => {
     client.close();

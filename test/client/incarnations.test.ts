@@ -8,6 +8,7 @@ import { Directory } from '../../src/client/routing/directory.js';
 import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { afterThisTest } from '../clean-up.js';
+import { waitUntil } from '../wait-until.js';
 import { type FakeNode, startTrio } from './fake-node.js';
 
 const written = { index: 7, term: 1, version: 1 };
@@ -74,7 +75,7 @@ describe('a client after a recovery', () => {
     test.each(['put', 'get'] as const)('a first %s goes to node 3, although the others answer first', async (call) => {
       split();
       nodes[2].on('getStatus', async () => {
-        await vi.waitUntil(() => nodes[0].requests('getStatus').length + nodes[0].requests(call).length > 1, 5000);
+        await waitUntil(() => nodes[0].requests('getStatus').length + nodes[0].requests(call).length > 1);
         return { status: nodes[2].status };
       });
       const { kv } = connectToAll();

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ServerDuplexStream } from '@grpc/grpc-js';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { overloaded, RaftctlError } from '../../src/base/errors.js';
 import { SESSION_RESULTS_MAX } from '../../src/base/limits.js';
 import { type ClientOptions, createClient } from '../../src/client/index.js';
@@ -15,6 +15,7 @@ import { toStatus } from '../../src/server/calls/error-status.js';
 import { afterThisTest } from '../clean-up.js';
 import { TestAuthority } from '../daemon/test-certificates.js';
 import { InProcessCluster } from '../harness/in-process-cluster.js';
+import { skipTime } from '../skip-time.js';
 import { waitUntil } from '../wait-until.js';
 import { startTrio } from './fake-node.js';
 
@@ -207,9 +208,17 @@ describe('on a scripted node', () => {
 
   test('a write that times out after it was sent is unknown, and only the others are resent', async () => {
     const { kv, streams, next, apply } = await start();
-    const [brief, patient] = [kv.put('brief', '', { timeoutMs: 500 }).catch((thrown) => thrown), kv.put('patient', '')];
+    const timers = vi.spyOn(globalThis, 'setTimeout');
+    afterThisTest(() => timers.mockRestore());
+    const timeoutMs = 3_600_000;
+    const [brief, patient] = [kv.put('brief', '', { timeoutMs }).catch((thrown) => thrown), kv.put('patient', '')];
     const [, lost] = await next(2);
+    // The test fires the timer, so that the write is sent first on a busy machine too.
+    const [expire] = timers.mock.calls.findLast(([, delayMs = 0]) => delayMs > timeoutMs / 2)!;
+    const skipped = skipTime(timeoutMs);
+    expire();
     expect(await brief).toMatchObject({ code: 'E_OUTCOME_UNKNOWN', changed: 'unknown' });
+    skipped.mockRestore();
     const other = kv.put('other', '');
     await next(1);
     streams[0]?.end();

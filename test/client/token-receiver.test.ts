@@ -34,7 +34,6 @@ async function askAt(endpoint: string, clusterId = testClusterId) {
     clusterId,
     token: 'a-token',
     tls: { ca: Buffer.from(authority.cert) },
-    timeoutMs: 1000,
   });
   afterThisTest(() => client.close());
   return client.leader().catch((thrown: unknown) => thrown);

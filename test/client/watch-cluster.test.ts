@@ -81,7 +81,7 @@ test('a clock that jumps during the watch is read again', async () => {
     await Promise.withResolvers<void>().promise;
   });
   let readMs = 0;
-  for await (const sight of watchCluster(client.context, AbortSignal.timeout(3000))) {
+  for await (const sight of watchCluster(client.context, new AbortController().signal)) {
     if (sight instanceof RaftctlError) throw sight;
     readMs = sight.nodes[0]?.clockAheadMs ?? 0;
     if (readMs > aheadMs / 2 && aheadMs > 0) break;

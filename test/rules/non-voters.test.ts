@@ -37,7 +37,8 @@ test('the word of a standby of OpenBao proves no leader, and gives no backup', a
   cluster.forwards = false;
   expect(await bao('node ok-to-stop v2')).toMatchObject({ exitCode: 5 });
   const stderr = expect.stringContaining('says that it is active');
-  expect(await bao('snapshot save backup --timeout 300ms')).toMatchObject({ exitCode: 6, stderr });
+  // The command waits this long for an active server.
+  expect(await bao('snapshot save backup --timeout 2s')).toMatchObject({ exitCode: 6, stderr });
 });
 
 test('the standbys of the redundancy zones of Consul are no shortage, and are not promoted', async () => {

@@ -28,6 +28,7 @@ import { toEtcdStatus } from '../../../src/server/etcd/errors.js';
 import { watchDefinition, watchService } from '../../../src/server/etcd/watch-service.js';
 import { afterThisTest } from '../../clean-up.js';
 import { bytes, put, Replica, remove, text, txnCommand } from '../../kv/machine/kv-requests.js';
+import { waitUntil } from '../../wait-until.js';
 
 const progressMs = 700;
 
@@ -184,7 +185,7 @@ test.each([
   const [store, client] = open(limits);
   for (let count = 0; count < 4; count++) store.write(put('a', value));
   await client.watch('a', '', { startRevision: '1' });
-  await vi.waitUntil(() => client.responses.flatMap(({ events }) => events).length === 4);
+  await waitUntil(() => client.responses.flatMap(({ events }) => events).length === 4);
   const withEvents = client.responses.slice(1);
   expect(withEvents.length).toBeGreaterThan(1);
   for (const { header, events } of withEvents) expect(header?.revision).toBe(events.at(-1)?.kv?.modRevision);
