@@ -122,6 +122,11 @@ test('history has commands and elections in one list', async () => {
   });
 });
 
+test('a call without a recorded end is not shown as failed', () => {
+  const event = toEventData(toEvent(record(15, 'ops', 'snapshot save', 'node 1', 'begun', '')));
+  expect(timelineText([event], { headers: false, width: undefined })).toContain('snapshot save: node 1: begun, no end recorded');
+});
+
 test('the timeline fits 80 columns, and keeps a claimed name with its mark', () => {
   const who = 'deploy@build-17.example.org (not verified)';
   const event = record(1, who, 'member replace', 'voters 1,2,3 -> 1,2,4', 'E_CHANGE_FAILED', 'dead disk');

@@ -69,6 +69,7 @@ function wrap(text: string, width: number): string {
 
 const resultWords = new Map([
   ['ok', 'ok'],
+  ['begun', 'begun, no end recorded'],
   ['E_ABORTED', 'aborted'],
   ['E_CHANGE_FAILED', 'failed'],
   ['E_CHANGE_RUNNING', 'refused (a change was running)'],
