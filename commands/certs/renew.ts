@@ -43,7 +43,7 @@ export default class CertsRenew extends ClusterCommand<typeof CertsRenew> {
       new Date(),
     );
     const paths = data.renewed.map(({ cert }) => cert);
-    return { data, changed: !dryRun, written, text: () => renewalText(data, this.tableOptions), paths };
+    return { data, changed: written.length > 0, written, text: () => renewalText(data, this.tableOptions), paths };
   }
 
   async #members() {

@@ -106,6 +106,13 @@ test('a certificate that lasts as long as its authority does not stop the renewa
   expect(await renew()).toEqual({ renewed: ['node-1.pem'], skipped });
 });
 
+test('`changed` says whether a file was renewed', async () => {
+  create({ days: 7 });
+  expect(documentOf(await run('--json')).changed).toBe(true);
+  rmSync(join(dir, 'node-1.pem'));
+  expect(documentOf(await run('--json'))).toMatchObject({ ok: true, changed: false, data: { renewed: [] } });
+});
+
 test('an expired node is renewed, and an expired client only by name', async () => {
   create({ days: 7 });
   expect(await renew()).toEqual({

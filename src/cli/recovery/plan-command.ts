@@ -114,7 +114,7 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
     const text = await manualPlanText(title, data, this.style, this.tableOptions);
     return {
       data,
-      changed: this.values['dry-run'] !== true,
+      changed: false,
       text,
       names: plan.members.map(({ name }) => `member/${name}`),
     };

@@ -78,6 +78,7 @@ describeWith('etcd', 'plans for etcd', () => {
     const args = ['recover', 'plan', '--lost', 'infra2', '--data-dir', dataDir];
     expect((await etcd.raftctl(args)).stderr).toContain('name copies of their data directories');
     expect((await etcd.raftctl([...args, 'unused.db'])).stderr).toContain('the data of infra1 was not compared');
+    expect(JSON.parse((await etcd.raftctl([...args, 'infra1', '--json'])).stdout).changed).toBe(false);
     const { stdout } = await etcd.raftctl([...args, 'infra1']);
     expect(stdout).toMatch(/[12] later entr(?:y|ies) in the log of infra1/);
     await run(etcd, stdout);
