@@ -15,8 +15,11 @@ import { refuseToOverwrite } from '../src/output/write-file.js';
 
 export default class Doctor extends ClusterCommand<typeof Doctor> {
   static override summary = 'find what is wrong, why, and what to do next';
-  static override description =
-    'Checks leader, quorum, membership changes, node identities, links, replication, disks, clocks, and certificates that expire within 14 days. Then it measures for a few seconds, and names the cause of slowness: disk, network, processor or load. It also tells recent restarts and elections. Needs no leader, and changes nothing. Exits with 5 if a finding is critical ("acts-now" in JSON), and with 0 if there are only warnings and notes. Checks that could not run are listed, and do not change the exit code. -o wide also lists all clocks. A support bundle has the findings, status, metrics, history, audit trail, and the settings and last log lines of each node. It has no secrets and no values. Settings and logs need the role operator. For other products it has only findings, status and metrics. For --all-contexts and its exit code: raftctl help contexts.';
+  static override description = [
+    'Checks leader, quorum, membership changes, node identities, links, replication, disks, clocks, and certificates that expire within 14 days. Then it measures for a few seconds, and names the cause of slowness: disk, network, processor or load. Needs no leader, and changes nothing.',
+    'Exits with 5 if a finding is critical ("acts-now" in JSON), and with 0 if there are only warnings and notes. A check that could not run is listed, and does not change the exit code. For --all-contexts and its exit code: raftctl help contexts.',
+    'A support bundle has the findings, status and metrics, but no secrets and no values. raftctl’s own nodes add their history and audit trail, and for the role operator their settings and last log lines.',
+  ].join('\n\n');
   static override examples = [
     'raftctl doctor',
     'raftctl doctor --all-contexts',

@@ -10,8 +10,10 @@ import { isUtf8 } from '../src/output/style.js';
 
 export default class History extends HistoryCommand<typeof History> {
   static override summary = 'show what happened: changes, elections and outages';
-  static override description =
-    'One timeline, oldest first; needs no leader. Commands have the type audit. Writes to keys are not recorded. -o wide adds terms, votes and the ids of changes. Only raftctl’s own nodes keep such a history. For etcd, Vault, Nomad and Consul, give the logs of the members to --logs, or the output of raftctl watch. That needs no cluster, and ends with a summary. The logs may come from journalctl, kubectl logs or a container runtime, also with gzip.';
+  static override description = [
+    'Prints one timeline, oldest first, and needs no leader. Commands have the type audit. Writes to keys are not recorded. -o wide adds terms, votes and the ids of changes.',
+    'Only raftctl’s own nodes keep a history. For etcd, Vault, Nomad and Consul, give the logs of the members to --logs, or the output of raftctl watch. That needs no cluster. The logs may come from journalctl, kubectl logs or a container runtime, also with gzip.',
+  ].join('\n\n');
   static override examples = [
     'raftctl history --since 7d',
     'raftctl history --logs etcd-1.log etcd-2.log etcd-3.log',

@@ -7,8 +7,11 @@ import { cannotTellText, isUncertain } from '../src/diagnosis/cluster-rules.js';
 
 export default class Status extends WatchCommand<typeof Status> {
   static override summary = 'show the cluster on one screen';
-  static override description =
-    'Asks every member, and lists warnings and alarms such as a full disk. Works without a leader or a majority too, and then exits with 6. Less important columns are dropped to fit the terminal, or 80 characters in a pipe. -o wide shows all of them, and adds state machine, incarnation and timeouts. --node is the same as raftctl node show. For a verdict as exit code: raftctl cluster health. For causes and advice: raftctl doctor. For --all-contexts and its exit code: raftctl help contexts.';
+  static override description = [
+    'Asks every member, and lists warnings and alarms such as a full disk. Works without a leader or a majority too, and then exits with 6.',
+    'The table drops columns to fit the terminal, or 80 characters in a pipe. -o wide shows all of them. --node is the same as raftctl node show.',
+    'For a verdict as exit code: raftctl cluster health. For causes and advice: raftctl doctor. For --all-contexts and its exit code: raftctl help contexts.',
+  ].join('\n\n');
   static override examples = [
     'raftctl status',
     'raftctl status --all-contexts',

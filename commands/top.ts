@@ -13,8 +13,10 @@ import type { Follow } from '../src/operations/waiting/follow.js';
 
 export default class Top extends WatchCommand<typeof Top> {
   static override summary = 'watch the cluster live, full screen';
-  static override description =
-    'Shows the nodes, charts of write rate, latency and lag, and the elections and outages since it started. ? shows the keys, and q quits. Read-only. FSYNC, APPLY, RTT, CPU, WAIT, CALLS and SENT cover the last few seconds, as in doctor. Without a terminal, below 80 columns, or with TERM=dumb, it prints the status at each --interval. --json watches for one interval, and adds the figures to the status as "watched". -o ndjson keeps printing that.';
+  static override description = [
+    'Shows the nodes, charts of write rate, latency and lag, and the elections and outages since it started. ? shows the keys, and q quits. It changes nothing. FSYNC, APPLY, RTT, CPU, WAIT, CALLS and SENT cover the last few seconds, as in doctor.',
+    'Without a terminal, below 80 columns, or with TERM=dumb, it prints the status at each --interval. --json watches for one interval, and adds the figures to the status as "watched". -o ndjson keeps printing that.',
+  ].join('\n\n');
   static override examples = [
     'raftctl top',
     'raftctl top -e 10.0.0.1:7400',

@@ -21,8 +21,11 @@ import { safeJson } from '../src/output/json.js';
 
 export default class Watch extends FollowingCommand<typeof Watch> {
   static override summary = 'print events as they happen';
-  static override description =
-    'Runs until Ctrl-C. On etcd, Vault, Nomad and Consul it prints what it sees: elections, outages, members that fail or change, alarms and slowness. raftctl history --logs reads its output. raftctl’s own nodes record their events, so --since works there. If the node that sends the events fails, another one continues without a gap. If all nodes are down, it waits. It ends if they seem to refuse its certificate. --exec runs a shell command for one event at a time. Its environment has RAFTCTL_EVENT_SEQ, _TS, _TYPE, _TERM, _NODE, _CAUSE, _TEXT, _CHANGE, _BY, _REASON and _JSON, and the variables that select this cluster. Commands are shown only with --type audit.';
+  static override description = [
+    'Prints elections, outages and member changes until Ctrl-C. raftctl’s own nodes record their events, so --since works there, and the failure of a node leaves no gap. If all nodes are down, it waits. Commands are shown only with --type audit.',
+    'On etcd, Vault, Nomad and Consul, which record no events, it prints what it sees, including alarms and slowness. raftctl history --logs reads that output.',
+    '--exec runs a shell command for one event at a time. Its environment has RAFTCTL_EVENT_SEQ, _TS, _TYPE, _TERM, _NODE, _CAUSE, _TEXT, _CHANGE, _BY, _REASON and _JSON, and the variables that select this cluster.',
+  ].join('\n\n');
   static override examples = [
     'raftctl watch --type leader,config',
     'raftctl watch -o ndjson --since 48210',

@@ -18,8 +18,10 @@ import { writeDocumentFile } from '../../src/output/write-file.js';
 
 export default class BenchRun extends LoadCommand<typeof BenchRun> {
   static override summary = 'measure throughput and latency';
-  static override description =
-    'Each client writes and reads its own key. The keys are removed afterwards, also after Ctrl-C. Old values stay in the history of the store, and in backups, until that expires. Without --rate the clients send as fast as the cluster answers, which slows down other users. With --rate, latency counts from the time a request was due. Refuses to start on a cluster that is unhealthy (exit 9), and stops if a disk runs low.';
+  static override description = [
+    'Each client writes and reads its own key. Without --rate the clients send as fast as the cluster answers, which slows down other users. With --rate, latency counts from the time a request was due.',
+    'The keys are removed afterwards, also after Ctrl-C. Old values stay in the history of the store, and in backups, until that expires. Refuses to start on a cluster that is unhealthy (exit 9), and stops if a disk runs low.',
+  ].join('\n\n');
   static override examples = [
     'raftctl bench run --clients 64 --out before.json',
     'raftctl bench run --rate 500 --read-ratio 90% --duration 1m',

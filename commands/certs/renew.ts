@@ -9,8 +9,10 @@ import { renewalText, renewCerts } from '../../src/operations/certificates/renew
 
 export default class CertsRenew extends ClusterCommand<typeof CertsRenew> {
   static override summary = 'renew the certificates of certs create, in place';
-  static override description =
-    'Keys, names and roles stay. Copy each new file to its holder: a running node takes it up within ten seconds. An expired client is renewed only if --only names it. Files that the CA in --dir has not signed are skipped. Each file is replaced in one step, and keeps its owner and mode. Without --days, each certificate lasts as long as before. If a cluster is named and answers, nodes that are not its members are skipped; otherwise it works offline.';
+  static override description = [
+    'Renews the certificates that the CA in --dir has signed, with the same keys, names and roles. Copy each new file to its holder: a running node reads it within ten seconds. Without --days, each certificate lasts as long as before. Each file is replaced atomically, and keeps its owner and mode.',
+    'An expired client is renewed only if --only names it. The command needs no cluster. If you name one and it answers, nodes that are not its members are skipped.',
+  ].join('\n\n');
   static override examples = [
     'raftctl certs renew --dir certs',
     'raftctl certs renew --dir certs --only node-1,ops --days 90',

@@ -16,8 +16,11 @@ import { changeText, planText, resultText, toSizes } from '../../src/operations/
 
 export default class ClusterMaintain extends ClusterCommand<typeof ClusterMaintain> {
   static override summary = 'compact and defragment etcd, and clear NOSPACE';
-  static override description =
-    'Deletes old revisions, but leaves those of Kubernetes to it. Then defragments one voter at a time, the leader last, if that is worth it: the file is mostly free space, or close to its quota. Under NOSPACE it skips neither. It is safe to stop and to repeat, and suits cron with --yes -q. Other kinds of cluster have nothing to do, and exit with 0. Mostly free is half of the file, and 100 MiB or a quarter of the quota. Above 80% of the quota, a gain of 1% of it pays. Watchers that still need a deleted revision must start again. A member answers no requests while it is defragmented, and all must serve reads before the next one begins. Learners and members that are down are skipped. NOSPACE is cleared only if every member is known to have room. A second maintenance or restart of the same cluster is refused.';
+  static override description = [
+    'Deletes old revisions, and then defragments the voters whose file is mostly free space or close to its quota. It is safe to stop and to repeat, and suits cron with --yes -q. Other kinds of cluster have nothing to do, and exit with 0.',
+    'Watchers that still need a deleted revision must start again. Kubernetes compacts its own history, so that is left alone except under NOSPACE.',
+    'A member answers no requests while it is defragmented. So one works at a time, the leader last, and a second maintenance or restart is refused. Learners and members that are down are skipped. NOSPACE is cleared only if every member is known to have space.',
+  ].join('\n\n');
   static override examples = [
     'raftctl cluster maintain --dry-run',
     'raftctl cluster maintain --yes -q',

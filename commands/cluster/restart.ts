@@ -25,8 +25,11 @@ import { escapeControl } from '../../src/output/style.js';
 
 export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart> {
   static override summary = 'restart the members one at a time, the leader last';
-  static override description =
-    'Runs your command for each member, and waits until that member has restarted, caught up, and stayed up for some time. A second restart or maintenance of the same cluster is refused. At the first failure it stops, and prints the command that continues. Before each step it checks as node ok-to-stop does, and moves the leadership away. It refuses if a member is down, unless --only names that one. {host} is the host of the address for peers. The command runs in sh without a time limit, and its output goes to stderr. A sealed Vault waits for you to unseal it. A new start time proves a restart. A member that tells none must be seen to stop.';
+  static override description = [
+    'Runs your command for each member, and waits until that member has restarted, caught up, and stayed up for some time. At the first failure it stops, and prints the command that continues.',
+    'To keep the quorum, it checks each step as node ok-to-stop does, and moves the leadership away first. It refuses if a member is down, unless --only names that one, and during another restart or maintenance.',
+    'Your command runs in sh without a time limit, and its output goes to stderr. {host} is the host of the member’s peer address. A sealed Vault waits for you to unseal it.',
+  ].join('\n\n');
   static override examples = [
     "raftctl cluster restart --exec 'ssh {host} systemctl restart raftnode'",
     "raftctl cluster restart --exec 'ssh {name} systemctl restart raftnode' --only n2,n3 --yes",

@@ -18,8 +18,11 @@ import type { KeyFile } from '../../src/snapshots/key-file.js';
 
 export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> {
   static override summary = 'check that all nodes have the same state';
-  static override description =
-    'The leader appends an entry. After applying it, every node hashes the replicated state: values, sessions, members, changes and history. Reads and writes continue. Exits with 14 if a state differs. Exits with 12 if a node was not compared, for example because it is down, restarted, installed a snapshot, or ran short of disk space. Nodes stop hashing a few seconds after this command ends, and after an hour at the latest. etcd members hash their keys and history at the current revision, and take neither --at nor --rate. With --snapshot, it exits with 13 unless the cluster has the keys of that file. Keys with a lease may have expired, and keys may have been written after the jump of the revision. A restore without a jump needs --as-saved.';
+  static override description = [
+    'Every node hashes its state at the same log index: values, sessions, members, changes and history. Reads and writes continue. Exits with 14 if a state differs, and with 12 if a node was not compared, for example because it is down.',
+    'Nodes stop hashing a few seconds after this command ends, and after an hour at the latest. etcd members hash their keys and history at the current revision, and take neither --at nor --rate.',
+    '--snapshot checks a restore: it exits with 13 unless the cluster has the keys of that file. It allows for expired leases, and for writes since the restore, which it knows by the jump of the revision. If the restore made no jump, add --as-saved.',
+  ].join('\n\n');
   static override examples = [
     'raftctl cluster verify',
     'raftctl cluster verify --rate 20MiB --wait-timeout 1h',

@@ -13,8 +13,11 @@ const { endpoints, kind, cacert, cert, key, 'tls-server-name': serverName, insec
 
 export default class ContextAdd extends ContextCommand<typeof ContextAdd> {
   static override summary = 'save a cluster and your credentials under a name';
-  static override description =
-    'Takes over the variables that are set: RAFTCTL_*, or those of etcd, Vault, OpenBao, Nomad or Consul. It saves only the path of a secret: VAULT_TOKEN needs --token-file. If several products have variables, choose with --kind. Flags override variables. With -e, the variables of a product count only if they name one of the endpoints. --from reads the manifest of kubeadm, or server/db/etcd/config of k3s or RKE2. It checks the files, asks no cluster, and does not change the current context. The file and its fields: raftctl help config-file.';
+  static override description = [
+    'Saves the flags that you give, and the variables that are set: RAFTCTL_*, or those of etcd, Vault, OpenBao, Nomad or Consul. It checks the files, asks no cluster, and does not change the current context.',
+    'A context holds only the path of a secret, so VAULT_TOKEN needs --token-file. Flags override variables. With -e, the variables of a product count only if they name one of the endpoints, since they may be for another cluster.',
+    '--from reads the manifest of kubeadm, or server/db/etcd/config of k3s or RKE2. The file of contexts and its fields: raftctl help config-file.',
+  ].join('\n\n');
   static override examples = [
     'raftctl context add test -e 10.0.0.1:7400,10.0.0.2:7400',
     'RAFTCTL_ENDPOINTS=10.0.0.3:7400 raftctl context add staging',

@@ -17,8 +17,11 @@ const moreText = (last: KvPair) => `there are more keys: ${afterFlagFor(last)}`;
 
 export default class KvList extends KeysCommand<typeof KvList> {
   static override summary = 'list keys in order';
-  static override description =
-    'On a terminal, a list stops after 1000 keys or 1 MiB of values, and says how to continue. Long values are cut there, unless you give -o wide. In a pipe, with -q and with --json, a list is whole unless you give --limit. All its keys are read at one revision, which --json shows. A long list in JSON or YAML needs space in TMPDIR. --manifest prints objects of Kubernetes for kubectl apply. Unless you name a resource, it leaves out Events, finished Jobs and the objects that controllers create. It exits with 12 if it cannot read some objects, and with 9 if it can read none.';
+  static override description = [
+    'Reads all keys at one revision, which --json shows. In a pipe, with -q and with --json, the list is complete unless you give --limit. A long list in JSON or YAML needs space in TMPDIR.',
+    'On a terminal, the list stops after 1000 keys or 1 MiB of values, and says how to continue. Long values are cut there, unless you give -o wide.',
+    '--manifest prints objects of Kubernetes for kubectl apply. Unless you name a resource, it leaves out Events, finished Jobs and the objects that controllers create. It exits with 12 if it cannot read some objects, and with 9 if it can read none.',
+  ].join('\n\n');
   static override examples = [
     'raftctl kv list',
     'raftctl kv list --prefix ships/',

@@ -10,8 +10,11 @@ import type { Keys } from '../../src/clusters/keys/keys.js';
 
 export default class KvTxn extends KeysCommand<typeof KvTxn> {
   static override summary = 'compare and change several keys at once';
-  static override description =
-    'Reads the format of etcdctl txn: comparisons, an empty line, operations for success, an empty line, operations for failure. Exits with 10 if a comparison fails. Compare value, mod, create, version or lease with =, !=, < or >. mod is the version that kv list shows, and 0 for a missing key; version counts the writes of a key. Operations are put KEY VALUE [--lease HEX], get KEY [--limit N] [--rev N], and del KEY. get and del also take an end key, --prefix or --from-key. Double quotes allow escapes for any byte, as in "a\\xff".';
+  static override description = [
+    'Reads the format of etcdctl txn: comparisons, an empty line, operations for success, an empty line, operations for failure. Exits with 10 if a comparison fails.',
+    'Compare value, mod, create, version or lease with =, !=, < or >. mod is the version that kv list shows, and 0 for a missing key; version counts the writes of a key.',
+    'Operations are put KEY VALUE [--lease HEX], get KEY [--limit N] [--rev N], and del KEY. get and del also take an end key, --prefix or --from-key. Double quotes allow escapes for any byte, as in "a\\xff".',
+  ].join('\n\n');
   static override examples = [
     String.raw`printf '\nput a 1\nput b 2\n' | raftctl kv txn`,
     String.raw`printf 'mod("c") = "0"\n\nput c 1\n\nget c\n' | raftctl kv txn`,

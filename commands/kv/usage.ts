@@ -21,8 +21,10 @@ import { isUtf8 } from '../../src/output/style.js';
 
 export default class KvUsage extends ClusterCommand<typeof KvUsage> {
   static override summary = 'show what fills the database';
-  static override description =
-    'Shows the keys, live bytes and history of each large prefix, the largest and the most rewritten keys, and the keys by lease. A cluster is read in pages, with a rest after each. It does not tell the size of old revisions, so they are estimated, and deleted keys are missing. A snapshot file gives exact figures. For Kubernetes it also totals each namespace, and counts the Secrets by their encryption key.';
+  static override description = [
+    'Shows the keys, live bytes and history of each large prefix, the largest and the most rewritten keys, and the keys by lease. For Kubernetes it also totals each namespace, and counts the Secrets by their encryption key.',
+    'A running cluster is read in pages, with a pause after each to limit the load. It does not report the size of old revisions, so that is estimated, and deleted keys are missing. A snapshot file gives exact figures.',
+  ].join('\n\n');
   static override examples = [
     'raftctl kv usage',
     'raftctl kv usage --snapshot prod.snap',

@@ -10,8 +10,10 @@ import type { Member } from '../../src/model/observation.js';
 
 export default class LeaderTransfer extends LeadershipCommand<typeof LeaderTransfer> {
   static override summary = 'move the leadership to another voter';
-  static override description =
-    'Without an id, an up-to-date voter is chosen by working links, preferred zone, priority and round trips. A voter that you name keeps leading even outside the preferred zone. It must reach a majority within its election timeout. It is also refused if a member can connect to the leader but not to it. Waits for the result. Without an id, a second run moves the leadership again, unless it has the same --request-id. Vault chooses the successor itself, so it takes no id.';
+  static override description = [
+    'Hands the leadership over, and waits for the result. Without an id, an up-to-date voter is chosen by working links, preferred zone, priority and round trips. A second run then moves the leadership again, unless it has the same --request-id.',
+    'A voter that you name keeps leading even outside the preferred zone. It must reach a majority within its election timeout, and accept connections from every member that can connect to the leader. Vault chooses the successor itself, so it takes no id.',
+  ].join('\n\n');
   static override examples = [
     'raftctl leader transfer 3',
     'raftctl leader transfer --auto',

@@ -6,8 +6,11 @@ import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class MemberAdd extends MemberCommand<typeof MemberAdd> {
   static override summary = 'add a node to the cluster';
-  static override description =
-    'A voter joins as a learner, and is promoted when it has caught up. If it makes no progress for --stall, it stays a learner. With --keep-spare it catches up and stays a learner, so raftctl member promote is instant. With --promote-when voter-down, the failed voter stays a member; to remove it too, use raftctl member replace. Without --id, the node is asked for its id. If it is not running yet, it gets an unused id. On Vault, Nomad and Consul, the command says how to start the server, and waits until it votes.';
+  static override description = [
+    'A voter joins as a learner, and is promoted when it has caught up. If it makes no progress for --stall, it stays a learner. Without --id, the node is asked for its id, or gets an unused one if it is not running yet.',
+    'With --keep-spare it catches up and stays a learner, so raftctl member promote is instant. With --promote-when voter-down, the failed voter stays a member; to remove it too, use raftctl member replace.',
+    'On Vault, Nomad and Consul, the command says how to start the server, and waits until it votes.',
+  ].join('\n\n');
   static override examples = [
     'raftctl member add 10.0.0.4:7400',
     'raftctl member add 10.0.0.4:7400 --voter --zone eu-west-1b',

@@ -10,8 +10,10 @@ import { readPlanFile } from '../../src/operations/members/plan-file.js';
 
 export default class MemberApply extends MemberCommand<typeof MemberApply> {
   static override summary = 'make the members match a file, or run a saved plan';
-  static override description =
-    'With -f, shows one plan for all differences, asks, and runs it: omitted members are removed (with --yes, only if you add --prune), and a new one needs id and address (on other products: name and address, no id). If it is interrupted, run it again. A saved plan runs exactly as it is: it exits with 10 if the configuration or the plan would be different now, and with 2 if it was edited. A second run changes nothing.';
+  static override description = [
+    'With -f, it shows one plan for all differences, asks, and runs it. Members that the file omits are removed; with --yes, that also needs --prune. A new member needs an id and an address, or on other products a name and an address. If the command is interrupted, run it again.',
+    'A saved plan runs exactly as it is. It exits with 10 if the configuration or the plan would be different now, and with 2 if the file was edited. A second run changes nothing.',
+  ].join('\n\n');
   static override examples = [
     'raftctl member apply -f members.yaml',
     'raftctl member apply plan.json --yes --reason OPS-412',

@@ -5,8 +5,10 @@ import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class MemberPromote extends MemberCommand<typeof MemberPromote> {
   static override summary = 'turn learners into voters';
-  static override description =
-    'Exits with 9 if a learner is down, is not replicating, or lags by more than --max-lag entries. --promote-when ready waits for it instead. --accept-risk learner-ready promotes it anyway, if it has received part of the log. If a running change is waiting to promote these learners, this command lets it continue, with the options that it began with. It then refuses only a learner that is down, and the change waits for one that lags. On etcd, the command always waits for the learner.';
+  static override description = [
+    'Exits with 9 if a learner is down, is not replicating, or lags by more than --max-lag entries. --promote-when ready waits for it instead, as the command always does on etcd. --accept-risk learner-ready promotes it anyway, if it has received part of the log.',
+    'If a running change is waiting to promote these learners, this command lets it continue with its original options. Then only a learner that is down is refused, because the change waits for one that lags.',
+  ].join('\n\n');
   static override examples = [
     'raftctl member promote 4',
     'raftctl member promote 4 5 --dry-run',

@@ -7,8 +7,11 @@ import type { ChangeResult } from '../../src/cli/results.js';
 
 export default class MemberReplace extends MemberCommand<typeof MemberReplace> {
   static override summary = 'replace a member with a new node';
-  static override description =
-    'The new node catches up as a learner, then swaps with the old one in a single change. The old node may be down, and the new one may take its address. At the same address, the zone and the priority are kept; at another one, give --zone. The change waits until the new node is started. After Ctrl-C, a timeout or a failure, run the same command again. With --promote-when voter-down, the swap waits until the old node has been down for the given time. On etcd, Vault, Nomad and Consul, give --with NAME=PEER_ADDRESS. The command then changes one member at a time, in the safest order, and says when to start or stop one.';
+  static override description = [
+    'The new node catches up as a learner, then swaps with the old one in a single change. The change waits until the new node is started. After Ctrl-C, a timeout or a failure, run the same command again.',
+    'The old node may be down, and the new one may take its address. It then inherits the zone and the priority; at another address, give --zone. With --promote-when voter-down, the swap waits until the old node has been down for the given time.',
+    'On etcd, Vault, Nomad and Consul, give --with NAME=PEER_ADDRESS. The command then changes one member at a time, in the safest order, and says when to start or stop one.',
+  ].join('\n\n');
   static override examples = [
     'raftctl member replace 3 --with 10.0.0.6:7400',
     'raftctl member replace 3 --with 6=10.0.0.6:7400 --dry-run',

@@ -4,8 +4,10 @@ import { checkNodeVariables, nodeFlags, settingsArguments, unparsedSetting } fro
 
 export default class NodeStart extends BaseCommand<typeof NodeStart> {
   static override summary = 'run a node in the foreground';
-  static override description =
-    'Prints one line on stdout when it is serving, and logs to stderr. On SIGTERM or SIGINT it gives up leadership and stops cleanly; a second signal stops it at once. SIGHUP reloads certificates and tokens. The node keeps running if it cannot write to stderr. A new node waits for cluster bootstrap or member add. Each flag has a variable, such as RAFTCTL_NODE_DATA_DIR. The node waits up to a minute for a host name in --listen or --metrics to resolve to this machine.';
+  static override description = [
+    'Prints one line on stdout when it is serving, and logs to stderr. A new node waits for cluster bootstrap or member add. Each flag has a variable, such as RAFTCTL_NODE_DATA_DIR.',
+    'On SIGTERM or SIGINT it gives up leadership and stops cleanly; a second signal stops it at once. SIGHUP reloads certificates and tokens. The node keeps running if it cannot write to stderr. It waits up to a minute for a host name in --listen or --metrics to resolve to this machine.',
+  ].join('\n\n');
   static override examples = [
     'raftctl node start --id 1 --data-dir data/1 --listen 127.0.0.1:7401',
     'raftctl node start --id 4 --data-dir data/4 --listen 127.0.0.1:7404 --join 127.0.0.1:7401',

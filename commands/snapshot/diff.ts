@@ -24,8 +24,11 @@ import { openKeyFile } from '../../src/snapshots/readers.js';
 
 export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   static override summary = 'compare two snapshot files, key by key';
-  static override description =
-    "Lists records that were added (+), removed (-) or changed (~). Keys have the type kv, and all other records are internal. A size is that of the whole record. Both files are verified. If one is etcd's, or with a filter, it compares only the current keys, with their values, revisions and versions, and without a filter the leases. Objects of Kubernetes then show their changed fields. A table counts them by resource, and Events and heartbeats get no line. JSON output lists the first 1000 differences and counts all of them. -o ndjson prints every difference, then the counts.";
+  static override description = [
+    'Verifies both files, and lists the records that were added (+), removed (-) or changed (~). Keys have the type kv, and all other records are internal. A size is that of the whole record.',
+    'With a filter or a file of etcd, it compares only the current keys, with their values, revisions and versions. Leases are compared unless there is a filter. Objects of Kubernetes show their changed fields, but Events and heartbeats are only counted.',
+    'JSON output lists the first 1000 differences and counts all of them. -o ndjson prints every difference, then the counts.',
+  ].join('\n\n');
   static override examples = [
     'raftctl snapshot diff monday.snap tuesday.snap',
     'raftctl snapshot diff monday.snap tuesday.snap --detailed-exitcode -q',

@@ -20,8 +20,11 @@ import { fitSentence } from '../../src/output/table.js';
 
 export default class SnapshotDrill extends BaseCommand<typeof SnapshotDrill> {
   static override summary = 'prove a backup by restoring it into a private copy';
-  static override description =
-    "Restores a snapshot of raftctl's own nodes or of etcd in TMPDIR, starts one member on it, compares its revision and every key with the file, and removes it. The copy reaches no cluster, and no other user can reach it. A snapshot of etcd needs etcd and etcdutl of the cluster's version. In a folder of snapshot save --dir, it takes the newest backup of each series. Exits with 14 if the file is damaged, with 5 if it has no keys or the copy does not start, and with 13 if the copy differs. Ctrl-C removes the copy too. After a kill, the next drill does.";
+  static override description = [
+    'Restores a snapshot in TMPDIR, starts one member on it, compares its revision and every key with the file, and removes the copy. The copy reaches no cluster, and no other user can reach it.',
+    "The command takes snapshots of raftctl's own nodes and of etcd. For etcd, it needs etcd and etcdutl of the cluster's version. In a folder of snapshot save --dir, it takes the newest backup of each series.",
+    'Exits with 14 if the file is damaged, with 5 if it has no keys or the copy does not start, and with 13 if the copy differs.',
+  ].join('\n\n');
   static override examples = ['raftctl snapshot drill prod.snap', 'raftctl snapshot drill backups --json'];
   static override args = { file: fileArg({ description: 'snapshot file, or folder of backups', required: true }) };
   static override flags = {

@@ -32,8 +32,12 @@ const keepFlag = (description: string) => numberFlag({ description, min: 1, depe
 
 export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   static override summary = 'save a verified backup of the cluster';
-  static override description =
-    'The snapshot contains every write that was acknowledged before the call. You get a complete, verified file, or none. With --dir, the file is named after the cluster and the time. The --keep flags then remove the older backups that it continues, and no other files. With - as the file, it streams to stdout and prints the result on stderr; check the exit code. With --recipient, it is verified first, and then encrypted with age. --stale also works without a leader. For etcd, Vault, Nomad and Consul, the file is the one that their own tools save. An etcd member whose data has diverged is never the source. If the hashes of its members differ, the file is kept, nothing expires, and the exit code is 12. Vault has neither --stale nor --from, and Nomad and Consul take --from only with --stale.';
+  static override description = [
+    'The snapshot contains every write that was acknowledged before the call. You get a complete, verified file, or none. For etcd, Vault, Nomad and Consul, it is the file that their own tools save.',
+    'With --dir, the file is named after the cluster and the time. The --keep flags then remove older backups of the same series, and no other files. With - as the file, the snapshot goes to stdout and the result to stderr. A pipe can end early, so check the exit code.',
+    'If the hashes of etcd’s members differ, the backup may be wrong. Then the file is kept, no older one is removed, and the exit code is 12.',
+    '--stale also works without a leader. Vault has neither --stale nor --from, and Nomad and Consul take --from only with --stale.',
+  ].join('\n\n');
   static override examples = [
     'raftctl snapshot save prod.snap --overwrite --reason nightly',
     'raftctl snapshot save --dir backups --gzip --keep 24 --keep-daily 7',

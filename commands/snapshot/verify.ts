@@ -14,8 +14,11 @@ const ageFlag = flagType('DURATION', (text) => durationMsOf(text) ?? parseDurati
 
 export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   static override summary = 'verify snapshot files, or the newest backups in a folder';
-  static override description =
-    "Reads each file to its end, and says what it has checked and what it could not. It takes snapshots of raftctl, etcd, Vault, Nomad and Consul, and a copy of etcd's member/snap/db. Exits with 14 at the first damaged or truncated file, and with 2 at a file of another format. In a folder of snapshot save --dir, it reads the newest backup of each series; with --max-age, it exits with 5 if a backup is missing or too old. Without --identity, --max-age checks only the age and the header of an encrypted backup. Needs no cluster. If you compress a snapshot with gzip, its size and SHA-256 stay those of the saved file.";
+  static override description = [
+    'Reads each file to its end, and says what it has checked and what it could not. Exits with 14 at the first damaged or truncated file, and with 2 at a file of another format. Needs no cluster.',
+    "The command takes snapshots of raftctl, etcd, Vault, Nomad and Consul, also with gzip, and a copy of etcd's member/snap/db.",
+    'In a folder of snapshot save --dir, it reads the newest backup of each series. With --max-age, it exits with 5 if a backup is missing or too old. An encrypted backup needs --identity, or --max-age checks only its age and header.',
+  ].join('\n\n');
   static override examples = [
     'raftctl snapshot verify prod.snap',
     'raftctl snapshot verify backups --max-age 26h',

@@ -30,6 +30,12 @@ describe('help', () => {
     expect(lines.filter(({ length }) => length > 80)).toEqual([]);
   });
 
+  test('of a command has no paragraph of over 500 characters', () => {
+    const isLong = ({ length }: string) => length > 500;
+    const long = config.commands.filter(({ description = '' }) => description.split('\n\n').some(isLong));
+    expect(long.map(({ id }) => id)).toEqual([]);
+  });
+
   test('says if it is shortened, and --all omits no flag', () => {
     for (const { id, flags } of config.commands) {
       expect(help(id).endsWith('add --all'), id).toBe(help(id) !== help(id, true));

@@ -7,8 +7,10 @@ import { abortAndSettle, changeStatusOutput } from '../../../src/operations/memb
 
 export default class MemberChangeAbort extends ClusterCommand<typeof MemberChangeAbort> {
   static override summary = 'abort a running membership change';
-  static override description =
-    'Removes the learners that the change added, and rolls a joint configuration back. If that needs unreachable nodes, it names them and exits with 5. It is refused if the old voters could not elect a leader. Without a leader, the reachable nodes record the request, and it exits with 8; repeat it if another node becomes the leader. With --no-wait it also exits with 8 until the rollback is done. To undo a finished change, use raftctl member change revert.';
+  static override description = [
+    'Removes the learners that the change added, and rolls a joint configuration back. It is refused if the old voters could not elect a leader. To undo a finished change, use raftctl member change revert.',
+    'Exits with 5 if the rollback needs unreachable nodes, and with --no-wait with 8 until it is done. Without a leader, it exits with 8 too, and the reachable nodes record the request. Repeat it if another node becomes the leader.',
+  ].join('\n\n');
   static override examples = [
     'raftctl member change abort',
     'raftctl member change abort 01HZX3P2QK7V --reason "wrong zone"',

@@ -18,8 +18,11 @@ import { progressBar } from '../../../src/output/progress-bar.js';
 
 export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRestoreApply> {
   static override summary = 'step 2: apply a restore plan on one stopped node';
-  static override description =
-    'Stop all nodes of the plan, and run this on each, with the snapshot file. The data directory must be empty or belong to this node; otherwise it exits with 9. Existing data is backed up first, and is replaced only after all checks pass. If it is interrupted, run it again before you start the node, which may still have its old data. Running it again after success changes nothing. Afterwards, start the nodes as usual: the first election needs all voters. If a node loses its disk later, use raftctl member replace.';
+  static override description = [
+    'Stop all nodes of the plan, and run this on each, with the snapshot file. Then start the nodes as usual: the first election needs all voters.',
+    'The data directory must be empty or belong to this node; otherwise it exits with 9. Existing data is backed up, and is replaced only after all checks pass.',
+    'The command is safe to repeat. After an interruption, repeat it before you start the node, which may still have its old data. If a node loses its disk later, use raftctl member replace: restored again, it would have forgotten its votes.',
+  ].join('\n\n');
   static override examples = [
     'raftctl snapshot restore apply restore.json --snapshot prod.snap --data-dir data/1 --confirm prod',
     'raftctl snapshot restore apply restore.json --snapshot prod.snap --data-dir new/3 --id 3 --confirm prod',

@@ -37,8 +37,12 @@ import { OVERSIZED_KEYS, planRestore, sealDocument, WRONG_CLOCK } from '../../..
 
 export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRestorePlan> {
   static override summary = 'step 1: plan the restore of a cluster from a snapshot file';
-  static override description =
-    'By default the result is a new cluster with its own id, and the original may keep running. Use --same-cluster to replace a lost cluster: it keeps the id, so certificates and contexts stay valid. --same-cluster exits with 9 if the nodes at the old addresses have a leader, or do not identify themselves. Versions and indexes continue from the time of the plan, so the clock of this machine must be right. To replace data from a recovery or restore after the snapshot, give --latest-incarnation; raftctl offline info shows it. The members are those of the snapshot, unless you give --peer. A snapshot of etcd, or its member/snap/db, always makes a new cluster, and needs --name and --peer. Its current keys and leases are restored, but not its users. It exits with 9 if a key or a value is too large; --accept-risk oversized-keys leaves those keys out. Make one plan, and apply that same plan everywhere. With --kind etcd, or with a context or the variables of etcd and no --name, the plan restores etcd itself: it checks that the old members are stopped, and only prints the commands for each machine. There --peer is NAME=PEER-URL.';
+  static override description = [
+    'Plans a new cluster with its own id, so the original may keep running. The members are those of the snapshot, unless you give --peer. Make one plan, and apply that same plan everywhere. Versions and indexes continue from the time of the plan, so the clock of this machine must be right.',
+    '--same-cluster replaces a lost cluster. It keeps the id, so certificates and contexts stay valid. It exits with 9 if the nodes at the old addresses have a leader, or do not identify themselves. If the cluster was recovered or restored after the snapshot, give --latest-incarnation; raftctl offline info shows it.',
+    'To restore etcd itself, give --kind etcd, or use its context or variables without --name. The plan checks that the old members are stopped, and only prints the commands for each machine. There --peer is NAME=PEER-URL.',
+    'To move from etcd to raftctl’s own nodes, give its snapshot or member/snap/db with --name and --peer. The new cluster gets the current keys and leases, but not the users. It exits with 9 if a key or a value is too large; --accept-risk oversized-keys leaves those keys out.',
+  ].join('\n\n');
   static override examples = [
     'raftctl snapshot restore plan prod.snap --dry-run',
     'raftctl snapshot restore plan prod.snap --name drill --peer 1=10.0.9.1:7400 --peer 2=10.0.9.2:7400 --peer 3=10.0.9.3:7400 --out restore.json --confirm drill',
