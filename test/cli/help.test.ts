@@ -38,7 +38,7 @@ describe('raftctl help', () => {
     const named = cells.flatMap((cell) => cell.replaceAll(' | ', `|${cell.split(' ')[0]} `).split('|'));
     const known = Object.keys(verbMethods);
     expect(named.filter((name) => !known.some((verb) => `${verb} `.startsWith(`${name} `)))).toEqual([]);
-    expect(named).toEqual(expect.arrayContaining(['propose', 'progress', 'register read', 'kv put']));
+    expect(named).toEqual(expect.arrayContaining(['propose', 'progress', 'snapshot drill', 'kv put']));
   });
 
   test('lists the topics with --all', async () => {

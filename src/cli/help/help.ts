@@ -12,8 +12,8 @@ Look      status   top   progress   doctor   what-if   history   wait
 Members   member list | change | add | replace | remove | export | apply
 Nodes     node start | drain | undrain | ok-to-stop   leader transfer
 Cluster   cluster bootstrap | health | restart | maintain
-Backup    snapshot save | verify | restore
-Data      kv get | put | list | watch | usage   register read | write   propose
+Backup    snapshot save | verify | drill | restore
+Data      kv get | put | list | delete | watch | usage   propose
 Access    certs create | check | renew   auth whoami   audit list
 Set up    context add | use | list   completion
 
