@@ -29,7 +29,7 @@ const cuts: readonly (readonly [keyof Contents, number])[] = [
 /** The help of a command. Unless `isFull` is set, it fits one screen and says how to get the rest. */
 export function commandPage(command: Command.Loadable, subcommands: readonly Command.Loadable[], isFull: boolean) {
   const contents: Contents = {
-    sentences: command.description?.split(/(?<=\.) /) ?? [],
+    sentences: command.description?.split(/(?<=\.)(?=\s)/) ?? [],
     flags: ownFlags(command),
     examples: (command.examples ?? []).map(String),
   };
@@ -68,7 +68,10 @@ function body(command: Command.Loadable, { sentences, flags, examples }: Content
   const paragraphs = [
     command.summary,
     usage.filter(Boolean).join('\n'),
-    fitSentence(sentences.join(' '), columns, ''),
+    ...sentences
+      .join('')
+      .split('\n\n')
+      .map((paragraph) => fitSentence(paragraph, columns, '')),
     ['Examples:', ...examples.map(shellLines)].join('\n'),
   ];
   return paragraphs.filter(Boolean).join('\n\n');
