@@ -3,11 +3,9 @@ import { runCommand, UsageError } from '../test/command-line/options.js';
 /** All benchmarks with their descriptions. Each is in `NAME/run.ts` and has its own options. */
 const benchmarks: Readonly<Record<string, string>> = {
   wide: 'every feature of the store, in turns with etcd or with another build',
-  snapshot: 'installing a snapshot under write load: rate, memory, write latency',
   files: "reading etcd's snapshot files, in turns with etcdutl: time and memory",
   soak: 'full load for ten minutes: throughput and memory over time',
   'start-up': 'the start-up time of commands and of a node',
-  membership: 'how long writes stall while the members change',
   core: 'the consensus core alone, in memory',
 };
 

@@ -15,8 +15,6 @@ export interface RaftctlClusterOptions {
   readonly nodes: number;
   /** Node N listens on this port plus N. */
   readonly portBase: number;
-  /** The first N nodes are bootstrapped, and the others wait to be added. Default: all. */
-  readonly voters?: number;
   /** More flags of a node. */
   readonly flags?: (id: number) => readonly string[];
   /** The parent of the data directories. Default: the temporary folder. */
@@ -32,11 +30,10 @@ const thisBuild = fileURLToPath(new URL('../../..', import.meta.url));
 /** Starts nodes and makes a cluster of them. */
 export async function startCluster(options: RaftctlClusterOptions): Promise<RaftctlCluster> {
   const cluster = new RaftctlCluster(options);
-  const { nodes, voters = nodes } = options;
   try {
     await cluster.start();
-    const first = Array.from({ length: voters }, (_, at) => ({ id: at + 1, address: cluster.addressOf(at + 1) }));
-    await cluster.adapter.bootstrap({ name: 'bench', voters: first, learners: [] });
+    const voters = cluster.endpoints.map((address, at) => ({ id: at + 1, address }));
+    await cluster.adapter.bootstrap({ name: 'bench', voters, learners: [] });
     await cluster.leader();
     return cluster;
   } catch (thrown) {

@@ -18,10 +18,7 @@ beforeAll(() => {
 });
 afterAll(() => folder.remove());
 
-test.each([
-  { name: 'start-up', options: ['--rounds', '1'], lines: 8 },
-  { name: 'snapshot', options: ['--sizes', '1', '--writers', '2', '--rounds', '1'], lines: 1 },
-])(
+test.each([{ name: 'start-up', options: ['--rounds', '1'], lines: 8 }])(
   '$name measures and prints a table',
   async ({ name, options, lines }) => {
     const [first = 0] = await freePorts(8);

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Acknowledgement, stretchOf } from '../../bench/generator/steady-writers.js';
+import { type Acknowledgement, stretchOf } from '../../bench/figures/write-gaps.js';
 import { seededRandom } from '../../src/base/random.js';
 import type { VerifyData } from '../../src/cli/health/verify.js';
 import { oneOf } from '../base/choice.js';

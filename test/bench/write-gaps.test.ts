@@ -1,8 +1,5 @@
 import { expect, test } from 'vitest';
-import { stretchOf } from '../../bench/generator/steady-writers.js';
-import { measuredChanges } from '../../bench/membership/changes.js';
-
-/** Tests how the benchmark finds gaps between acknowledgements. No cluster is started. */
+import { stretchOf } from '../../bench/figures/write-gaps.js';
 
 const acknowledgements = [
   { askedMs: 0, atMs: 10 },
@@ -21,11 +18,4 @@ test('a gap starts at the last acknowledgement of any writer', () => {
 test('without an earlier acknowledgement, a gap starts with the measured period', () => {
   expect(stretchOf(acknowledgements, 0)).toMatchObject({ longestGapMs: 500, acknowledged: 5 });
   expect(stretchOf([], 0)).toEqual({ longestGapMs: 0, slowestWriteMs: 0, acknowledged: 0, perSecond: 0 });
-});
-
-test('a leader that is said to leave leaves, and one that stays leads before and after', () => {
-  for (const { name, leader, voters, killed } of measuredChanges) {
-    expect({ name, stays: voters.includes(leader) }).toEqual({ name, stays: !name.endsWith('the leader leaves') });
-    expect(killed).not.toContain(leader);
-  }
 });
