@@ -1,16 +1,23 @@
 import { KV_KEY_BYTES_MAX } from '../../base/kv-limits.js';
+import { type Event, WatchResponse } from '../../gen/etcdserverpb/etcd.js';
 import type { StateView } from '../../node/ports.js';
+import { encode } from '../../wire/index.js';
 import { readEvents, type StoredEvent } from '../machine/index.js';
-import { encodeEvent } from '../response-codec.js';
 
 /** A response takes no further revision after this many bytes. It is also the size of a fragment. */
 export const RESPONSE_BYTES = 1024 * 1024;
 /** The memory of an event, without its key and value. */
 const eventOverheadBytes = 64;
+const emptyResponse = WatchResponse.create();
 
 /** A key or a bound as latin1 text. One byte more than the longest key selects the same keys as any longer bound. */
 export function keyText(key: Uint8Array): string {
   return (Buffer.isBuffer(key) ? key : Buffer.from(key)).toString('latin1', 0, KV_KEY_BYTES_MAX + 1);
+}
+
+/** Encodes a `WatchResponse` with only this event. Joined, such responses encode one with all their events. */
+export function encodeEvent(event: Event): Uint8Array {
+  return encode(WatchResponse, { ...emptyResponse, events: [event] });
 }
 
 /** An event that is read and encoded once for all watches. It is valid until the node applies more entries. */

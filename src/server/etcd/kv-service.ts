@@ -15,22 +15,23 @@ import {
   TxnResponse,
 } from '../../gen/etcdserverpb/etcd.js';
 import { checkRange, hasBounds } from '../../kv/machine/index.js';
-import { encodeRange, encodeRangeChunk } from '../../kv/response-codec.js';
 import { isReadOnly } from '../../kv/store.js';
 import { type Handlers, stream, unary } from '../calls/handler.js';
 import { serverCodecs } from '../raftctl/kv-service.js';
 import type { EtcdContext } from './context.js';
 import { etcdError } from './errors.js';
 
+const chunkCodecs = serverCodecs(RangeRequest, RangeStreamResponse);
+
 /** The frequent methods use the codecs of src/wire. */
 export const kvDefinition: KVService = {
   ...KVService,
-  range: { ...KVService.range, ...serverCodecs(RangeRequest, RangeResponse), responseSerialize: encodeRange },
+  range: { ...KVService.range, ...serverCodecs(RangeRequest, RangeResponse) },
   rangeStream: {
     ...KVService.rangeStream,
-    ...serverCodecs(RangeRequest, RangeStreamResponse),
+    ...chunkCodecs,
     responseSerialize(chunk) {
-      const bytes = encodeRangeChunk(chunk);
+      const bytes = chunkCodecs.responseSerialize(chunk);
       // The handler keeps its chunk while it waits for the client. Admission counts only buffers, so the pairs must go.
       chunk.rangeResponse?.kvs.splice(0);
       return bytes;
