@@ -53,7 +53,7 @@ export default class History extends HistoryCommand<typeof History> {
 
   async execute(): Promise<Result<'History' | 'LogHistory'>> {
     if (this.flags.logs) return this.#fromLogs(this.flags.logs);
-    if ((await this.connector.detect()).kind !== ownKind) {
+    if ((await this.requireKind()) !== ownKind) {
       throw await this.refusal(undefined, 'give it the logs of the members: raftctl history --logs FILE');
     }
     const { all, selected, oldest } = await this.select(this.flags.type ?? allEventTypes, this.flags);

@@ -42,8 +42,8 @@ export default class Watch extends FollowingCommand<typeof Watch> {
   async execute(): Promise<void> {
     requireLines(this.format);
     const { type: types = [], exec } = this.flags;
+    const isOwn = (await this.requireKind()) === ownKind;
     const variables = variablesOf(await this.chosenCluster());
-    const isOwn = (await this.connector.detect()).kind === ownKind;
     const lines = new LineWriter();
     for await (const event of lines.whileOpen((signal) => (isOwn ? this.#recorded(signal) : this.#seen(signal)))) {
       if (types.length > 0 && !types.some((type) => type === event.type)) continue;

@@ -50,7 +50,7 @@ export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBoots
     const usual = chosen && mayBeOwnNodes(chosen) ? chosen : undefined;
     const urls = usual?.urls.some(isSecureUrl) && !isOtherKind(usual) ? endpoints.map(toSecureUrl) : endpoints;
     this.values = { ...this.values, endpoints: urls, isOneCluster: true };
-    const client = await this.nodes({ endpoints: usual?.endpoints ?? endpoints });
+    const client = await this.startingNodes({ endpoints: usual?.endpoints ?? endpoints });
     const data = await client.bootstrap({ name, voters, learners, ...(clusterId === undefined ? {} : { clusterId }) });
     this.identity = { id: data.clusterId, name, incarnation: 1 };
     const line = `cluster ${data.clusterId} of ${data.nodes.map((node) => node.name).join(',')}`;

@@ -71,7 +71,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   /** The current context may be meant for something else. So it counts only if the node's own cluster answers. */
   async #askCluster(clusterId: string) {
     if (isClusterNamed(this.flags)) return this.view();
-    const view = await optional(this.nodes().then((client) => viewCluster(client.context)));
+    const view = await optional(this.nodes({}, false).then((client) => viewCluster(client.context)));
     return view?.clusterId === clusterId ? view : undefined;
   }
 }

@@ -18,7 +18,6 @@ export default class SnapshotList extends SnapshotsCommand<typeof SnapshotList> 
 
   async execute(): Promise<Result<'SnapshotList'>> {
     const ids = await Promise.all((this.args.ids ?? []).map((word) => this.nodeId(word)));
-    const client = await this.nodes();
-    return this.onEachNode(ids, async (id) => (await listSnapshots(client.context, id)).snapshots);
+    return this.onEachNode(ids, async (client, id) => (await listSnapshots(client.context, id)).snapshots);
   }
 }

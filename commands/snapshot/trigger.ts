@@ -25,9 +25,9 @@ export default class SnapshotTrigger extends SnapshotsCommand<typeof SnapshotTri
   async execute(): Promise<ChangeResult<'SnapshotList'>> {
     const named = await Promise.all((this.args.ids ?? []).map((word) => this.nodeId(word)));
     if (named.length > 0 && this.flags.all) throw usageError('give either nodes or --all');
-    const client = await this.nodes();
-    const ids = named.length > 0 || this.flags.all ? named : [(await findLeader(client.context)).leader.id];
-    const output = await this.onEachNode(ids, async (id) => {
+    const leader = async () => (await findLeader((await this.nodes()).context)).leader.id;
+    const ids = named.length > 0 || this.flags.all ? named : [await leader()];
+    const output = await this.onEachNode(ids, async (client, id) => {
       const { snapshot } = await triggerSnapshot(client.context, id, this.flags['keep-entries']);
       return snapshot === undefined ? [] : [snapshot];
     });

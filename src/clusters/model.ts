@@ -1,4 +1,4 @@
-/** The interface between commands and clusters. A command asks for an ability, and never for a kind. */
+/** The interface between commands and clusters. A command for several kinds asks for an ability. */
 
 import type { RaftctlError } from '../base/errors.js';
 import type { TlsOptions } from '../client/index.js';

@@ -38,6 +38,6 @@ test.each([
       await waitUntil(() => identify().catch(() => false), { interval: 20 });
     }
   }
-  const flags = ['-e', address, '--cacert', renewed.ca, '--cert', cert, '--key', key];
+  const flags = ['-e', address, '--kind', 'raftctl', '--cacert', renewed.ca, '--cert', cert, '--key', key];
   expect(await runCommand(Renewing, 'status', flags)).toMatchObject({ exitCode: 0, stderr: '' });
 });

@@ -48,7 +48,8 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     }),
     mayChange: () => this.mutating && this.values['dry-run'] !== true,
     isTyped: (flag) => this.raw.some((token) => token.type === 'flag' && token.flag === flag),
-    nodes: (options) => this.nodes(options),
+    nodes: (options) => this.#openNodes(options),
+    asksNames: () => this.#known !== undefined || isNodeName(String(this.values['node'] ?? 1)),
     warn: (code, message) => this.caution({ code, message }),
     withhold: (message, hint) => this.#withhold(message, hint),
   });
@@ -109,19 +110,32 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     return absence ?? this.#refusalBy(kind, flag, hint);
   }
 
-  /** The client of this run, for what only raftctl's own nodes can do. @throws RaftctlError E_USAGE for other kinds */
-  protected async nodes(options: Partial<ClientOptions> = {}): Promise<Client> {
-    if (this.#nodes !== undefined) return this.#nodes;
-    const onRetry = (error: RaftctlError) => {
-      if (this.verbose) this.progress(`again: ${escapeControl(error.message)}`);
-      else options.onRetry?.(error);
-    };
-    const node = await this.askedNode();
-    const origin = { user: localUser(), command: this.#name };
-    const own = await this.#client({ ...(node && { node }), origin, ...options, onRetry });
-    this.#nodes = own;
-    this.reportIfInterrupted(own.context);
-    return own;
+  /**
+   * The client of this run, for what only raftctl's own nodes can do.
+   * @param retries false for a command that asks each node only once, so that it fails as fast
+   * @throws RaftctlError E_USAGE for other kinds; the error of the probe if no node answers
+   */
+  protected async nodes(options: Partial<ClientOptions> = {}, retries = true): Promise<Client> {
+    this.#refuseOther(await this.requireKind(options, retries));
+    return this.#openNodes(options);
+  }
+
+  /** Like `nodes`, for nodes that may not run yet. The time that the probe waits for them counts towards the timeout. */
+  protected async startingNodes(options: Partial<ClientOptions>): Promise<Client> {
+    await this.chosenCluster();
+    const startMs = performance.now();
+    const { kind, absence } = await this.connector.detect(options);
+    if (absence === undefined) this.#refuseOther(kind);
+    const leftMs = Math.max(1, Math.round(Number(this.values['timeout']) - (performance.now() - startMs)));
+    return this.#openNodes({ ...options, ...(absence && { timeoutMs: leftMs }) });
+  }
+
+  /** The kind of the cluster. @throws RaftctlError if no endpoint shows it, and the cluster is not open yet */
+  protected async requireKind(options: Partial<ClientOptions> = {}, retries = true): Promise<Kind> {
+    await this.chosenCluster();
+    const { kind, absence } = await this.connector.detect(options, retries);
+    if (absence !== undefined && this.#cluster === undefined) throw absence;
+    return kind;
   }
 
   /** The options that make `--request-id` the session id, so that a second run counts as a retry. */
@@ -157,12 +171,23 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     return this.connector.open(kind, options);
   }
 
-  async #client(options: Partial<ClientOptions>): Promise<Client> {
-    await this.chosenCluster();
-    const other = this.#kind ?? (await this.connector.otherProduct());
-    if (other !== undefined) throw this.#refusalBy(other);
+  async #openNodes(options: Partial<ClientOptions>): Promise<Client> {
+    if (this.#nodes !== undefined) return this.#nodes;
+    const onRetry = (error: RaftctlError) => {
+      if (this.verbose) this.progress(`again: ${escapeControl(error.message)}`);
+      else options.onRetry?.(error);
+    };
+    const node = await this.askedNode();
+    const origin = { user: localUser(), command: this.#name };
     await this.#explain(ownKind);
-    return this.connector.client(options);
+    const own = await this.connector.client({ ...(node && { node }), origin, ...options, onRetry });
+    this.#nodes = own;
+    this.reportIfInterrupted(own.context);
+    return own;
+  }
+
+  #refuseOther(kind: Kind): void {
+    if (kind !== ownKind) throw this.#refusalBy(kind);
   }
 
   /** One handler serves all writers, because it acts only if the signal has no other. */
@@ -182,7 +207,9 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   /** Asks the leader, or any node if there is none. It needs its own client, because `--node` may be a name too. */
   async #listNodes(): Promise<KnownNodes> {
-    const own = await this.#client({});
+    this.#refuseOther(await this.requireKind());
+    await this.#explain(ownKind);
+    const own = await this.connector.plainNodes();
     try {
       const list = this.needsLeaderForNames ? listMembersOfLeader(own.context) : listMembers(own.context);
       const { members, announced, removed } = await list;
@@ -238,7 +265,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   /** Asks all of raftctl's own nodes, and records the source and the cluster for the document. */
   protected async view(): Promise<ClusterView> {
-    const view = await viewCluster((await this.nodes()).context);
+    const view = await viewCluster((await this.nodes({}, false)).context);
     this.#nameOthers(view.clusterId, view.strangers);
     this.#nodeAddresses = view.nodes.map(({ address }) => address);
     this.source = sourceOf(view);
@@ -284,7 +311,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   /** Asks one node, by id or address, for its own status. */
   protected async ownView(node: number | string): Promise<NodeStatus> {
-    const own = await this.nodes();
+    const own = await this.nodes({}, typeof node === 'number');
     const status = await (typeof node === 'number' ? nodeStatus(own.context, node) : statusAt(own.context, node));
     const { clusterId: wanted = status.clusterId, name } = this.context ?? {};
     if (status.clusterId !== '' && status.clusterId !== wanted) {
@@ -303,8 +330,6 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   async #explained(thrown: RaftctlError): Promise<RaftctlError> {
     const { chosen } = this.connector;
     if (chosen === undefined) return thrown;
-    const other = await this.connector.otherProduct(thrown);
-    if (other !== undefined) return this.#refusalBy(other);
     const mayBePort = this.#nodes !== undefined && this.#kind === undefined && chosen.kind === undefined;
     const error = mayBePort ? await withPortAdvice(thrown, chosen) : thrown;
     if (!credentialErrors.has(error.code)) return error;

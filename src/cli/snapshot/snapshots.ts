@@ -1,8 +1,8 @@
 import type { Command } from '@oclif/core';
-import { RaftctlError } from '../../base/errors.js';
+import { orError, RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 import { viewCluster } from '../../client/cluster-view.js';
-import type { SnapshotInfo } from '../../client/index.js';
+import type { Client, SnapshotInfo } from '../../client/index.js';
 import { renderTable, type TableOptions } from '../../output/table.js';
 import { ClusterCommand } from '../command/cluster-command.js';
 import { wholeClusterFlags } from '../command/flags.js';
@@ -21,13 +21,19 @@ export abstract class SnapshotsCommand<C extends typeof Command> extends Cluster
   static override kind = 'SnapshotList';
 
   /** Asks the given nodes in parallel, or all nodes if none is given. One failure does not hide the other results. */
-  protected async onEachNode(given: readonly number[], ask: (id: number) => Promise<SnapshotInfo[]>) {
-    const client = await this.nodes();
-    const nodes = given.length > 0 ? [] : (await viewCluster(client.context)).nodes;
+  protected async onEachNode(
+    given: readonly number[],
+    ask: (client: Client, id: number) => Promise<SnapshotInfo[]>,
+  ) {
+    const client = await orError(this.nodes({}, given.length > 0));
+    // If no node answers, each given one is listed as failed.
+    if (client instanceof RaftctlError && (given.length === 0 || client.code === 'E_USAGE')) throw client;
+    const nodes = given.length > 0 || client instanceof RaftctlError ? [] : (await viewCluster(client.context)).nodes;
     const ids = [...new Set(given), ...nodes.map(({ id }) => id)];
     const askIfRunning = (id: number) => {
+      if (client instanceof RaftctlError) return Promise.reject(client);
       const error = nodes.find((node) => node.id === id && !node.isRunning)?.error;
-      return error ? Promise.reject(error) : ask(id);
+      return error ? Promise.reject(error) : ask(client, id);
     };
     const snapshots: NodeSnapshot[] = [];
     const errors: { node: number; error: RaftctlError }[] = [];

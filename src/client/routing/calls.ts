@@ -99,6 +99,12 @@ export function callNearest<T>(context: ClientContext, attempt: Attempt<T>): Pro
   return call.retry(() => (node === undefined ? call.tryNearest() : call.tryNode(node)));
 }
 
+/** Retries a round as long as a read is retried while no node answers. */
+export function retryBriefly(context: ClientContext, round: (deadlineMs: number) => Promise<void>): Promise<void> {
+  const call = new Call(context, async () => {}, undefined);
+  return call.retry(() => call.tryBriefly(round));
+}
+
 /** Describes a write with a session, which the cluster applies at most once. */
 export function sessionWrite({ settings }: ClientContext, { requestId }: Sessions): Write {
   return { idempotent: true, requestId, hint: settings.unknownOutcomeHint ?? retryHint(requestId) };
@@ -212,6 +218,11 @@ class Call<Result> implements UnansweredChange {
       send: (address) => this.#send(address),
       explain: (probes) => this.#explain(probes),
     });
+  }
+
+  tryBriefly(round: (deadlineMs: number) => Promise<Result>): Promise<Result> {
+    this.#mayPass = false;
+    return round(this.#deadlineMs);
   }
 
   #requireOneCluster(): Promise<void> {

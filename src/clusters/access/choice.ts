@@ -70,8 +70,11 @@ export interface SharedVariables {
   readonly namedBy: string | undefined;
   /** Their cluster, if they name one and no endpoints are typed, or if the typed ones are among theirs. */
   claim(typed: Credentials, endpoints: readonly string[] | undefined): Promise<ChosenCluster | undefined>;
-  /** If any of them applies to the chosen endpoints, asks whether those are raftctl's own nodes. */
-  settle(access: Access): Promise<ChosenCluster>;
+  /**
+   * The chosen cluster with their credentials, or undefined if none of them applies. If they name its kind, it asks
+   * whether the endpoints are raftctl's own nodes instead. It sends no secret.
+   */
+  identify(access: Access): Promise<ChosenCluster | undefined>;
 }
 
 /** A field of a context that only some products can follow. */
@@ -157,8 +160,6 @@ export interface ChosenCluster {
   readonly found?: HostedCluster;
   /** The name of its kind. Undefined if the endpoints must be asked. */
   readonly kind: string | undefined;
-  /** The kind to assume if no endpoint shows one. Default: raftctl's own nodes. */
-  readonly likelyKind?: string;
   readonly context: Context | undefined;
   /** With those of `RAFTCTL_*`. */
   readonly credentials: Credentials;
@@ -168,8 +169,6 @@ export interface ChosenCluster {
   readonly secrets?: Pick<Target, 'token' | 'skipVerify'> & {
     readonly login: { readonly name: string; readonly password: string | undefined } | undefined;
   };
-  /** Set if shared variables name raftctl's own nodes. */
-  readonly asShared?: { readonly token: string | undefined; readonly isPlain: boolean };
   /** Whether a flag or a variable asks for TLS. That overrides `tls: off` in the context. */
   readonly asksForTls: boolean;
   /** Credential variables that are ignored because they may belong to another cluster. */

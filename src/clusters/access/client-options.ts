@@ -15,7 +15,9 @@ export async function toClientOptions(
   cluster: ChosenCluster,
   readKey = readSecret,
 ): Promise<ClientOptions> {
-  const { endpoints, urls, context, credentials, asShared } = cluster;
+  const { endpoints, urls, context, credentials } = cluster;
+  // If the settings of another tool name the nodes, they decide on TLS, and their secret is the token.
+  const ofTool = cluster.kind === 'raftctl' ? cluster.secrets : undefined;
   const secureUrl = urls.find(isSecureUrl);
   if (flags.insecure && secureUrl) throw usageError(`--insecure says plain text, and ${secureUrl} says TLS`);
   const asksForTls = cluster.asksForTls || secureUrl !== undefined;
@@ -25,14 +27,14 @@ export async function toClientOptions(
     throw new RaftctlError('E_TLS_REQUIRED', `context ${context.name} says tls: required, which forbids --insecure`);
   }
   const tokenFile = credentials['token-file'];
-  const isTlsRequired = context?.tls.mode === 'required' || secureUrl !== undefined || asShared?.isPlain === false;
-  const isPlainExported = asShared?.isPlain === true && tokenFile === undefined;
+  const isTlsRequired = context?.tls.mode === 'required' || secureUrl !== undefined || (!!ofTool && asksForTls);
+  const isPlainExported = !!ofTool && !asksForTls && tokenFile === undefined;
   const insecure = flags.insecure || isPlainExported || (context?.tls.mode === 'off' && !asksForTls);
   const tls = insecure ? undefined : await readTls(credentials, isTlsRequired, readKey, flags.ignoresDates);
   const secret = { type: 'token file', isExported: tokenFile !== cluster.given['token-file'] } as const;
   const receiver = { family: 'nodes', endpoints, isPlain: insecure } as const;
   const isSent = tokenFile !== undefined && judgeSecret(secret, receiver, { flags, chosen: cluster }).sends;
-  const token = isSent ? await readToken(tokenFile) : asShared?.token;
+  const token = isSent ? await readToken(tokenFile) : ofTool?.token;
   return {
     endpoints,
     timeoutMs: flags.timeout,

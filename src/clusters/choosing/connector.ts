@@ -7,15 +7,15 @@
  */
 
 import { isLocalAddress, toSecureUrl } from '../../base/address.js';
-import { optional, type RaftctlError } from '../../base/errors.js';
+import { optional } from '../../base/errors.js';
 import type { Client, ClientOptions } from '../../client/index.js';
 import { promptSecret } from '../../output/confirm.js';
 import type { Access, ChosenCluster, ConnectionFlags, Context, Kind } from '../access/choice.js';
 import { commonOptions, toClientOptions } from '../access/client-options.js';
 import { readOpenSecret, watchTlsFiles } from '../access/credential-files.js';
 import type { Cluster, Target } from '../model.js';
-import { otherKinds, ownKind } from './kinds.js';
-import { type Detected, hasPlainToken, kindNamed, mayBeOtherProduct, probeKind, withSharedVariables } from './probe.js';
+import { otherKinds } from './kinds.js';
+import { type Detected, kindNamed, probeKind } from './probe.js';
 import { chooseCluster, isolatedCluster } from './resolve.js';
 
 type Options = Partial<ClientOptions>;
@@ -30,59 +30,49 @@ interface Host extends Pick<Access, 'warn' | 'withhold'> {
   isTyped(flag: string): boolean;
   /** The client that the command uses if the endpoints are raftctl's own nodes. Default: a plain one. */
   nodes?(options: Options): Promise<Client>;
+  /** Whether the command asks for the names of the nodes before it opens that client. */
+  asksNames?(): boolean;
 }
 
 /** Chooses the cluster of one command, and opens and closes its clients. */
 export class Connector {
-  /** Undefined until the cluster is chosen. */
+  /** Undefined until the cluster is chosen. The probe may change its kind and its credentials. */
   chosen: ChosenCluster | undefined;
-  #choosing: Promise<ChosenCluster> | undefined;
+  #resolved: Promise<ChosenCluster> | undefined;
   #detected: Promise<Detected> | undefined;
-  #ownClient: Promise<Client> | undefined;
+  #plainClient: Promise<Client> | undefined;
   /** The timeouts in the variables of another product. */
   #timeouts: Partial<ConnectionFlags> = {};
   readonly #opened = new DisposableStack();
 
   constructor(private readonly host: Host) {}
 
-  choose(): Promise<ChosenCluster> {
-    this.#choosing ??= this.#choose();
-    return this.#choosing;
+  /** Dials no endpoint. */
+  async choose(): Promise<ChosenCluster> {
+    const resolved = await this.#resolve();
+    return this.chosen ?? resolved;
   }
 
-  /** Probes the endpoints once. @param options of the client of raftctl's own nodes */
-  detect(options: Options = {}): Promise<Detected> {
-    this.#detected ??= this.choose().then((chosen) => {
-      const access = this.#access(chosen);
-      return probeKind(access, () =>
-        hasPlainToken(access) ? this.client({ token: undefined }) : this.#nodes(options),
-      );
-    });
+  /**
+   * Probes the endpoints once. The probe uses the command's first client of raftctl's own nodes, so that a command
+   * waits only once for its connections.
+   * @param options of that client
+   * @param retries asks again for a short time while no endpoint answers
+   */
+  detect(options: Options = {}, retries = false): Promise<Detected> {
+    const nodes = (lacksToken: boolean) => {
+      if (lacksToken) return this.client({ token: undefined });
+      // A client with endpoints of its own would probe the wrong servers.
+      return options.endpoints || this.host.asksNames?.() ? this.plainNodes() : this.#nodes(options);
+    };
+    const adopt = (chosen: ChosenCluster) => (this.chosen = chosen);
+    this.#detected ??= this.#resolve().then((chosen) => probeKind(this.#access(chosen), { retries, adopt, nodes }));
     return this.#detected;
   }
 
   /** Makes `detect` ask again, for a command that waits for its cluster to start. */
   forgetKind(): void {
     this.#detected = undefined;
-  }
-
-  /**
-   * The other product that keeps a command from using raftctl's own nodes. Its first call shows what the endpoints are,
-   * so they are probed only after that call has failed, or if it would carry a token in plain text.
-   * @param failure the error of that call
-   */
-  async otherProduct(failure?: RaftctlError): Promise<Kind | undefined> {
-    const access = this.#access(await this.choose());
-    const unlessOwn = (kind: Kind | undefined) => (kind === ownKind ? undefined : kind);
-    if (failure === undefined) {
-      return unlessOwn(hasPlainToken(access) ? (await this.detect()).kind : kindNamed(access.chosen.kind));
-    }
-    const isKnown = access.chosen.kind !== undefined || this.#detected !== undefined;
-    if (isKnown || !(await mayBeOtherProduct(failure))) return undefined;
-    const found = await optional(probeKind(access, failure));
-    if (found === undefined || found.absence !== undefined) return undefined;
-    this.#detected = Promise.resolve(found);
-    return unlessOwn(found.kind);
   }
 
   async open(kind: Kind, options: Options = {}): Promise<Cluster> {
@@ -95,13 +85,19 @@ export class Connector {
 
   /** The endpoints with their schemes, and the TLS files. This works even if no handshake does. */
   async withoutSecrets(): Promise<Target> {
-    const chosen = await this.choose();
     const detected = await optional(this.detect());
+    const chosen = await this.choose();
     const other = otherKinds.find((one) => one === detected?.kind);
     if (other !== undefined) return other.withoutSecrets({ ...this.#access(chosen), warn: () => {} });
     const { insecure, ...options } = await commonOptions(this.#flags, chosen, (file) => readOpenSecret(file, () => {}));
     const isSecure = (address: string) => !insecure && (options.tls !== undefined || !isLocalAddress(address));
     return { ...options, endpoints: chosen.endpoints.map((one) => (isSecure(one) ? toSecureUrl(one) : one)) };
+  }
+
+  /** The client of raftctl's own nodes that has no options of the command. */
+  plainNodes(): Promise<Client> {
+    this.#plainClient ??= this.client({});
+    return this.#plainClient;
   }
 
   /** A new client of raftctl's own nodes, which follows the renewal of its TLS files. */
@@ -124,21 +120,24 @@ export class Connector {
     this.#opened.dispose();
   }
 
-  async #choose(): Promise<ChosenCluster> {
+  #resolve(): Promise<ChosenCluster> {
+    this.#resolved ??= this.#readSettings();
+    return this.#resolved;
+  }
+
+  async #readSettings(): Promise<ChosenCluster> {
     const { only } = this.host;
     const flags = this.host.flags();
     const find = async () =>
       (await import('./hosted.js')).findHosted(flags, process.env, this.host.mayChange?.() ?? false);
     const resolved = only ? isolatedCluster(only) : await chooseCluster(flags, process.env, undefined, find);
     this.#useTimeouts(kindNamed(resolved.kind));
-    this.chosen = await withSharedVariables(this.#access(resolved));
-    return this.chosen;
+    this.chosen = resolved;
+    return resolved;
   }
 
   #nodes(options: Options): Promise<Client> {
-    if (this.host.nodes) return this.host.nodes(options);
-    this.#ownClient ??= this.client(options);
-    return this.#ownClient;
+    return this.host.nodes?.(options) ?? this.plainNodes();
   }
 
   /** Only typed flags override them. */

@@ -12,58 +12,60 @@ export interface Detected {
   readonly absence?: RaftctlError;
 }
 
+/** The parts of a connector that the probe uses. */
+interface Prober {
+  /** Whether to ask again for a short time while no endpoint answers, as a call does. */
+  readonly retries: boolean;
+  /** Replaces the chosen cluster, if the variables of a product's tool give it other credentials. */
+  adopt(chosen: ChosenCluster): void;
+  /** Opens a client of raftctl's own nodes. */
+  nodes(lacksToken: boolean): Promise<Client>;
+}
+
 const recognition = () => import('../raftctl/recognise.js');
 
 export function kindNamed(name: string | undefined): Kind | undefined {
   return kinds.find((kind) => kind.name === name);
 }
 
-/** raftctl's own nodes serve the tools of some products. Such a tool's variables may thus name either kind. */
-export async function withSharedVariables(access: Access): Promise<ChosenCluster> {
-  let { chosen } = access;
-  for (const kind of otherKinds.filter(({ name }) => (chosen.kind ?? name) === name)) {
-    chosen = (await kind.fromEnvironment(access.env).shared?.settle({ ...access, chosen })) ?? chosen;
-  }
-  return chosen;
-}
-
-/** With TLS, a token goes only to a server with the certificate of a node. In plain text, nothing shows the receiver. */
-export function hasPlainToken({ flags, chosen }: Access): boolean {
-  return flags.insecure && chosen.credentials['token-file'] !== undefined;
-}
-
-/** Whether a call for raftctl's own nodes may have failed because it has met another product. */
-export async function mayBeOtherProduct(error: RaftctlError): Promise<boolean> {
-  return (await recognition()).mayBeStranger(error);
-}
-
 /**
- * Asks the endpoints, unless the kind is stated. raftctl's own nodes are asked first, and with the client that the
- * command then uses, so that they cost no extra round trip.
- * @param first opens that client, or is the error of the command's own first call
+ * Asks the endpoints for their kind, unless it is stated: first whether they are raftctl's own nodes, then for each
+ * other product. If those nodes serve a product's tool, its settings may name either kind, so that product asks first.
  */
-export async function probeKind(access: Access, first: (() => Promise<Client>) | RaftctlError): Promise<Detected> {
-  const { chosen } = access;
+export async function probeKind(given: Access, prober: Prober): Promise<Detected> {
+  const sharing = otherKinds.find((kind) => kind.fromEnvironment(given.env).shared);
+  const shared = await sharing?.fromEnvironment(given.env).shared?.identify(given);
+  const access = { ...given, chosen: shared ?? given.chosen };
+  const { flags, chosen } = access;
+  prober.adopt(chosen);
   const stated = kindNamed(chosen.kind);
   if (stated !== undefined) return { kind: stated };
-  const { findNodes, findNodesWithoutToken, mayBeStranger } = await recognition();
-  const find = hasPlainToken(access) ? findNodesWithoutToken : findNodes;
-  const found = first instanceof RaftctlError ? first : await orError(first().then(({ context }) => find(context)));
-  if (found instanceof RaftctlError && !mayBeStranger(found)) throw found;
+
+  const { findNodes, mayBeStranger } = await recognition();
+  // With TLS, a token goes only to a server with the certificate of a node. In plain text, nothing shows the receiver.
+  const lacksToken = flags.insecure && chosen.credentials['token-file'] !== undefined;
+  const client = await orError(prober.nodes(lacksToken));
+  if (client instanceof RaftctlError && !mayBeStranger(client)) throw client;
+  const found =
+    client instanceof RaftctlError
+      ? { error: client, strangers: chosen.endpoints }
+      : await findNodes(client.context, { lacksToken, retries: prober.retries });
   if (found === undefined) return { kind: ownKind };
-  const { error, strangers } = found instanceof RaftctlError ? { error: found, strangers: chosen.endpoints } : found;
+
+  const { error, strangers } = found;
   const other = strangers.length === 0 ? undefined : await otherKindAt(access, strangers);
   if (other !== undefined) return { kind: other };
   // A proxy before the nodes need not pass health checks on.
-  if (hasPlainToken(access) && strangers.length > 0) return { kind: ownKind };
+  if (lacksToken && strangers.length > 0) return { kind: ownKind };
   const { withSilenceAdvice } = await import('../probing/port-advice.js');
   const absence = await withSilenceAdvice(await withPortAdvice(error, chosen), chosen.endpoints);
-  return { kind: kindNamed(chosen.likelyKind) ?? ownKind, absence };
+  // The user who has exported the certificates of a product probably means that product.
+  return { kind: (shared && sharing) ?? ownKind, absence };
 }
 
 /** Corrects the error of a call that has reached a port for Raft. */
 export async function withPortAdvice(error: RaftctlError, { endpoints }: ChosenCluster): Promise<RaftctlError> {
-  if (!(await mayBeOtherProduct(error))) return error;
+  if (!(await recognition()).mayBeStranger(error)) return error;
   return (await import('../probing/port-advice.js')).withPortAdvice(error, endpoints);
 }
 

@@ -35,19 +35,23 @@ export async function withoutSecrets({ flags, chosen }: Access, warn = (_message
 }
 
 /** If the variables or a context of etcd name raftctl's own nodes, their URLs decide on TLS, and the password is a token. */
-export async function settle(access: Access): Promise<ChosenCluster> {
-  const { chosen, env } = access;
-  if (chosen.secrets === undefined && chosen.context !== undefined)
-    return settle({ ...access, chosen: await withSecretsOf(chosen.context, access) });
+export async function identify(access: Access): Promise<ChosenCluster | undefined> {
+  const { env, chosen: named } = access;
+  const chosen = named.secrets === undefined && named.context ? await withSecretsOf(named.context, access) : named;
   if (chosen.secrets === undefined) return withEtcdctlFiles(access);
-  const target = await withoutSecrets(access);
+  const target = await withoutSecrets({ ...access, chosen });
   if (!(await isRaftctl(target))) return chosen;
   for (const name of etcdOnlyLimits(env)) access.warn('W_IGNORED', `${name} does not apply to raftctl's own nodes`);
   refuseSkippedCheck(env, chosen.credentials.cacert !== undefined);
   const { login, token = login && (await passwordOf(login, access)) } = chosen.secrets;
   if (token !== undefined && !tokenPattern.test(token))
     throw usageError(`the password of ${chosen.context ? chosen.source : 'ETCDCTL_USER'} is not a token`);
-  return { ...chosen, kind: 'raftctl', asShared: { token, isPlain: !target.endpoints.some(isSecureUrl) } };
+  return {
+    ...chosen,
+    kind: 'raftctl',
+    secrets: { token, login: undefined },
+    asksForTls: target.endpoints.some(isSecureUrl),
+  };
 }
 
 const jwtPattern = /^[\w-]+\.[\w-]+\.[\w-]+$/;
@@ -77,15 +81,16 @@ async function withSecretsOf(context: Context, { chosen, flags }: Access): Promi
  * A certificate gives no secret away, so those of etcdctl apply to any typed URL with TLS. They are used if there are
  * no other credentials, or if they lead to etcd.
  */
-async function withEtcdctlFiles(access: Access): Promise<ChosenCluster> {
+async function withEtcdctlFiles(access: Access): Promise<ChosenCluster | undefined> {
   const { flags, chosen, env } = access;
   const unused = chosen.unused.filter((name) => !/^ETCDCTL_(?:CACERT|CERT|KEY)$/.test(name));
   const withFiles = { ...chosen, credentials: firstOf([flags, etcdctlFiles(env)]), unused };
-  const target = withoutSecrets({ ...access, chosen: withFiles });
+  const target = () => withoutSecrets({ ...access, chosen: withFiles });
   // Unusable files must not stop a command for another cluster that has credentials of its own.
   if (Object.values(chosen.credentials).some(Boolean))
-    return (await target.then(isEtcd, () => false)) ? { ...withFiles, kind: 'etcd' } : chosen;
-  return (await isRaftctl(await target)) ? { ...withFiles, kind: 'raftctl' } : { ...withFiles, likelyKind: 'etcd' };
+    return (await target().then(isEtcd, () => false)) ? { ...withFiles, kind: 'etcd' } : undefined;
+  const options = await target();
+  return chosen.kind !== undefined && (await isRaftctl(options)) ? { ...withFiles, kind: 'raftctl' } : withFiles;
 }
 
 async function passwordOf(login: { readonly password: string | undefined }, access: Access): Promise<string> {

@@ -4,7 +4,7 @@ import { etcdctlSettings, etcdctlVariables } from './variables.js';
 export const etcd: OtherKind = {
   name: 'etcd',
   title: 'an etcd cluster',
-  fromEnvironment: (env) => etcdctlVariables(env, async (access) => (await import('./access.js')).settle(access)),
+  fromEnvironment: (env) => etcdctlVariables(env, async (access) => (await import('./access.js')).identify(access)),
   exportedSettings: etcdctlSettings,
   contextFields: ['user', 'skipVerify', 'distribution', 'dataDir'],
   hosted: {

@@ -23,7 +23,7 @@ const credentialVariables = ['CACERT', 'CERT', 'KEY', 'USER', 'PASSWORD', 'AUTH_
 /** The endpoint of etcdctl if nothing names one. */
 const defaultEndpoint = '127.0.0.1:2379';
 
-export function etcdctlVariables(env: Env, settle: SharedVariables['settle']): Variables {
+export function etcdctlVariables(env: Env, identify: SharedVariables['identify']): Variables {
   return {
     names: exportedForEtcd(env),
     cluster: async (typed) => etcdctlCluster(typed, await etcdctlEndpoints(env), env),
@@ -34,13 +34,14 @@ export function etcdctlVariables(env: Env, settle: SharedVariables['settle']): V
     shared: {
       namedBy: endpointVariable(env),
       claim: (typed, endpoints) => claim(typed, endpoints, env),
-      settle: async (access) => (applies(access) ? settle(access) : access.chosen),
+      identify: async (access) => (applies(access) ? identify(access) : undefined),
     },
   };
 }
 
 /** Whether they or a context of etcd have named the endpoints, or they have certificates for typed ones with TLS. */
 function applies({ flags, chosen, env }: Access): boolean {
+  if ((chosen.kind ?? 'etcd') !== 'etcd') return false;
   if (chosen.context?.kind === 'etcd') return true;
   const isTypedTls = chosen.context === undefined && flags.endpoints?.every(isSecureUrl) === true;
   return chosen.secrets !== undefined || (isTypedTls && Object.values(etcdctlFiles(env)).some(Boolean));

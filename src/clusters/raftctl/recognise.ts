@@ -1,11 +1,13 @@
-/** Tells raftctl's own nodes from other programs, with the client that the command then uses. */
-import { orError, RaftctlError } from '../../base/errors.js';
+/** Tells raftctl's own nodes from other programs. */
+import { setMaxListeners } from 'node:events';
+import { orError, type RaftctlError } from '../../base/errors.js';
 import { isOpenSecret } from '../../base/file-access.js';
+import { retryBriefly } from '../../client/routing/calls.js';
 import type { ClientContext } from '../../client/routing/context.js';
 import { explainAbsence } from '../../client/routing/no-leader.js';
-import { isAnswer, type Probe, survey } from '../../client/routing/survey.js';
+import { getStatus } from '../../client/routing/survey.js';
 import { HealthService } from '../../gen/grpc/health/v1/health.js';
-import { hasHungUp, seemsDown } from '../../rpc/status-error.js';
+import { hasHungUp, isDisconnect, seemsDown } from '../../rpc/status-error.js';
 
 /** No node answers at the endpoints. */
 export interface Absence {
@@ -20,25 +22,40 @@ export function mayBeStranger(error: RaftctlError): boolean {
   return error.changed === 'no' && (isOdd || isOpenSecret(error));
 }
 
-/** Asks the endpoints for their status. @returns undefined as soon as a node answers, or refuses in its own words */
-export async function findNodes(context: ClientContext): Promise<Absence | undefined> {
-  const probes = await survey(context, context.deadline(), (seen) => seen.some(isAnswer));
-  return absenceIn(probes, (error) => !seemsDown(error) && !mayBeStranger(error));
-}
-
-/** Like `findNodes`, for a client without its token. Only a node knows the health of raftctl's services. */
-export async function findNodesWithoutToken(context: ClientContext): Promise<Absence | undefined> {
-  const request = { service: 'raftctl.v1.ClusterService' };
-  const answers = context.directory.endpoints.map(async (address) => {
-    const error = await orError(context.connect(address).unary(HealthService.check, request, context.dialDeadline()));
-    if (error instanceof RaftctlError) return Promise.reject({ address, error });
-  });
-  return Promise.any(answers).catch(({ errors }: AggregateError) => absenceIn(errors, () => false));
-}
-
-function absenceIn(probes: readonly Probe[], isOfNode: (error: RaftctlError) => boolean): Absence | undefined {
-  const failures = probes.flatMap((probe) => (isAnswer(probe) ? [] : probe));
-  if (failures.length < probes.length || failures.some(({ error }) => isOfNode(error))) return undefined;
-  const strangers = failures.filter(({ error }) => !seemsDown(error) || hasHungUp(error));
-  return { error: explainAbsence(probes, true), strangers: strangers.map(({ address }) => address) };
+/**
+ * Asks all endpoints, and returns undefined as soon as one is a node. The client keeps the connections, but learns
+ * nothing from the answers. Otherwise it could take the fastest node for the member with that id, even an empty one.
+ * @param lacksToken asks for the health of raftctl's services, which needs no role, and which only a node knows
+ */
+export async function findNodes(
+  context: ClientContext,
+  { lacksToken, retries }: { readonly lacksToken: boolean; readonly retries: boolean },
+): Promise<Absence | undefined> {
+  const strangers = new Set<string>();
+  const cancel = new AbortController();
+  const ask = async (address: string, deadlineMs: number) => {
+    const node = context.connect(address);
+    if (!lacksToken) await getStatus(node, deadlineMs, cancel.signal);
+    else await node.unary(HealthService.check, { service: 'raftctl.v1.ClusterService' }, deadlineMs, cancel.signal);
+  };
+  const askAll = (callDeadlineMs: number) => {
+    const deadlineMs = context.dialDeadline(callDeadlineMs);
+    const failures: { address: string; error: RaftctlError }[] = [];
+    const found = Promise.withResolvers<void>();
+    const answers = context.directory.endpoints.map(async (address) => {
+      let error = await orError(ask(address, deadlineMs));
+      // A silent node seems to hang up when the client's own ping times out.
+      if (isDisconnect(error) && !cancel.signal.aborted) error = await orError(ask(address, deadlineMs));
+      // A refusal in a node's own words, such as E_PERMISSION, shows a node too.
+      if (!error || !(lacksToken || seemsDown(error) || mayBeStranger(error))) return found.resolve();
+      if (!seemsDown(error) || hasHungUp(error)) strangers.add(address);
+      failures.push({ address, error });
+    });
+    Promise.all(answers).then(() => found.reject(explainAbsence(failures, true)), found.reject);
+    return found.promise;
+  };
+  setMaxListeners(0, cancel.signal);
+  const error = await orError(retries ? retryBriefly(context, askAll) : askAll(context.deadline()));
+  cancel.abort();
+  return error ? { error: error.with({ changed: 'no' }), strangers: [...strangers] } : undefined;
 }
