@@ -1,5 +1,4 @@
 /** Tells raftctl's own nodes from other programs. */
-import { setMaxListeners } from 'node:events';
 import { orError, type RaftctlError } from '../../base/errors.js';
 import { isOpenSecret } from '../../base/file-access.js';
 import { retryBriefly } from '../../client/routing/calls.js';
@@ -32,11 +31,10 @@ export async function findNodes(
   { lacksToken, retries }: { readonly lacksToken: boolean; readonly retries: boolean },
 ): Promise<Absence | undefined> {
   const strangers = new Set<string>();
-  const cancel = new AbortController();
   const ask = async (address: string, deadlineMs: number) => {
     const node = context.connect(address);
-    if (!lacksToken) await getStatus(node, deadlineMs, cancel.signal);
-    else await node.unary(HealthService.check, { service: 'raftctl.v1.ClusterService' }, deadlineMs, cancel.signal);
+    if (!lacksToken) await getStatus(node, deadlineMs);
+    else await node.unary(HealthService.check, { service: 'raftctl.v1.ClusterService' }, deadlineMs);
   };
   const askAll = (callDeadlineMs: number) => {
     const deadlineMs = context.dialDeadline(callDeadlineMs);
@@ -45,7 +43,7 @@ export async function findNodes(
     const answers = context.directory.endpoints.map(async (address) => {
       let error = await orError(ask(address, deadlineMs));
       // A silent node seems to hang up when the client's own ping times out.
-      if (isDisconnect(error) && !cancel.signal.aborted) error = await orError(ask(address, deadlineMs));
+      if (isDisconnect(error)) error = await orError(ask(address, deadlineMs));
       // A refusal in a node's own words, such as E_PERMISSION, shows a node too.
       if (!error || !(lacksToken || seemsDown(error) || mayBeStranger(error))) return found.resolve();
       if (!seemsDown(error) || hasHungUp(error)) strangers.add(address);
@@ -54,8 +52,6 @@ export async function findNodes(
     Promise.all(answers).then(() => found.reject(explainAbsence(failures, true)), found.reject);
     return found.promise;
   };
-  setMaxListeners(0, cancel.signal);
   const error = await orError(retries ? retryBriefly(context, askAll) : askAll(context.deadline()));
-  cancel.abort();
   return error ? { error: error.with({ changed: 'no' }), strangers: [...strangers] } : undefined;
 }
