@@ -28,9 +28,16 @@ export function temporaryFolder(): { path: string; remove(): void } {
  * Starts raftctl with a clean environment and no terminal.
  * @param input its stdin
  * @param setup shell commands to run first, in the same process
+ * @param program the `bin/raftctl.js` of another build
  */
-export function startBinary(args: readonly string[], home: string, input = '', setup = ':'): ChildProcess {
-  const command = ['--norc', '-c', `${setup}; exec "$@"`, 'bash', process.execPath, binary, ...args];
+export function startBinary(
+  args: readonly string[],
+  home: string,
+  input = '',
+  setup = ':',
+  program = binary,
+): ChildProcess {
+  const command = ['--norc', '-c', `${setup}; exec "$@"`, 'bash', process.execPath, program, ...args];
   const child = spawn('bash', command, {
     cwd: home,
     env: { ...cleanEnvironment(home), XDG_CONFIG_HOME: home, NO_COLOR: '1' },

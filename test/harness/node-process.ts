@@ -14,6 +14,8 @@ export interface NodeSettings {
   readonly flags: readonly string[];
   /** Shell commands to run first, in the same process. */
   readonly setup?: string;
+  /** The `bin/raftctl.js` of another build. */
+  readonly program?: string;
 }
 
 /** One real node: `raftctl node start` in a process of its own. */
@@ -24,9 +26,9 @@ export class NodeProcess {
   stderr = '';
 
   constructor(readonly settings: NodeSettings) {
-    const { id, dataDir, address, flags, home, setup } = settings;
+    const { id, dataDir, address, flags, home, setup, program } = settings;
     const args = ['node', 'start', '--id', String(id), '--data-dir', dataDir, '--listen', address, ...flags];
-    this.#child = startBinary(args, home, '', setup);
+    this.#child = startBinary(args, home, '', setup, program);
     this.ended = ending(this.#child);
     this.#child.stderr?.setEncoding('utf8').on('data', (text: string) => {
       this.stderr += text;

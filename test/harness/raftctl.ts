@@ -21,8 +21,9 @@ export async function raftctl<Data>(
   args: readonly string[],
   home: string,
   input?: string,
+  program?: string,
 ): Promise<CommandResult<Data>> {
-  const child = startBinary(args, home, input);
+  const child = startBinary(args, home, input, ':', program);
   let stdout = '';
   let stderr = '';
   child.stdout?.setEncoding('utf8').on('data', (text: string) => {
