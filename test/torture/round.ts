@@ -2,13 +2,13 @@ import { mkdirSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Acknowledgement, stretchOf } from '../../bench/figures/write-gaps.js';
 import { seededRandom } from '../../src/base/random.js';
-import type { VerifyData } from '../../src/cli/health/verify.js';
 import { oneOf } from '../base/choice.js';
 import { checkHistory } from '../linearizability/check-history.js';
 import type { HistoryStep } from '../linearizability/history.js';
 import { lostWrites } from '../linearizability/lost-writes.js';
 import { type Ask, Workload } from '../linearizability/workload.js';
 import { Clients, type MachineName } from './clients.js';
+import { compareStates } from './compare-states.js';
 import { type FaultKind, type FaultStats, Nemesis } from './nemesis.js';
 import { TorturedCluster } from './tortured-cluster.js';
 
@@ -240,27 +240,11 @@ class Round {
     if (!(await this.#workload.finalReads(ask, signal))) {
       return `all nodes were killed and started, and have not answered a read of every key in ${healedMs} ms`;
     }
-    const different = await this.#compareStates();
+    const different = await compareStates((args) => this.cluster.run(args), this.cluster.ids.length);
     if (different !== undefined) return different;
+    this.#compared = this.cluster.ids.length;
     await this.cluster.stop(...this.cluster.ids);
     return undefined;
-  }
-
-  /**
-   * Runs `cluster verify`. Retries if a node could not be compared, for example because a snapshot skipped the index.
-   */
-  async #compareStates(): Promise<string | undefined> {
-    const { cluster } = this;
-    for (const until = performance.now() + healedMs; ;) {
-      const { json, exitCode } = await cluster.run<VerifyData>(['cluster', 'verify', '--wait-timeout', '20s']);
-      const hashes = (json.data?.nodes ?? []).flatMap(({ hash }) => (hash === null ? [] : [hash]));
-      if (exitCode === 0 && hashes.length === cluster.ids.length && new Set(hashes).size === 1) {
-        this.#compared = hashes.length;
-        return undefined;
-      }
-      const isOver = performance.now() > until || new Set(hashes).size > 1;
-      if (isOver) return `the states of the nodes are not the same: ${JSON.stringify(json, null, 1)}`;
-    }
   }
 }
 

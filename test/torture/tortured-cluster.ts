@@ -1,11 +1,9 @@
-import { appendFileSync, cpSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Random } from '../../src/base/random.js';
 import { type Client, createClient } from '../../src/client/index.js';
-import type { Ending } from '../harness/binary.js';
 import type { NodeProcess, NodeSettings } from '../harness/node-process.js';
 import { freePorts } from '../harness/ports.js';
-import { ProcessCluster } from '../harness/process-cluster.js';
 import { raftctl } from '../harness/raftctl.js';
 import type { MachineName } from './clients.js';
 import { LinkProxy } from './link-proxy.js';
@@ -13,6 +11,7 @@ import { Links } from './links.js';
 import { SkewedClocks } from './skewed-clock.js';
 import { SmallDisk } from './small-disk.js';
 import { canTellOwners } from './socket-owner.js';
+import { WatchedCluster } from './watched-cluster.js';
 
 export interface TorturedClusterOptions {
   readonly ids: readonly number[];
@@ -29,33 +28,18 @@ export interface TorturedClusterOptions {
 /** Reserves for the small disks. Below the first a node refuses writes, and below the second it refuses entries. */
 export const reserves = { spaceMiB: 16, appendMiB: 6 } as const;
 
-/** The expected state of a process. One that is `up` must not exit. */
-type Wanted = 'up' | 'killed' | 'stopped';
-
-/** One run of a node process, and its expected state. */
-interface Life {
-  readonly process: NodeProcess;
-  wanted: Wanted;
-}
-
-/** Output on stderr that fails the round, whatever the exit code. A stack trace is allowed only after a full disk. */
-const alarming = /AssertionError|E_INTERNAL|E_CORRUPT|Node\.js v\d+|unhandled/i;
-const stack = /^ {4}at .*\d+:\d+/m;
-
 /** A cluster of real processes whose disks, links and clocks can be made faulty. */
-export class TorturedCluster extends ProcessCluster {
+export class TorturedCluster extends WatchedCluster {
   readonly links: Links;
   readonly disks: ReadonlyMap<number, SmallDisk>;
   readonly clocks: SkewedClocks | undefined;
   /** Faults that this machine does not support, with the reasons. */
   readonly missing: readonly string[];
-  readonly #lives = new Map<number, Life>();
   readonly #fullDisks = new Set<number>();
   /** Nodes whose disk has been full since they started. */
   readonly #outOfSpace = new Set<number>();
   readonly #proxies: readonly LinkProxy[];
   readonly #client: Client;
-  readonly #broken = new AbortController();
 
   /** @param ports two for each node: first those of the proxies, then those that the nodes listen on */
   private constructor(
@@ -65,10 +49,9 @@ export class TorturedCluster extends ProcessCluster {
     super(options, ports);
     const { ids, folder, random } = options;
     this.links = new Links(ids, random);
-    const processes = () => new Map([...this.#lives].map(([id, { process }]) => [id, process.pid]));
     this.#proxies = ids.map((id) => {
       const node = { id, publicPort: this.#portOf(id, 'public'), port: this.#portOf(id, 'own') };
-      return new LinkProxy(node, this.links, processes);
+      return new LinkProxy(node, this.links, () => this.pids);
     });
     for (const id of ids) mkdirSync(join(folder, `node-${id}`));
     const disks = ids.map((id) => [id, SmallDisk.make(folder, `node-${id}`)] as const);
@@ -102,18 +85,8 @@ export class TorturedCluster extends ProcessCluster {
     return this.ids.map((id) => this.address(id));
   }
 
-  /** Aborts if a process exits unexpectedly. The reason has the details. */
-  get broken(): AbortSignal {
-    return this.#broken.signal;
-  }
-
   override dataDir(id: number): string {
     return join(this.folder, `node-${id}`, 'data');
-  }
-
-  /** Ids of the running nodes, including suspended ones. */
-  get running(): readonly number[] {
-    return [...this.#lives].filter(([, { wanted }]) => wanted === 'up').map(([id]) => id);
   }
 
   /** @param setup runs before the `setup` of the cluster */
@@ -122,33 +95,11 @@ export class TorturedCluster extends ProcessCluster {
       ...['--advertise', this.address(id), '--state-machine', this.options.machine, '--log-level', 'warn'],
       ...['--space-reserve', `${reserves.spaceMiB}MiB`, '--append-reserve', `${reserves.appendMiB}MiB`],
     ];
-    const process = super.launch(id, [...ownFlags, ...flags], {
+    if (!this.#fullDisks.has(id)) this.#outOfSpace.delete(id);
+    return super.launch(id, [...ownFlags, ...flags], {
       address: `127.0.0.1:${this.#portOf(id, 'own')}`,
       setup: [setup, this.options.setup].filter(Boolean).join('; ') || ':',
     });
-    if (!this.#fullDisks.has(id)) this.#outOfSpace.delete(id);
-    const life: Life = { process, wanted: 'up' };
-    this.#lives.set(id, life);
-    void process.ended.then((how) => this.#examine(life, how));
-    return process;
-  }
-
-  override node(id: number): NodeProcess {
-    return this.#lifeOf(id).process;
-  }
-
-  /** `kill -9`, all at the same moment. */
-  override async kill(...ids: readonly number[]): Promise<void> {
-    const lives = ids.map((id) => this.#lifeOf(id)).filter(({ wanted }) => wanted === 'up');
-    for (const life of lives) life.wanted = 'killed';
-    await Promise.all(lives.map(({ process }) => process.kill()));
-  }
-
-  /** Sends SIGTERM to all these nodes at once. */
-  async stop(...ids: readonly number[]): Promise<void> {
-    const lives = ids.map((id) => this.#lifeOf(id)).filter(({ wanted }) => wanted === 'up');
-    for (const life of lives) life.wanted = 'stopped';
-    await Promise.all(lives.map(({ process }) => process.stop()));
   }
 
   /** @param leftBytes if 0, the node is allowed to exit */
@@ -181,7 +132,7 @@ export class TorturedCluster extends ProcessCluster {
   /** Kills all processes. @param keep whether to keep the nodes' data in the folder */
   override async close(keep = false): Promise<void> {
     this.#client.close();
-    await this.kill(...this.#lives.keys());
+    await this.kill(...this.running);
     await Promise.all(this.#proxies.map((proxy) => proxy.close()));
     this.emptyDisks();
     for (const disk of this.disks.values()) {
@@ -193,32 +144,8 @@ export class TorturedCluster extends ProcessCluster {
     if (!keep) rmSync(this.folder, { recursive: true, force: true });
   }
 
-  #examine({ process, wanted }: Life, how: Ending): void {
-    const { id } = process.settings;
-    appendFileSync(join(this.folder, `node-${id}.log`), process.stderr);
-    const metFullDisk = this.#outOfSpace.has(id) && /E_DISK|E_NO_SPACE|No space left/.test(process.stderr);
-    const asWanted =
-      (wanted === 'killed' && how.signal === 'SIGKILL') ||
-      (wanted === 'stopped' && how.exitCode === 0) ||
-      // After a failed write, LMDB sometimes aborts the process before the node can stop cleanly.
-      (metFullDisk && (how.exitCode === 1 || how.signal === 'SIGABRT'));
-    const line = alarming.exec(process.stderr) ?? (metFullDisk ? null : stack.exec(process.stderr));
-    if (asWanted && line === null) {
-      const life = this.#lives.get(id);
-      if (life?.process === process && life.wanted === 'up') life.wanted = 'stopped';
-      return;
-    }
-    const meant = { up: 'it should still be running', killed: 'it was killed', stopped: 'it was asked to stop' }[
-      wanted
-    ];
-    const said = process.stderr.slice(Math.max(0, (line?.index ?? process.stderr.length) - 2000)).slice(0, 4000);
-    this.#broken.abort(new Error(`node ${id} ended with ${how.exitCode ?? how.signal}; ${meant}. It said:\n${said}`));
-  }
-
-  #lifeOf(id: number): Life {
-    const life = this.#lives.get(id);
-    if (life === undefined) throw new Error(`node ${id} was never started`);
-    return life;
+  protected override metFullDisk({ settings, stderr }: NodeProcess): boolean {
+    return this.#outOfSpace.has(settings.id) && /E_DISK|E_NO_SPACE|No space left/.test(stderr);
   }
 
   #portOf(id: number, which: 'public' | 'own'): number {
