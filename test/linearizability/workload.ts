@@ -27,6 +27,8 @@ export interface WorkloadOptions {
   readonly processesBefore?: number;
   /** Minimum and maximum pause between the calls of a client. */
   readonly thinkMs?: readonly [number, number];
+  /** Also delete keys. `lostWrites` cannot check such a history. */
+  readonly withDeletes?: boolean;
 }
 
 /** Generates calls with unique values, and records their history. */
@@ -36,8 +38,8 @@ export class Workload {
   readonly keys: string[] = [];
   #operations = 0;
   #processes: number;
-  /** The latest value seen for each key, so that a cas can succeed. */
-  readonly #seen = new Map<string, string>();
+  /** The latest value seen for each key, so that a cas can succeed. Null after a delete. */
+  readonly #seen = new Map<string, string | null>();
 
   constructor(
     private readonly random: Random,
@@ -100,7 +102,8 @@ export class Workload {
       this.history.push({ type: 'ok', process, f, key, ...answer, time });
       const value =
         f === 'write' ? call.value : f === 'cas' && answer.swapped ? call.to : (answer.value ?? answer.prev);
-      if (typeof value === 'string') this.#seen.set(key, value);
+      if (f === 'delete') this.#seen.set(key, null);
+      else if (typeof value === 'string') this.#seen.set(key, value);
     }
     const type = typeof answer === 'string' ? answer : 'ok';
     this.counts[type]++;
@@ -124,7 +127,9 @@ export class Workload {
     const kind = randomInt(this.random, 0, 10);
     if (kind < 4) return { f: 'read', key };
     if (kind < 7) return { f: 'write', key, value };
-    return { f: 'cas', key, from: this.#seen.get(key) ?? 'nothing', to: value };
+    if (kind === 7 && this.options.withDeletes) return { f: 'delete', key };
+    const seen = this.#seen.get(key);
+    return { f: 'cas', key, from: seen === undefined ? 'nothing' : seen, to: value };
   }
 }
 
