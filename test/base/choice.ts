@@ -13,3 +13,9 @@ export function someOf<T>(random: Random, from: readonly T[], max: number): read
   const count = Math.min(left.length, randomInt(random, 1, Math.max(1, max) + 1));
   return Array.from({ length: count }, () => left.splice(randomInt(random, 0, left.length), 1)).flat();
 }
+
+/** All items, in a random order. */
+export function shuffled<T>(random: Random, from: readonly T[]): readonly T[] {
+  const left = [...from];
+  return from.flatMap(() => left.splice(randomInt(random, 0, left.length), 1));
+}
