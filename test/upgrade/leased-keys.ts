@@ -9,7 +9,7 @@ export type Attempt = <Result>(
   call: () => Promise<Result>,
 ) => Promise<{ result: Result } | 'fail' | 'info'>;
 
-/** What happens to a lease after its keys are written. */
+/** The fate of a lease after its keys are written. */
 const fates = ['kept', 'revoked', 'expired'] as const;
 const shortTtlSeconds = 2;
 
@@ -17,6 +17,7 @@ const shortTtlSeconds = 2;
 interface Pair {
   readonly keys: readonly string[];
   readonly lease: string;
+  readonly fate: (typeof fates)[number];
   /** The state at the end. `either` follows a call with an unknown outcome. */
   expected: 'present' | 'absent' | 'either';
 }
@@ -34,7 +35,7 @@ export class LeasedKeys {
     const name = `${prefix}${fate}/${++this.#begun}`;
     const granted = await attempt('grant', () => api.grant(fate === 'expired' ? shortTtlSeconds : longTtlSeconds));
     if (typeof granted === 'string') return;
-    const pair: Pair = { keys: [`${name}/a`, `${name}/b`], lease: granted.result, expected: 'absent' };
+    const pair: Pair = { keys: [`${name}/a`, `${name}/b`], lease: granted.result, fate, expected: 'absent' };
     this.#pairs.push(pair);
     const written = await attempt('txn', () => api.putAll(pair.keys, pair.lease, pair.lease));
     if (written === 'fail' || fate === 'expired') return;
@@ -50,11 +51,13 @@ export class LeasedKeys {
     const expiring = () => client.kv.count({ prefix: `${prefix}expired/` });
     await cluster.until('without the keys of expired leases', expiring, (count) => count === 0);
     const values = await readAll(client);
-    for (const { keys, lease, expected } of this.#pairs) {
+    for (const { keys, lease, fate, expected } of this.#pairs) {
       const found = keys.map((key) => values.get(key));
       const isPresent = expected === 'either' ? found[0] !== undefined : expected === 'present';
       const wanted = keys.map(() => (isPresent ? lease : undefined));
       assert.deepEqual(found, wanted, `the keys ${keys} should have [${wanted}], but have [${found}]`);
+      // The grant was acknowledged, so the lease must exist even if its keys were not written.
+      if (fate === 'kept' && !isPresent) await client.leases.renew(lease);
     }
     for (const lease of new Set(values.values())) await client.leases.revoke(lease);
     const left = [...(await readAll(client)).keys()];

@@ -1,3 +1,4 @@
+import { AssertionError } from 'node:assert';
 import { once } from 'node:events';
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -57,7 +58,7 @@ async function firstFailure({ broken }: MixedCluster, played: Promise<void>): Pr
   const interrupts = ['SIGINT', 'SIGTERM'].map((signal) => once(process, signal).then(() => `stopped by ${signal}`));
   const ended = played.then(
     () => undefined,
-    (thrown: unknown) => inspect(thrown),
+    (thrown: unknown) => (thrown instanceof AssertionError ? String(thrown.stack) : inspect(thrown)),
   );
   const failure = await Promise.race([ended, once(broken, 'abort').then(() => undefined), ...interrupts]);
   // A node that has failed is the cause of any other error.

@@ -8,7 +8,7 @@ import { compactPast, untilTransferred } from './transfers.js';
 
 export type Signal = 'SIGTERM' | 'SIGKILL';
 
-/** What an operator or a fault does to the cluster under load. Each step ends with a comparison of all nodes. */
+/** The steps that change the cluster under load. Each ends with a comparison of all nodes. */
 export class Steps {
   /** @param say reports a step before it is taken, or its proof */
   constructor(
