@@ -3,8 +3,8 @@ import type { KeyedCall } from '../linearizability/workload.js';
 import { type Api, callMs, longTtlSeconds } from './api.js';
 import type { Build } from './builds.js';
 
-/** The errors of a cluster that has no leader for a while. */
-const outageCodes = /^E_(NO_LEADER|NO_QUORUM|NOT_LEADER|OUTCOME_UNKNOWN|CONN_\w+|OVERLOADED)$/;
+/** The errors of an outage. A node that dies as it accepts a connection looks like one that wants TLS. */
+const outageCodes = /^E_(NO_LEADER|NO_QUORUM|NOT_LEADER|OUTCOME_UNKNOWN|CONN_\w+|TLS_REQUIRED|OVERLOADED)$/;
 
 /** The client library of one build. All callers share one client, which batches their concurrent calls. */
 export function libraryApi(name: string, { library }: Build, endpoints: readonly string[]): Api {
