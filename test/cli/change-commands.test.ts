@@ -6,7 +6,7 @@ import MemberChange from '../../commands/member/change.js';
 import MemberReplace from '../../commands/member/replace.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
-import { PeerLink } from '../../src/gen/raftctl/v1/cluster.js';
+import { PeerLink, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import {
   type ChangeMembersRequest,
   ChangePhase,
@@ -91,7 +91,8 @@ describe('member change', () => {
     if (planned === undefined || added === undefined) throw new Error('the story has a beginning');
     nodes[0].onStream('changeMembers', async function* () {
       yield* telling(planned, added);
-      for (const node of nodes) node.status.leader = 2;
+      for (const { status } of nodes)
+        Object.assign(status, { leader: 2, role: status.id === 2 ? Role.LEADER : Role.FOLLOWER });
       nodes[0].onStream('changeMembers', () => telling(notLeader(nodes[1])));
       yield lost;
     });

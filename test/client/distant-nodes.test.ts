@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
-import { describe, type TestContext, test, vi } from 'vitest';
+import { beforeEach, describe, type TestContext, test, vi } from 'vitest';
 import { parseAddress } from '../../src/base/address.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import type { Client } from '../../src/client/index.js';
@@ -89,6 +89,32 @@ test('the time to connect does not distort the reading of a clock', async (story
   await once(slow.listen(0, '127.0.0.1'), 'listening');
   const address = `127.0.0.1:${(slow.address() as AddressInfo).port}`;
   expect(await probe(context, address, context.dialDeadline())).toMatchObject({ rttMs: 0, clockAheadMs: 0 });
+});
+
+describe('while no time passes', () => {
+  // After a second, the client would accept any node, or ask a second one. A busy machine can take that long.
+  beforeEach(() => {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    return () => vi.useRealTimers();
+  });
+
+  test('local reads go to the first node that answers, without further surveys', async (story) => {
+    const { nodes, reader, expect } = await start(story);
+    expect([...(await Promise.all([reader(), reader()])), await reader()]).toEqual(['n2', 'n2', 'n2']);
+    expect(nodes[1].requests('getStatus')).toHaveLength(1);
+  });
+
+  test('local reads skip a node that is still joining', async (story) => {
+    const { nodes, reader, expect } = await start(story);
+    nodes[1].status.role = Role.NONE;
+    expect(await reader()).toMatch(/n[13]/);
+  });
+
+  test('local reads skip a node without a leader, which may have been removed while it was down', async (story) => {
+    const { nodes, reader, expect } = await start(story);
+    withoutLeader([nodes[1]]);
+    expect(await reader()).toMatch(/n[13]/);
+  });
 });
 
 describe.concurrent('distant nodes', () => {
@@ -190,24 +216,6 @@ describe.concurrent('distant nodes', () => {
     nodes[0].on('transferLeader', () => TransferLeaderResponse.fromPartial({ from: 1, to: 1, unchanged: true }));
     await client.transferLeader(1);
     expect(directory.leader).toMatchObject({ id: 1 });
-  });
-
-  test('local reads go to the first node that answers, without further surveys', async (story) => {
-    const { nodes, reader, expect } = await start(story);
-    expect([...(await Promise.all([reader(), reader()])), await reader()]).toEqual(['n2', 'n2', 'n2']);
-    expect(nodes[1].requests('getStatus')).toHaveLength(1);
-  });
-
-  test('local reads skip a node that is still joining', async (story) => {
-    const { nodes, reader, expect } = await start(story);
-    nodes[1].status.role = Role.NONE;
-    expect(await reader()).toMatch(/n[13]/);
-  });
-
-  test('local reads skip a node without a leader, which may have been removed while it was down', async (story) => {
-    const { nodes, reader, expect } = await start(story);
-    withoutLeader([nodes[1]]);
-    expect(await reader()).toMatch(/n[13]/);
   });
 
   test.for([

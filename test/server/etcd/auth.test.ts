@@ -40,7 +40,8 @@ const clientWith = (options: object) =>
 test('a login returns the token, which works in JSON and in gRPC', async () => {
   const { token } = (await clientWith({}).call('/v3/auth/authenticate', { name: 'root', password: operator })).body;
   for (const authorization of [token, `Bearer ${token}`]) {
-    expect((await clientWith({ headers: { authorization } }).call('/v3/kv/put', { key })).status).toBe(200);
+    const { status, body } = await clientWith({ headers: { authorization } }).call('/v3/kv/put', { key });
+    expect(status, JSON.stringify(body)).toBe(200);
   }
   const grpc = running.clientOf(AuthClient, daemon, ChannelCredentials.createSsl(Buffer.from(authority.cert)));
   const metadata = Metadata.fromHttp2Headers({ token });
