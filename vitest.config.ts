@@ -55,7 +55,7 @@ const filesOf = (project: string) => `test/**/*.${project}.test.ts`;
 
 /** Files that take minutes. If one of them started last, the other workers would be idle until it ends. */
 const slow =
-  /docs\/pages|help\/examples|run-twice|transcripts\/nodes|changes[./]|clusters\/.*(seeing|restart|contract)/;
+  /\.manual\.|transcripts\/nodes|changes[./]|change-survives|torture\.long|failed-calls\.|clusters\/.*(seeing|restart|contract)/;
 
 /** Starts the slow files first. A hash of the names mixes the folders, and gives each run the same order. */
 class SlowFirst extends BaseSequencer {

@@ -149,7 +149,7 @@ describe('kill -9 during a membership change', () => {
     }
   });
 
-  test.each(nodes)(
+  test.each(seededPart(nodes, 2))(
     'with --explicit-leave: the %s is killed, and the joint configuration can still be left',
     async (victim) => {
       await startAgain();
@@ -166,22 +166,25 @@ describe('kill -9 during a membership change', () => {
     },
   );
 
-  test.each(allVictims)('aborting: the %s is killed, and the joint configuration is rolled back', async (victim) => {
-    await startAgain();
-    const roles = await assignRoles('aborting');
-    const before = roles.target.filter((one) => one !== roles['incoming voter']).concat(roles['outgoing voter']);
-    const id = `aborted.${victim}.${++asked}`;
-    await expectEnd(begin(id, roles, '--explicit-leave'), 0);
-    const watch = spawnCommand('member', 'change', 'watch', id);
-    await watch.phase('joint');
-    const abort = spawnCommand('member', 'change', 'abort', id);
-    await watch.phase('aborting');
-    await killAndRestart(victim, abort, roles);
-    // If the election takes long, the command reports a stuck change (5) or a pending abort (8).
-    if (victim !== 'command') await expectEnd(abort, 0, 5, 8);
-    await expectEnd(watch, 1);
-    await expectVoters(before.sort((a, b) => a - b));
-  });
+  test.each(seededPart(allVictims, 3))(
+    'aborting: the %s is killed, and the joint configuration is rolled back',
+    async (victim) => {
+      await startAgain();
+      const roles = await assignRoles('aborting');
+      const before = roles.target.filter((one) => one !== roles['incoming voter']).concat(roles['outgoing voter']);
+      const id = `aborted.${victim}.${++asked}`;
+      await expectEnd(begin(id, roles, '--explicit-leave'), 0);
+      const watch = spawnCommand('member', 'change', 'watch', id);
+      await watch.phase('joint');
+      const abort = spawnCommand('member', 'change', 'abort', id);
+      await watch.phase('aborting');
+      await killAndRestart(victim, abort, roles);
+      // If the election takes long, the command reports a stuck change (5) or a pending abort (8).
+      if (victim !== 'command') await expectEnd(abort, 0, 5, 8);
+      await expectEnd(watch, 1);
+      await expectVoters(before.sort((a, b) => a - b));
+    },
+  );
 
   test('every change is recorded as done or aborted, and no acknowledged write is missing', async () => {
     await startAgain();

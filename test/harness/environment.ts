@@ -8,9 +8,12 @@ export const checkout = fileURLToPath(new URL('../..', import.meta.url)).replace
 /** The seed of all random choices in tests. `SEED=7` sets another. */
 export const seed = Number(process.env['SEED'] ?? 1);
 
+/** Whether expensive tests run in full, as in the campaign `kills`. The gate runs a part of each. */
+export const runsAllCases = Boolean(process.env['ALL_CASES']);
+
 /** The cases of an expensive table that the seed selects: one of each `every`. With ALL_CASES, all of them. */
 export function seededPart<Case>(cases: readonly Case[], every: number): readonly Case[] {
-  return process.env['ALL_CASES'] ? cases : cases.filter((_, at) => at % every === seed % every);
+  return runsAllCases ? cases : cases.filter((_, at) => at % every === seed % every);
 }
 
 /**

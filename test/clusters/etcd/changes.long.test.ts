@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it, type TestContext, vi } from 'vitest';
-import { seededPart } from '../../harness/environment.js';
+import { runsAllCases, seededPart } from '../../harness/environment.js';
 import { waitUntil } from '../../wait-until.js';
 import { describeWith } from '../describe-with.js';
 import { type EtcdCluster, startEtcd } from './cluster.js';
@@ -367,6 +367,8 @@ describeWith('etcd', 'changes with faults at every step', () => {
         await expectWrites();
       };
       await change(`replace infra3 --with ${await joiner('p')}`, 'add p, promote p, remove infra3', ['p']);
+      // The first plan has each kind of step.
+      if (!runsAllCases) return;
       await etcd.kill('p');
       await change(`replace p --with ${await joiner('q')}`, 'remove p, add q, promote q', ['q']);
       await change(`change --voters ${staying},r --peer ${await joiner('r')}`, 'add r, promote r, remove q', ['r']);
