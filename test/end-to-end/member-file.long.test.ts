@@ -7,7 +7,9 @@ describe('a member file on our own nodes', () => {
   let cluster: InProcessCluster;
   let exported: string;
   const path = (name = 'members.yaml') => join(cluster.folder, name);
-  const member = (...words: string[]) => cluster.run<{ id: string }>(['member', ...words], [1, 2]);
+  // The nodes share this process. On a busy machine they can miss the default dial timeout.
+  const member = (...words: string[]) =>
+    cluster.run<{ id: string }>(['member', ...words, '--dial-timeout', '10s'], [1, 2]);
   const apply = (...flags: string[]) => member('apply', '-f', path(), ...flags);
   const diff = async () => (await member('diff', '-f', path(), '--detailed-exitcode')).exitCode;
   const listed = async () => (await member('export')).json.data;

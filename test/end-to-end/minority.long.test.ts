@@ -26,14 +26,16 @@ describe('a node without a quorum', () => {
     ['a transfer of the leadership', ['leader', 'transfer', '2']],
     ['a progress query', ['progress']],
   ])('refuses %s with exit 6, names the missing nodes, and does not hang', async (_, args) => {
-    const refused = await cluster.run([...args, '--timeout', '5s']);
+    // On a busy machine, node 1 can miss the default dial timeout.
+    const line = [...args, '--timeout', '5s', '--dial-timeout', '5s'];
+    const refused = await cluster.run(line);
     expect(refused.exitCode).toBe(6);
     const [error] = refused.json.errors;
     expect(['E_NO_QUORUM', 'E_NO_LEADER']).toContain(error?.code);
     expect(error?.changed).toBe('no');
     const told = [error?.message, ...(error?.facts ?? [])].join('\n');
     for (const id of [2, 3]) expect(told).toContain(cluster.address(id));
-    expect((await cluster.runText([...args, '--timeout', '5s'])).exitCode).toBe(6);
+    expect((await cluster.runText(line)).exitCode).toBe(6);
   });
 
   test('still answers a local read', async () => {
