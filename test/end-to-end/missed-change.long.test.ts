@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { seededPart } from '../harness/environment.js';
 import { ProcessCluster } from '../harness/process-cluster.js';
 import { raftctl } from '../harness/raftctl.js';
 
@@ -24,7 +25,7 @@ describe('node 4 is added while node 3 is down, and after an outage only node 3 
     expect(json.errors).toMatchObject([{ code: 'E_REFUSED', message: 'node 4 may still be a member of its cluster' }]);
   });
 
-  test.each([
+  const refusals = [
     ['member remove 4 --yes', 'E_NO_QUORUM'],
     ['member remove n4 --yes', 'E_NO_QUORUM'],
     ['member plan --promote 4', 'E_NO_QUORUM'],
@@ -34,7 +35,8 @@ describe('node 4 is added while node 3 is down, and after an outage only node 3 
     ['member diff -f members.yaml --detailed-exitcode', 'E_NO_QUORUM'],
     ['wait change=add-4 --timeout 0', 'E_PENDING'],
     ['wait config=stable --timeout 0', 'E_PENDING'],
-  ])('`%s` ends with %s', async (command, code) => {
+  ] as const;
+  test.each(seededPart(refusals, 3))('`%s` ends with %s', async (command, code) => {
     const { json } = await cluster.run(command.split(' '), [3]);
     expect(json.errors).toMatchObject([{ code }]);
   });
@@ -45,7 +47,7 @@ describe('node 4 is added while node 3 is down, and after an outage only node 3 
   });
 
   const listings = ['member list', 'member show 1', 'member export', 'member change list'];
-  test.each(listings)('`%s` answers with a warning', async (command) => {
+  test.each(seededPart(listings, 2))('`%s` answers with a warning', async (command) => {
     const result = await cluster.run(command.split(' '), [3]);
     expect(result).toMatchObject({ exitCode: 0, json: { warnings: [{ code: 'W_NO_LEADER' }] } });
   });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { parseAddress } from '../../src/base/address.js';
 import { binary, ending, startBinary, temporaryFolder } from '../harness/binary.js';
+import { seededPart } from '../harness/environment.js';
 import { freePorts } from '../harness/ports.js';
 import { raftctl } from '../harness/raftctl.js';
 
@@ -43,19 +44,24 @@ async function expectToServe(address: string): Promise<void> {
 const fullPipe = 'mkfifo full; exec 9<>full; dd if=/dev/zero of=full bs=4096 oflag=nonblock 2>/dev/null';
 const closedPipe = 'mkfifo closed; exec 8<>closed 9>closed 8>&-';
 
-test.each([
+const outputs = [
   ['a full disk', 'exec 9>/dev/full'],
   ['a pipe that is full', fullPipe],
   ['a pipe that is closed', closedPipe],
-])('a node whose log and output go to %s serves, and stops cleanly', async (name, setup) => {
-  const { address, args } = await newNode(name);
-  const node = startBinary(args, folder.path, '', `${setup}; exec >&9 2>&9`);
-  onTestFinished(() => void node.kill('SIGKILL'));
-  const ended = ending(node);
-  await expectToServe(address);
-  node.kill('SIGTERM');
-  expect(await ended).toEqual({ exitCode: 0, signal: null });
-});
+] as const;
+
+test.each(seededPart(outputs, 3))(
+  'a node whose log and output go to %s serves, and stops cleanly',
+  async (name, setup) => {
+    const { address, args } = await newNode(name);
+    const node = startBinary(args, folder.path, '', `${setup}; exec >&9 2>&9`);
+    onTestFinished(() => void node.kill('SIGKILL'));
+    const ended = ending(node);
+    await expectToServe(address);
+    node.kill('SIGTERM');
+    expect(await ended).toEqual({ exitCode: 0, signal: null });
+  },
+);
 
 test('a node that has lost its terminal serves, and stops cleanly', async () => {
   const { address, args } = await newNode('terminal');

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { ChangePhase } from '../../src/gen/raftctl/v1/member.js';
+import { seededPart } from '../harness/environment.js';
 import { put } from './calls.js';
 import { begin, change, peers, sets } from './changes/changes.js';
 import { tickMs } from './cluster-clock.js';
@@ -183,22 +184,25 @@ describe('the preferred zone', () => {
     await leads(3);
   });
 
-  it('keeps the longer wait for as long as it keeps failing', async () => {
-    await inZones('abc');
-    await prefer('c');
-    await stepDownToOne();
-    await leads(3);
-    await stepDownToOne();
-    // Together these last longer than the time after which attempts are forgotten.
-    for (let failure = 0; failure < 80; failure++) {
-      cluster.network.blockDialling(2, 3);
-      await leaderAfter(1);
-      cluster.network.heal();
+  // 80 failures last longer than the time after which attempts are forgotten.
+  it.each(seededPart([80, 4], 2))(
+    'keeps the longer wait for as long as it keeps failing, %i times',
+    async (failures) => {
+      await inZones('abc');
+      await prefer('c');
+      await stepDownToOne();
+      await leads(3);
+      await stepDownToOne();
+      for (let failure = 0; failure < failures; failure++) {
+        cluster.network.blockDialling(2, 3);
+        await leaderAfter(1);
+        cluster.network.heal();
+        expect(await leaderAfter(7)).not.toBe(3);
+      }
       expect(await leaderAfter(7)).not.toBe(3);
-    }
-    expect(await leaderAfter(7)).not.toBe(3);
-    await leads(3);
-  });
+      await leads(3);
+    },
+  );
 });
 
 describe('a voter that is over an election timeout behind', () => {
