@@ -1,4 +1,4 @@
-/** Restores from snapshots of etcd. test/clusters/etcd/moving.long.test.ts has the real one. */
+/** Restores from snapshots of etcd. test/clusters/etcd/moving.products.test.ts has the real one. */
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
