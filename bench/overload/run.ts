@@ -3,7 +3,8 @@ import { fileURLToPath } from 'node:url';
 import type { Client } from '../../src/client/index.js';
 import { findLeader } from '../../src/client/leadership.js';
 import type { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
-import { readOptions, runCommand, text, wholeNumber } from '../../test/command-line/options.js';
+import { readOptions, runCommand, text, UsageError, wholeNumber } from '../../test/command-line/options.js';
+import { freePorts } from '../../test/harness/ports.js';
 import { startCluster } from '../clusters/raftctl-cluster.js';
 import { OrderProcess } from '../order-process.js';
 import { Administrator, type AdministratorReport } from './administrator.js';
@@ -14,7 +15,7 @@ import { type Scenario, scenarios } from './scenarios.js';
 
 const USAGE = `npm run overload -- [--minutes 1] [--port BASE] [--out FILE] [--only TEXT]
 
-Runs thirteen kinds of overload and attacks against three real nodes, until the time is over.
+Runs thirteen kinds of overload and attacks against three real nodes, and again until the time is over.
 Fails if the term changes, a call ends without an answer or a refusal, or an administrator gets no answer.
 During an attack, the administrator must be answered within a second.
 `;
@@ -93,7 +94,8 @@ function row(run: Run): string {
   ];
   const troubles = [...Object.entries(others).map(String), ...new Set(run.administrator.unanswered)];
   const strange = troubles.length === 0 ? '' : `  ${troubles.join('; ')}`;
-  return `${run.name.padEnd(76)}${figures.map((figure) => String(figure).padStart(9)).join('')}${strange}\n`;
+  const verdict = isUnhurt(run) ? '' : '  FAILED';
+  return `${run.name.padEnd(76)}${figures.map((figure) => String(figure).padStart(9)).join('')}${verdict}${strange}\n`;
 }
 
 const titles = ['ok', 'refused', 'ok/s', 'p50 ms', 'p99 ms', 'no p99', 'lag ms', 'MiB', 'back ms', 'admin ms', 'term'];
@@ -102,9 +104,13 @@ await runCommand(main);
 
 async function main(): Promise<void> {
   const options = { minutes: text, port: text, out: text, only: text };
-  const { minutes = '1', port = '7900', out, only = '' } = readOptions(USAGE, options);
+  const { minutes = '1', port, out, only = '' } = readOptions(USAGE, options);
+  const chosen = scenarios.filter(({ name }) => name.includes(only));
+  if (chosen.length === 0) throw new UsageError(`no scenario has "${only}" in its name`);
   const durationMs = wholeNumber('minutes', minutes) * 60_000;
-  const runs = await playAll(durationMs, wholeNumber('port', port, 1024, 65_000), only);
+  const [portBase = 0] =
+    port === undefined ? await freePorts(metricsOffset + 4) : [wholeNumber('port', port, 1024, 65_000)];
+  const runs = await playAll(chosen, durationMs, portBase);
   if (out !== undefined) writeFileSync(out, `${JSON.stringify({ node: process.version, runs }, null, 2)}\n`);
   const hurt = runs.filter((run) => !isUnhurt(run));
   process.stdout.write(
@@ -113,8 +119,7 @@ async function main(): Promise<void> {
   process.exitCode = hurt.length === 0 ? 0 : 1;
 }
 
-/** @param only part of the names of the scenarios that are played */
-async function playAll(durationMs: number, portBase: number, only: string): Promise<readonly Run[]> {
+async function playAll(chosen: readonly Scenario[], durationMs: number, portBase: number): Promise<readonly Run[]> {
   const runs: Run[] = [];
   const until = performance.now() + durationMs;
   process.stdout.write(`${' '.repeat(76)}${titles.map((title) => title.padStart(9)).join('')}\n`);
@@ -125,7 +130,7 @@ async function playAll(durationMs: number, portBase: number, only: string): Prom
   const load = new OrderProcess<OverloadOrder>(fileURLToPath(new URL('generator.js', import.meta.url)));
   try {
     do {
-      for (const scenario of scenarios.filter(({ name }) => name.includes(only))) {
+      for (const scenario of chosen) {
         const run = await play(scenario, cluster.adapter, load, portBase);
         runs.push(run);
         process.stdout.write(row(run));
