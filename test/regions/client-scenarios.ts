@@ -10,6 +10,8 @@ const writeIntervalMs = 50;
 export const clientScenarios: Record<string, Scenario> = {
   reads: {
     summary: 'a large read from 240 ms away, and local reads',
+    // A local read must go to a near member. An answer of the leader would take 240 ms.
+    limits: { 'local read, ms': { max: 200 } },
     async prepare(cluster) {
       await cluster.moveLeader(1);
       await cluster.call(1, 'write', 'large', largeValue);
@@ -26,6 +28,7 @@ export const clientScenarios: Record<string, Scenario> = {
   },
   backup: {
     summary: 'a snapshot of 100 MB, saved from 240 ms away',
+    limits: { MB: { min: 99 } },
     async prepare(cluster) {
       await cluster.moveLeader(1);
       for (let key = 0; key < 147; key++) await cluster.call(1, 'write', keyOf(key), largeValue);
@@ -34,7 +37,7 @@ export const clientScenarios: Record<string, Scenario> = {
     async measure(cluster) {
       const beganMs = performance.now();
       const bytes = await download(cluster);
-      return { 'MB/s': bytes / 1000 / (performance.now() - beganMs) };
+      return { MB: bytes / 1e6, 'MB/s': bytes / 1000 / (performance.now() - beganMs) };
     },
   },
   'lost-region': lostRegion('both', 'the region of the leader is cut off'),

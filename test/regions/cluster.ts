@@ -161,6 +161,10 @@ export interface Scenario {
   readonly runsOnlyIfNamed?: true;
   /** Runs once for each new cluster. The clusters share the network. */
   prepare(cluster: RegionCluster): Promise<void>;
-  /** One run. Returns figures by their titles, which include the unit. */
+  /** Runs after `prepare`, only to make the figures comparable. */
+  warmUp?(cluster: RegionCluster): Promise<unknown>;
+  /** One run. Returns figures by their titles, which include the unit. Throws if a call fails that must succeed. */
   measure(cluster: RegionCluster): Promise<Record<string, number>>;
+  /** The range of a figure that docs/regions.md promises for raftctl, by its title. */
+  readonly limits?: Readonly<Record<string, { readonly min?: number; readonly max?: number }>>;
 }

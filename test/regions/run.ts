@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { System } from '../../bench/clusters/measured-cluster.js';
 import { markdownTable, short } from '../../bench/figures/markdown-table.js';
 import { median } from '../../bench/figures/median.js';
-import { oneOf, readOptions, runCommand, text, UsageError, wholeNumber } from '../command-line/options.js';
+import { flag, oneOf, readOptions, runCommand, text, UsageError, wholeNumber } from '../command-line/options.js';
 import { clientScenarios } from './client-scenarios.js';
 import { network, networkScript, RegionCluster, type Scenario } from './cluster.js';
 import { writeScenarios } from './write-scenarios.js';
@@ -13,13 +13,20 @@ import { writeScenarios } from './write-scenarios.js';
 const scenarios = Object.entries({ ...writeScenarios, ...clientScenarios });
 const bothSystems = ['raftctl', 'etcd'] as const;
 
+/** The scenarios in which a figure of raftctl was outside its limits. */
+const failed = new Set<Scenario>();
+
 const USAGE = `npm run regions -- [SCENARIO] [--runs 5] [--only raftctl|etcd]
-                   [--congestion NAME]
+                   [--congestion NAME] [--no-warm-up]
 
 Measures raftctl and the etcd on the path in three simulated regions, in turns,
 and prints medians and ranges. Needs root, iproute2, nftables and
 vde-wirefilter. TCP uses the congestion control of this machine, unless you
 name another one, such as cubic.
+
+Fails if raftctl fails a call, has an election under load, or sends a local
+read to a distant node. With --no-warm-up the verdict comes sooner, but the
+rates are lower.
 
 ${scenarios.map(([name, { summary }]) => `  ${name.padEnd(16)}${summary}`).join('\n')}
 `;
@@ -27,7 +34,7 @@ ${scenarios.map(([name, { summary }]) => `  ${name.padEnd(16)}${summary}`).join(
 await runCommand(async () => {
   const args = process.argv.slice(2);
   const wanted = args[0]?.startsWith('-') ? undefined : args.shift();
-  const values = readOptions(USAGE, { runs: text, only: text, congestion: text }, args);
+  const values = readOptions(USAGE, { runs: text, only: text, congestion: text, 'no-warm-up': flag }, args);
   const runs = wholeNumber('runs', values.runs ?? '5', 1);
   const systems = values.only === undefined ? bothSystems : [oneOf('only', values.only, bothSystems)];
   const congestion = values.congestion === undefined ? undefined : availableCongestionControl(values.congestion);
@@ -44,11 +51,13 @@ await runCommand(async () => {
   }
   if (congestion !== undefined) network('congestion', congestion);
   for (const [name, scenario] of chosen) {
-    const columns = await measure(scenario, systems, runs);
+    const columns = await measure(scenario, systems, runs, values['no-warm-up'] !== true);
     const titles = new Set(columns.flatMap((column) => [...column.keys()]));
     const rows = [...titles].map((title) => [title, ...columns.map((column) => summarize(column.get(title)))]);
     process.stdout.write(`${markdownTable([name, ...systems], rows)}\n`);
   }
+  process.stdout.write(`${chosen.length - failed.size} passed, ${failed.size} failed\n`);
+  if (failed.size > 0) process.exitCode = 1;
 });
 
 /** @throws UsageError if the kernel does not offer it */
@@ -76,7 +85,12 @@ type Column = Map<string, number[]>;
  * Measures a new cluster of each system. They take turns in a changing order, because the speed of a shared machine
  * changes within minutes. After a failure, their folders are kept.
  */
-async function measure(scenario: Scenario, systems: readonly System[], runs: number): Promise<Column[]> {
+async function measure(
+  scenario: Scenario,
+  systems: readonly System[],
+  runs: number,
+  warmsUp: boolean,
+): Promise<Column[]> {
   const sides = systems.map((system) => ({
     cluster: new RegionCluster(system, mkdtempSync(join(tmpdir(), `${system}-`))),
     column: new Map<string, number[]>(),
@@ -85,6 +99,7 @@ async function measure(scenario: Scenario, systems: readonly System[], runs: num
     for (const { cluster } of sides) {
       await cluster.start().catch(failureOf(cluster));
       await scenario.prepare(cluster).catch(failureOf(cluster));
+      if (warmsUp) await scenario.warmUp?.(cluster).catch(failureOf(cluster));
     }
     for (let run = 1; run <= runs; run++) {
       for (const { cluster, column } of run % 2 === 1 ? sides : sides.toReversed()) {
@@ -92,14 +107,24 @@ async function measure(scenario: Scenario, systems: readonly System[], runs: num
         for (const [title, figure] of Object.entries(figures))
           column.set(title, [...(column.get(title) ?? []), figure]);
         process.stderr.write(`${cluster.system}, run ${run}: ${Object.values(figures).map(rounded).join('  ')}\n`);
+        if (cluster.system === 'raftctl') checkLimits(scenario, figures, cluster.dir);
       }
     }
   } finally {
     for (const { cluster } of sides) await cluster.stop();
     network('heal');
   }
-  for (const { cluster } of sides) rmSync(cluster.dir, { recursive: true });
+  if (!failed.has(scenario)) for (const { cluster } of sides) rmSync(cluster.dir, { recursive: true });
   return sides.map(({ column }) => column);
+}
+
+function checkLimits(scenario: Scenario, figures: Readonly<Record<string, number>>, dir: string): void {
+  for (const [title, { min = 0, max = Infinity }] of Object.entries(scenario.limits ?? {})) {
+    const figure = figures[title] ?? Number.NaN;
+    if (figure >= min && figure <= max) continue;
+    process.stdout.write(`FAILED: "${title}" is ${figure}, not from ${min} to ${max}; the logs are in ${dir}\n`);
+    failed.add(scenario);
+  }
 }
 
 function failureOf({ system, dir }: RegionCluster): (cause: unknown) => never {

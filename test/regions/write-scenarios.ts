@@ -7,12 +7,16 @@ import { network, type RegionCluster, type Scenario } from './cluster.js';
 const writers = 64;
 const leader = 3;
 
+/** Entries must not delay the heartbeats, however full or slow the line is. */
+const limits = { 'writes/s': { min: 1 }, 'failed writes': { max: 0 }, elections: { max: 0 } };
+
 export const writeScenarios: Record<string, Scenario> = {
   'writes-100b': replication(100),
   'writes-16kb': replication(16_000),
   'writes-64kb': replication(64_000),
   'slow-line': {
     summary: 'the same on a line of 10 Mbit/s',
+    limits,
     async prepare(cluster) {
       await needDistantVoter(cluster);
       network('limit', 'b', 'c', '10mbit');
@@ -21,6 +25,7 @@ export const writeScenarios: Record<string, Scenario> = {
   },
   slowdown: {
     summary: 'the same on a line that drops to 6 Mbit/s, with a long queue',
+    limits,
     prepare: needDistantVoter,
     async measure(cluster) {
       // The run of the other system may have cost this cluster its leader.
@@ -33,6 +38,7 @@ export const writeScenarios: Record<string, Scenario> = {
   },
   'lossy-line': {
     summary: 'the same with 3 % loss; runs only if named, and needs bbr',
+    limits,
     // With CUBIC, such a line carries so little that writes time out.
     runsOnlyIfNamed: true,
     async prepare(cluster) {
@@ -45,6 +51,7 @@ export const writeScenarios: Record<string, Scenario> = {
   },
   detour: {
     summary: `${writers} writers of 16000 bytes; a route of 10 ms becomes 320 ms`,
+    limits,
     async prepare(cluster) {
       await cluster.moveLeader(leader);
       await cluster.kill(2, 5);
@@ -56,7 +63,12 @@ export const writeScenarios: Record<string, Scenario> = {
       const early = await measureWrites(cluster, 16_000, 22_000);
       const figures = await measureWrites(cluster, 16_000, 15_000);
       network('heal');
-      return { 'writes/s in the first 25 s': early['writes/s'], ...figures };
+      return {
+        'writes/s in the first 25 s': early['writes/s'],
+        ...figures,
+        'failed writes': early['failed writes'] + figures['failed writes'],
+        elections: early.elections + figures.elections,
+      };
     },
   },
   'many-writers': replication(64_000, 128),
@@ -76,11 +88,10 @@ export const writeScenarios: Record<string, Scenario> = {
 function replication(valueBytes: number, inFlight = writers): Scenario {
   return {
     summary: `${inFlight} writers of ${valueBytes} bytes; the quorum is 240 ms away`,
-    async prepare(cluster) {
-      await needDistantVoter(cluster);
-      // At these rates V8 needs half a minute to optimise the nodes, and this process too.
-      await measureWrites(cluster, valueBytes, 30_000, inFlight);
-    },
+    limits,
+    prepare: needDistantVoter,
+    // At these rates V8 needs half a minute to optimise the nodes, and this process too.
+    warmUp: (cluster) => measureWrites(cluster, valueBytes, 30_000, inFlight),
     // The writers move in waves, one per round trip. In a run of 5 s, one wave more or less would be 5 %.
     measure: (cluster) => measureWrites(cluster, valueBytes, 20_000, inFlight),
   };
