@@ -34,12 +34,12 @@ type cluster struct {
 func address(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
 
 func raftctlCluster(program, dir string, port int) *cluster {
-	c := &cluster{name: "raftctl", bootstrap: []string{program, "cluster", "bootstrap"}}
+	c := &cluster{name: "raftctl", bootstrap: []string{program, "cluster", "bootstrap", "--timeout", waitTimeout.String()}}
 	for i := range 3 {
 		id, listen := fmt.Sprint(i+1), address(port+i)
 		data := filepath.Join(dir, "raftctl-"+id)
 		c.add(listen, data, program, "node", "start", "--id", id, "--listen", listen)
-		c.bootstrap = append(c.bootstrap, "--node", id+"="+listen)
+		c.bootstrap = append(c.bootstrap, "--peer", id+"="+listen)
 	}
 	return c
 }
@@ -72,7 +72,10 @@ func (c *cluster) start() {
 		n.start()
 	}
 	if c.bootstrap != nil {
-		until("the bootstrap", func() bool { return exec.Command(c.bootstrap[0], c.bootstrap[1:]...).Run() == nil })
+		// The command waits for the nodes to start.
+		if output, err := exec.Command(c.bootstrap[0], c.bootstrap[1:]...).CombinedOutput(); err != nil {
+			panic(fmt.Sprintf("the bootstrap has failed: %v\n%s", err, output))
+		}
 	}
 	for _, n := range c.nodes {
 		until("the first read", n.serves)
