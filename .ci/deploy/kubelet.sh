@@ -16,23 +16,31 @@ project() {
     done
 }
 
+# expand TEXT: replaces a `$(NAME)` with that variable of the pod.
+expand() {
+  local text=$1 name value
+  while IFS== read -r name value; do text=${text//"\$($name)"/"$value"}; done <env
+  echo "$text"
+}
+
 mount_volumes() {
-  local name target kind source mode folder
+  local name target part kind source mode folder
   echo "$work/resolv.conf /etc/resolv.conf ro"
   spec '.spec | .containers[0].volumeMounts[] as $mount | .volumes[] | select(.name == $mount.name) | del(.name) |
-    [$mount.name, $mount.mountPath, keys[0], (.[] | .secretName // .claimName // .name, .defaultMode)] | join(" ")' |
-    while read -r name target kind source mode; do
+    [$mount.name, $mount.mountPath, $mount.subPathExpr // $mount.subPath // ".", keys[0],
+      (.[] | .secretName // .claimName // .name, .defaultMode)] | join(" ")' |
+    while read -r name target part kind source mode; do
       folder=volumes/$name
       if [ "$kind" = persistentVolumeClaim ]; then
         folder=$work/claims/$(kubectl -n prod get pvc "$source" -o 'jsonpath={.metadata.uid}')
       fi
       if [ -n "$mode" ]; then
         project "$kind" "$source" "$mode" "$folder"
-        echo "$folder $target ro"
+        echo "$folder/$(expand "$part") $target ro"
       else
         # fsGroup opens all files to the group, at each mount.
         mkdir -p "$folder/lost+found" && chmod -R g+rwX "$folder" && find "$folder" -type d -exec chmod g+s {} +
-        echo "$folder $target rw"
+        echo "$folder/$(expand "$part") $target rw"
       fi
       chgrp -R "$(spec .spec.securityContext.fsGroup)" "$folder"
     done
@@ -52,11 +60,11 @@ start_pod() {
   ip netns add "pod$1"
   ip link add name "pod$1" up master pods type veth peer name eth0 netns "pod$1"
   printf '%s\n' "address add $(<ip)/24 dev eth0" 'link set '{lo,eth0}' up' | ip -n "pod$1" -batch -
-  mount_volumes >mounts
   spec '.spec.securityContext | "\(.runAsUser):\(.runAsGroup):\(.fsGroup)"' >user
   spec '. as $pod | reduce .spec.containers[0].env[] as $one ({}; . as $known | .[$one.name] =
     ($one.value // ($pod | getpath($one.valueFrom.fieldRef.fieldPath / ".")) | gsub("\\$\\((?<n>\\w+)\\)"; $known[.n]))
     ) | to_entries[] | "\(.key)=\(.value)"' >env
+  mount_volumes >mounts
   spec '.spec.containers[0].command[]?' | grep . >command || cat "$image"/{entrypoint,cmd} >command
   run "$PWD" nsenter --net="/run/netns/pod$1" &
 }

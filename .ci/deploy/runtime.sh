@@ -37,7 +37,7 @@ run() {
     read -r pid _ </proc/self/stat && echo "$pid" >pid
     mount -t overlay -o "lowerdir=$0/root,upperdir=upper,workdir=work" overlay root
     while read -r source target mode; do
-      [ -e "root$target" ] || mkdir -p "root$target"
+      if [ -d "$source" ]; then mkdir -p "root$target"; else install -D /dev/null "root$target"; fi
       mount --bind -o "$mode" "$source" "root$target"
     done <mounts
     mount -t proc proc root/proc
