@@ -62,7 +62,10 @@ export const faults: Readonly<Record<string, Fault>> = {
   elections: {
     fires: ['FrequentLeaderChanges'],
     async during(site, fired) {
-      for (const id of [2, 3, 1, 2, 3, 1, 2, 3, 1]) await site.type(`leader transfer ${id}`);
+      // Six of them must fit into the 15 s of the rule. On a busy machine, six commands take longer to start.
+      const client = site.openClient(30_000);
+      for (const id of [2, 3, 1, 2, 3, 1, 2, 3, 1]) await client.transferLeader(id);
+      client.close();
       await fired();
     },
   },
@@ -76,10 +79,15 @@ export const faults: Readonly<Record<string, Fault>> = {
       await site.shell(resize(3));
     },
   },
-  'full-disk': { fires: ['NoSpace', 'DiskFillingUp', 'FollowerLagging'], during: inShell(resize(3, 60), resize(3)) },
+  'full-disk': {
+    // The other two nodes commit further entries. A node that applies none of them is not ready.
+    fires: ['NoSpace', 'DiskFillingUp', 'FollowerLagging', 'NodeNotReady'],
+    during: inShell(resize(3, 60), resize(3)),
+  },
   'two-full-disks': {
     fires: ['NoSpace', 'DiskFillingUp', 'WritesFailing'],
-    mayFire: ['FollowerLagging'],
+    // The node that first notices its full disk may miss entries that the other still accepts.
+    mayFire: ['FollowerLagging', 'NodeNotReady'],
     during: inShell(resize(2, 60) + resize(3, 60), resize(2) + resize(3)),
   },
   'slow-disk': {

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { binary, killAtExit } from '../harness/binary.js';
 
@@ -47,7 +47,10 @@ export class Prometheus {
 
   /** Puts all nodes into the file of the service discovery, or none. */
   listTargets(areListed: boolean): void {
-    writeFileSync(join(this.folder, 'targets.json'), JSON.stringify([{ targets: areListed ? this.targets : [] }]));
+    // Prometheus watches the file, and would read it while it is still empty.
+    const path = join(this.folder, 'targets.json');
+    writeFileSync(`${path}.new`, JSON.stringify([{ targets: areListed ? this.targets : [] }]));
+    renameSync(`${path}.new`, path);
   }
 
   /** @throws Error if the query is invalid, or Prometheus has not started yet */

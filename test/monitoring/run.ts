@@ -95,6 +95,10 @@ try {
       (error) => [messageOf(error)],
     ),
   );
+  // Prometheus reads its first targets after five seconds. They count as minutes here, so NoTargets is right to fire.
+  await until('alerts of the start', async () =>
+    (await prometheus.alerts('firing|pending')).filter((name) => name === 'NoTargets'),
+  );
   setInterval(() => collect(prometheus), 400);
   await checkHealthy(prometheus);
   for (const [name, fault] of Object.entries(faults)) {

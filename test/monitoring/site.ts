@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { createClient } from '../../src/client/index.js';
+import { type Client, createClient } from '../../src/client/index.js';
 import { ProcessCluster } from '../harness/process-cluster.js';
 import { raftctl } from '../harness/raftctl.js';
 
@@ -61,6 +61,13 @@ export class Site extends ProcessCluster {
     return this.succeed(command.split(' '));
   }
 
+  /** A client with the role admin. The caller closes it. */
+  openClient(timeoutMs: number): Client {
+    const pem = (name: string) => readFileSync(join(this.folder, `${name}.pem`));
+    const tls = { ca: pem('ca'), cert: pem('ops'), key: pem('ops-key') };
+    return createClient({ endpoints: ids.map((id) => this.address(id)), tls, timeoutMs });
+  }
+
   async createCertificates(...flags: string[]): Promise<unknown> {
     return (await raftctl(['certs', 'create', '--dir=.', '--json', ...flags], this.folder)).data;
   }
@@ -90,9 +97,7 @@ export class Site extends ProcessCluster {
 
   /** Five writes and five reads a second. Their failures show in the metrics. */
   #startLoad(): void {
-    const pem = (name: string) => readFileSync(join(this.folder, `${name}.pem`));
-    const tls = { ca: pem('ca'), cert: pem('ops'), key: pem('ops-key') };
-    const client = createClient({ endpoints: ids.map((id) => this.address(id)), tls, timeoutMs: 3000 });
+    const client = this.openClient(3000);
     const payload = new Uint8Array(100);
     setInterval(() => Promise.allSettled([client.propose(payload, { raw: true }), client.query(payload)]), 200);
   }
