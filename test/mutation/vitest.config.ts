@@ -1,14 +1,14 @@
 import { defineConfig } from 'vitest/config';
 import { QuickestFirst } from './quickest-first.js';
 
-/** The tests that `npm run mutate` asks: those of the core alone, in one process, as they run again for each change to it. */
+/** The tests of `npm run mutate`: the quick tests of the core, in one process, because they run again for each mutant. */
 export default defineConfig({
   test: {
     include: ['test/raft/**/*.test.ts', 'test/transcripts/**/*.test.ts'],
     exclude: [
-      // These try all there is, or much by chance: too long to be asked again for each change.
+      // These exhaustive and random searches take too long to run for each mutant.
       'test/raft/{malformed,random-histories,unchanged}.test.ts',
-      'test/raft/{quorum/every-configuration,confchange/joint-is-simple-steps}.test.ts',
+      '**/*.long.test.ts',
     ],
     setupFiles: ['test/mutation/one-seed.ts'],
     isolate: false,
