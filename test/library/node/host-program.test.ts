@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { startNode } from '../../../src/library/node/index.js';
+import { afterThisTest } from '../../clean-up.js';
 import { checkout } from '../../harness/environment.js';
 import { temporaryFolder } from '../../storage/store-fixture.js';
 
@@ -34,7 +35,8 @@ test('a node keeps its files private without changing the umask', async () => {
   });
   const settings = options();
   const node = await startNode({ ...settings, config: { snapshotEntries: 1 } });
-  onTestFinished(() => node.stop());
+  // It must stop before its folder is removed. `onTestFinished` runs after that.
+  afterThisTest(() => node.stop());
   await node.propose({ op: 'put', key: 'colour', value: 'green' });
   const folder = join(settings.dataDir, '..');
   const names = () => ['.', ...readdirSync(folder, { recursive: true, encoding: 'utf8' })];
