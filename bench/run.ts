@@ -4,7 +4,6 @@ import { runCommand, UsageError } from '../test/command-line/options.js';
 const benchmarks: Readonly<Record<string, string>> = {
   wide: 'every feature of the store, in turns with etcd or with another build',
   files: "reading etcd's snapshot files, in turns with etcdutl: time and memory",
-  soak: 'full load for ten minutes: throughput and memory over time',
   'start-up': 'the start-up time of commands and of a node',
   core: 'the consensus core alone, in memory',
 };
