@@ -11,7 +11,7 @@ import type { KvPair } from '../../src/client/index.js';
 export default class KvGet extends KeysCommand<typeof KvGet> {
   static override summary = 'read a key';
   static override description =
-    'Prints the value as it was stored. Exits with 1 if the key does not exist, and with 9 if --rev is compacted or in the future. --json shows a JSON value parsed, and binary data in base64; valueEncoding says which. If a key of a snapshot file is deleted, the error says which --rev still has it. --manifest prints an object of Kubernetes for kubectl apply.';
+    'Prints the value as it was stored. Exits with 1 if the key does not exist, and with 9 if --rev is compacted or in the future. --json has the exact text of the value, or base64 for binary data; valueEncoding says which. If a key of a snapshot file is deleted, the error says which --rev still has it. --manifest prints an object of Kubernetes for kubectl apply.';
   static override examples = [
     'raftctl kv get greeting',
     'raftctl kv get greeting --consistency local --node 2',

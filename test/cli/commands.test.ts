@@ -215,8 +215,8 @@ describe('a command that succeeds', () => {
     expect(data).toEqual({
       key: 'key',
       keyEncoding: 'utf8',
-      value: { b: 1 },
-      valueEncoding: 'json',
+      value: '{"b":1}',
+      valueEncoding: 'utf8',
       found: true,
       version: 3,
       modifiedIndex: 9,

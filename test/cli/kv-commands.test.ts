@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
+import { kvEventLine, toKvValueData } from '../../src/cli/kv/kv.js';
 import { pagesOf } from '../../src/cli/kv/listing.js';
 import { parseTxn } from '../../src/cli/kv/txn-input.js';
 import { pairsTable } from '../../src/cli/kv/values.js';
@@ -79,10 +80,29 @@ test('binary keys and values are escaped in text, and exact in documents and pip
   expect(await dataOf('get', 'bytes')).toMatchObject({ value: '/wA=', valueEncoding: 'base64' });
 });
 
-test('JSON that is too deep for other parsers is shown as text', async () => {
-  const value = '['.repeat(20_000) + ']'.repeat(20_000);
-  await kv('put', 'deep', value);
-  expect(await dataOf('get', 'deep')).toMatchObject({ value, valueEncoding: 'utf8' });
+test('every document and stream has the exact text of a key and a value', async () => {
+  const client = createClient({ endpoints: [node.address] });
+  onTestFinished(() => client.close());
+  const texts = [
+    ...['1.10', '{\n  "id": 7301234567890123456\n}\n', ' "quoted" ', 'null', '[[]]', '\ufeff{}', 'a\r\n', ' \n', '\0'],
+    ...['no', '12:30', '2026-01-01', '1_000', '<<', 'a  b', 'a \u2028 b', '\u0085', '\uffff', '$&', '😀'],
+  ];
+  for (const text of texts) await client.kv.put(`\ufeffexact/${text}`, text);
+  const pairs = texts
+    .map((text) => ({ key: `\ufeffexact/${text}`, keyEncoding: 'utf8', value: text, valueEncoding: 'utf8' }))
+    .sort((a, b) => Buffer.compare(Buffer.from(a.key), Buffer.from(b.key)));
+  const text = async (verb: string, ...args: string[]) => (await kv(verb, ...args)).stdout;
+  const list = (format: string) => text('list', '--prefix', '\ufeffexact/', '-o', format);
+  for (const format of ['json', 'ndjson']) expect(JSON.parse(await list(format)).data.pairs).toMatchObject(pairs);
+  const yaml = await list('yaml');
+  for (const version of ['1.1', '1.2'] as const) expect(parse(yaml, { version }).data.pairs).toMatchObject(pairs);
+  const txn = JSON.parse(await text('txn', fileWith('\nget "\\ufeffexact/" --prefix'), '--json'));
+  expect(txn.data.results[0].pairs).toMatchObject(pairs);
+  for (const pair of pairs) {
+    const event = { type: 'put', key: pair.key, value: pair.value, version: 1 } as const;
+    expect(JSON.parse(kvEventLine(event, 'ndjson'))).toMatchObject(pair);
+    expect(toKvValueData(pair.key, await client.kv.get(pair.key))).toMatchObject(pair);
+  }
 });
 
 test('a prefix is deleted only after a confirmation, and only once', async () => {
@@ -158,7 +178,7 @@ test('a list of several pages is whole in every format, unless it has a limit', 
     const text = await list('-o', format);
     const { data } = format === 'yaml' ? parse(text) : JSON.parse(text);
     expect([data.more, data.pairs.map(({ key }: { key: string }) => key)]).toEqual([false, keys]);
-    expect(data.pairs.at(-1).value).toEqual({ a: '\u202e\n' });
+    expect(data.pairs.at(-1).value).toBe('{"a": "\\u202e\\n"}');
   }
   expect(await list('-q')).toBe(`${keys.join('\n')}\n`);
   expect(

@@ -33,9 +33,8 @@ describe('a value is returned exactly as stored', () => {
     expect((await runCommand(KvList, 'kv:list', at)).stdout).toContain(`  ${value}\n`);
     for (const form of ['json', 'ndjson', 'yaml']) {
       const run = await runCommand(KvGet, 'kv:get', ['n', ...at, '-o', form]);
-      expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/"?value"?: ?/) });
-      expect(run.stdout).toContain(value);
-      expect((form === 'yaml' ? parse(run.stdout) : documentOf(run)).data.key).toBe('n');
+      expect(run.exitCode).toBe(0);
+      expect((form === 'yaml' ? parse(run.stdout) : documentOf(run)).data).toMatchObject({ key: 'n', value });
     }
   });
 
@@ -45,14 +44,14 @@ describe('a value is returned exactly as stored', () => {
     expect((await runCommand(KvGet, 'kv:get', ['n', ...at])).stdout).toBe(`${value}\n`);
     const line = await runCommand(KvGet, 'kv:get', ['n', ...at, '-o', 'ndjson']);
     expect(line.stdout.trimEnd().split('\n')).toHaveLength(1);
-    expect(documentOf(line).data).toMatchObject({ value: { crew: 6 } });
+    expect(documentOf(line).data).toMatchObject({ value });
   });
 
   test('also as the previous value of a write', async () => {
     const prev = { key: 'n', value: '12345678901234567890', version: 1, modifiedIndex: 5 };
     nodes[0].on('put', () => ({ index: 6, term: 1, version: 2, prev }));
     const run = await runCommand(KvPut, 'kv:put', ['n', '1', ...at, '--json']);
-    expect(run.stdout).toContain('"value": 12345678901234567890');
+    expect(run.stdout).toContain('"value": "12345678901234567890"');
   });
 
   test('and an omitted previous value is not reported as missing', async () => {
@@ -86,9 +85,9 @@ test.each([[[]], [['--request-id', 'job-1']]])(
   },
 );
 
-test('a value is escaped in documents, and parses to the same JSON', async () => {
+test('a value is escaped in documents, and parses to the same text', async () => {
   const [key, text] = ['k\u009b1m', '\u009b31mred\u202e'];
-  const pair = { key, value: JSON.stringify(text), version: 1, modifiedIndex: 5 };
+  const pair = { key, value: text, version: 1, modifiedIndex: 5 };
   nodes[0].on('get', () => ({ pair, index: 5 }));
   for (const form of ['json', 'ndjson', 'yaml'] as const) {
     const { stdout } = await runCommand(KvGet, 'kv:get', [key, ...at, '-o', form]);

@@ -142,7 +142,19 @@ export async function documentText(document: unknown, format: 'json' | 'yaml' | 
   }
   const { stringify } = await import('yaml');
   // JSON is YAML too, so raw values stay as they are.
-  return stringifyWithRaw(document, (whole, replacer) => stringify(whole, replacer, { aliasDuplicateObjects: false }));
+  return stringifyWithRaw(document, (whole, replacer) =>
+    stringify(whole, (field, value) => replacer(field, quotedIfStored(field, value)), { aliasDuplicateObjects: false }),
+  );
+}
+
+/** The fields that may hold a stored key or value. */
+const storedFields: ReadonlySet<unknown> = new Set(['key', 'value', 'prefix', 'name', 'data', 'result']);
+const plainWord = /^(?!(?:y|n|yes|no|on|off|true|false|null|e[-\d]+)$)[a-z/][\w/.-]*$/i;
+
+/** Without quotes, a reader of YAML 1.1 takes `no` for false, and `12:30` for 750. */
+function quotedIfStored(field: unknown, value: unknown): unknown {
+  const needsQuotes = storedFields.has(field) && typeof value === 'string' && !plainWord.test(value);
+  return needsQuotes ? new RawJson(JSON.stringify(value)) : value;
 }
 
 /** JSON text that is copied into documents unparsed. Parsing would round numbers with more than 16 digits. */

@@ -212,8 +212,12 @@ const output = `The result goes to stdout. Progress, prompts, warnings and error
 A document has apiVersion, kind, ok, exitCode, observedAt, source, cluster,
 data, warnings and errors. If the command can change something, changed says
 whether it has, or may have. Within raftctl/v1 fields are only added. Unknown
-values are null, times are UTC, durations are milliseconds. Stored JSON values
-keep every digit.`;
+values are null, times are UTC, durations are milliseconds.
+
+A stored key or value is its exact text, or base64 if it is not UTF-8.
+keyEncoding and valueEncoding say which. To read a value that holds JSON:
+
+  raftctl kv get ships/1 --json | jq '.data.value | fromjson'`;
 
 const errors = `An error has a message, facts, what was changed, an optional hint, and a code:
 

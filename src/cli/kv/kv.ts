@@ -24,7 +24,8 @@ export const APPLIED_BEFORE = ' (applied before)';
 export function toKvValueData(key: string, pair: PreviousPair | undefined) {
   if (pair === undefined) return { key, value: null, found: false, version: 0, modifiedIndex: null };
   const { version, modifiedIndex = null } = pair;
-  if (pair.valueOmitted) return { key, value: null, found: true, version, modifiedIndex, valueOmitted: true };
+  if (pair.valueOmitted)
+    return { ...keyData(pair), value: null, found: true, version, modifiedIndex, valueOmitted: true };
   return { ...keyData(pair), ...valueData(pair), found: true, version, modifiedIndex };
 }
 

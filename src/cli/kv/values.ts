@@ -5,12 +5,9 @@ import { parseDuration } from '../../base/amounts.js';
 import { usageError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
 import type { KvPair } from '../../client/index.js';
-import { isJson } from '../../input/read-file.js';
 import { inputName } from '../../input/read-input.js';
-import { isDeeperThan } from '../../input/yaml-file.js';
 import { escapeControl } from '../../output/style.js';
 import { renderTable, type TableOptions } from '../../output/table.js';
-import { RawJson } from '../command/documents.js';
 import { flagType, inputFlag } from '../command/flags.js';
 import { readPayload } from './payload.js';
 
@@ -55,14 +52,10 @@ export function keyData({ key, rawKey }: KvPair) {
   return rawKey ? { key: Buffer.from(rawKey).toString('base64'), keyEncoding: 'base64' } : { key, keyEncoding: 'utf8' };
 }
 
-/** Parsers such as jq limit the nesting. One deep value must not make a whole listing unreadable. */
-const jsonLevelsMax = 100;
-
-/** The value of a pair in a document. JSON is embedded, with every digit. */
+/** The value of a pair in a document. JSON stays text too: a reader would round its numbers, and lose its layout. */
 export function valueData({ value, rawValue }: KvPair) {
   if (rawValue) return { value: Buffer.from(rawValue).toString('base64'), valueEncoding: 'base64' };
-  const isEmbedded = isJson(value) && !isDeeperThan(jsonLevelsMax, JSON.parse(value));
-  return isEmbedded ? { value: new RawJson(value), valueEncoding: 'json' } : { value, valueEncoding: 'utf8' };
+  return { value, valueEncoding: 'utf8' };
 }
 
 /** A key or a value on one line that is safe to show. A backslash is doubled, so that no two of them look alike. */
