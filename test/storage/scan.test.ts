@@ -1,6 +1,9 @@
 /** States that are large enough to be read from LMDB's pages, in a thread. */
+import { execFile } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
@@ -14,6 +17,7 @@ import { PageReader } from '../../src/storage/scan/pages.js';
 import { layouts, runsOf } from '../../src/storage/scan/runs.js';
 import { SnapshotDecoder } from '../../src/storage/snapshots/snapshot-file.js';
 import { afterThisTest } from '../clean-up.js';
+import { checkout } from '../harness/environment.js';
 import { apply, bootstrappedStore, run } from './store-fixture.js';
 
 const SIZES = [0, 1, 47, 49, 300, 1990, 2100, 4072, 4073, 9000];
@@ -65,6 +69,46 @@ test('the pages and the unsettled writes give the records of a cursor, while lat
     }),
     { numRuns: 6, endOnFailure: true },
   );
+});
+
+/** Prints the hash of the state with few files to spare, and then with little address space. */
+const underLimits = `
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { closeSync, openSync, readFileSync } from 'node:fs';
+import { silentLogger } from './dist/src/base/logger.js';
+import { openStore } from './dist/src/storage/index.js';
+
+const store = await openStore({ dataDir: process.argv[1], nodeId: 1, stateMachine: 'kv', logger: silentLogger });
+const limit = (flag) => execFileSync('prlimit', ['--pid', String(process.pid), flag]);
+async function scan() {
+  const [held, digest] = [store.hold(), createHash('sha256')];
+  for await (const { bytes } of held.hashed()) digest.update(bytes);
+  held.release();
+  console.log(digest.digest('hex'));
+}
+console.log('');
+limit('--nofile=100');
+const files = [];
+try {
+  for (;;) files.push(openSync('/dev/null'));
+} catch {}
+for (let spare = 0; spare < 8; spare++, closeSync(files.pop())) await scan();
+for (const file of files) closeSync(file);
+const usedKiB = Number(/^VmSize:\\s+(\\d+)/m.exec(readFileSync('/proc/self/status', 'latin1'))[1]);
+limit('--as=' + (usedKiB + 150 * 1024) * 1024);
+await scan();
+await store.close();
+`;
+
+test.runIf(process.platform === 'linux')('a scan needs neither a thread nor a file', async () => {
+  const store = await largeStore();
+  const expected = hash('sha256', byCursor(store));
+  const { dataDir } = store.status();
+  await store.close();
+  const args = ['--input-type=module', '--eval', underLimits, dataDir];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: checkout });
+  expect(stdout.trim().split('\n')).toEqual(Array(9).fill(expected));
 });
 
 test('a scan fails once its hold has ended', async () => {

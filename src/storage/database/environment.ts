@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, statfsSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { open, type RootDatabase } from 'lmdb';
@@ -8,6 +8,7 @@ import type { FreePages } from '../../node/ports.js';
 import { type Bytes, joined } from '../../wire/index.js';
 import { damagedData, diskError } from '../damage.js';
 import { HOLD_MS_MAX, VALUE_BUFFER_BYTES_MAX } from '../limits.js';
+import { isLimited } from '../process-limits.js';
 import { type FileUse, FreePageWatch } from './free-pages.js';
 import { copyStored, recordChecksum, storedBytes } from './sealed-record.js';
 import { binary, HeldTransaction, statsOf, Table, treeBytes, type Write } from './table.js';
@@ -26,12 +27,10 @@ export const TABLE_NAMES: readonly string[] = ['log', 'meta', 'state-a', 'state-
 const MAP_BYTES = 16 * 1024 ** 3;
 
 const LIMITED_MAP_BYTES_MIN = 256 * 1024 ** 2;
-const LIMITS_FILE = '/proc/self/limits';
 
 /** Under `ulimit -v`, address space is scarce, so the map begins at twice the size of the file. */
 function mapBytesFor(dataDir: string): number {
-  const isLimited = existsSync(LIMITS_FILE) && /^Max address space +\d/m.test(readFileSync(LIMITS_FILE, 'latin1'));
-  if (!isLimited) return MAP_BYTES;
+  if (!isLimited('address space')) return MAP_BYTES;
   const file = join(dataDir, DATA_FILE);
   return Math.max(LIMITED_MAP_BYTES_MIN, existsSync(file) ? 2 * statSync(file).size : 0);
 }

@@ -17,8 +17,13 @@ export interface ScanJob {
   readonly ring: SharedArrayBuffer;
 }
 
+export interface ScanFailure {
+  readonly failure: string;
+  readonly isDamage: boolean;
+}
+
 /** Null is the end. */
-export type ScanAnswer = RecordRun | null | { readonly failure: string; readonly isDamage: boolean };
+export type ScanAnswer = RecordRun | null | ScanFailure;
 
 const { fd, pageSize, table, changes, layout, ring } = workerData as ScanJob;
 let turn = 0;
