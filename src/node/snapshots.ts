@@ -1,4 +1,5 @@
 import { messageOf, RaftctlError } from '../base/errors.js';
+import { formatBytes } from '../base/words.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import type { SnapshotInfo } from '../gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../gen/raftctl/v1/member.js';
@@ -9,6 +10,8 @@ import type { SnapshotSink, SnapshotSource } from './ports.js';
 import { isReliefDue, TRIMMED_BYTES_MIN, trimIndex } from './short-disks.js';
 
 const pauseAfterFailureMs = 30_000;
+/** The first pause after a peer had no space for a snapshot. It doubles up to `pauseAfterFailureMs`. */
+const noSpacePauseMs = 500;
 /** A full follower gets a snapshot after the state has not shrunk for this long. */
 const reliefDelayMs = 2000;
 /** Slow peers hold back compaction until the log is this many times the size that triggers it. */
@@ -39,6 +42,8 @@ export class Snapshots {
   private complete: Message | undefined;
   /** A received snapshot is waiting for the core to install or ignore it. */
   private staged = false;
+  /** For each peer, the snapshot for which it had no space. Each attempt may fill its disk again. */
+  private readonly tooLarge = new Map<number, { index: number; pauseMs: number; untilMs: number }>();
 
   constructor(
     private readonly context: NodeContext,
@@ -188,7 +193,9 @@ export class Snapshots {
       context.wake();
     };
     const source = context.options.store.snapshots.open(message.snapshot?.metadata?.index ?? 0);
-    if (source === undefined || context.snapshotTransfers.has(message.to)) report('failure');
+    const last = this.tooLarge.get(message.to);
+    const isPaused = last !== undefined && last.index === source?.info.index && context.options.clock() < last.untilMs;
+    if (source === undefined || isPaused || context.snapshotTransfers.has(message.to)) report('failure');
     else void this.stream(message, source).then(report);
   }
 
@@ -210,19 +217,30 @@ export class Snapshots {
         transfer.movedAtMs = clock();
       });
       metrics.snapshotSent(bytes);
+      this.tooLarge.delete(to);
     } catch (thrown) {
       failure = messageOf(thrown);
       logger.warn('the snapshot did not arrive', { to, index, reason: failure });
       const code = thrown instanceof RaftctlError ? thrown.code : undefined;
       if (code === 'E_CORRUPT') await verify(source).catch(() => {});
+      // gRPC has one status for a full disk and for a busy peer.
+      const lacksSpace = code === 'E_NO_SPACE' || code === 'E_OVERLOADED';
+      if (lacksSpace) this.backOff(to, index);
+      const hasShrunk = lacksSpace && store.snapshots.stateBytes < bytes;
       // A node that was removed and added again may be ahead of the snapshot. Only a newer one helps it.
-      if ((code === 'E_CORRUPT' || code === 'E_REFUSED') && store.flushedApplied > index) {
+      if ((code === 'E_CORRUPT' || code === 'E_REFUSED' || hasShrunk) && store.flushedApplied > index) {
         store.snapshots.create().catch((error) => logger.error('the snapshot failed', { reason: messageOf(error) }));
       }
     }
     this.context.snapshotTransfers.delete(to);
     this.hooks.onSent(to, source.info, failure);
     return failure === undefined ? 'finish' : 'failure';
+  }
+
+  private backOff(to: number, index: number): void {
+    const last = this.tooLarge.get(to);
+    const pauseMs = last?.index === index ? Math.min(2 * last.pauseMs, pauseAfterFailureMs) : noSpacePauseMs;
+    this.tooLarge.set(to, { index, pauseMs, untilMs: this.context.options.clock() + pauseMs });
   }
 
   /** Accepts a peer's snapshot file of this size. @throws RaftctlError E_REFUSED if it is outdated, E_NO_SPACE */
@@ -240,20 +258,22 @@ export class Snapshots {
     // The database first fills its free pages, and those of an earlier transfer.
     const reusableBytes = Math.max(0, store.status().dbBytes - store.snapshots.stateBytes - store.logBytes);
     const isRelief = bytes < (space.need?.snapshotBytesMax ?? 0);
-    if (!isRelief) space.requireForSnapshot(Math.max(0, bytes - reusableBytes));
+    if (!isRelief) space.requireForSnapshot(Math.max(0, bytes - reusableBytes), false, formatBytes(bytes));
     options.logger.info('receiving a snapshot', { from: message.from, index: metadata.index });
     const sink = await store.snapshots.receive(metadata);
     this.context.incomingSnapshot = message;
     const onEnded = () => {
       if (this.context.incomingSnapshot === message) this.context.incomingSnapshot = undefined;
     };
+    let leftBytes = bytes;
     return {
       write: async (chunk) => {
         // Loading would overwrite the staged snapshot, which the core may be about to install.
         if (this.staged)
           throw new RaftctlError('E_OVERLOADED', 'another snapshot is being installed', { retryable: true });
         // Chunks go straight into the database, and a full disk would stop the node.
-        space.requireForSnapshot(chunk.length, isRelief);
+        space.requireForSnapshot(chunk.length, isRelief, `${formatBytes(bytes)}, with ${formatBytes(leftBytes)} to go`);
+        leftBytes -= chunk.length;
         this.complete = undefined;
         await sink.write(chunk);
       },

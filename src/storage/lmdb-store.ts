@@ -30,7 +30,6 @@ import {
 } from './database/meta-records.js';
 import { keyBytes } from './database/sealed-record.js';
 import type { Table } from './database/table.js';
-import type { DiskSpace } from './directory/disk-space.js';
 import { checkSameCluster, type StoredIdentity, writeIdentity, writeSettings } from './directory/identity.js';
 import type { DirectoryLock } from './directory/lock.js';
 import type { EntryLog, Leftover } from './log/entry-log.js';
@@ -50,7 +49,6 @@ interface LmdbStoreParts extends SnapshotParts {
   readonly log: EntryLog;
   /** Undefined if the caller holds the lock. */
   readonly lock: DirectoryLock | undefined;
-  readonly space: DiskSpace;
 }
 
 /** The disk of a node, on LMDB. `openStore` creates it, and `LogStore` documents its members. */

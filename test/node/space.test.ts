@@ -299,7 +299,7 @@ describe('a cluster', () => {
     expect(lastIndex()).toBe(before);
   });
 
-  it('installs no snapshot on a node without space for it', async () => {
+  it('installs no snapshot on a node without space for it, and offers it ever less often', async () => {
     const { leader, others } = await three();
     const [filled] = others;
     await setFree(filled, full, FULL);
@@ -312,6 +312,16 @@ describe('a cluster', () => {
     await cluster.until(
       () => leader.node.listEvents({ since: 0, types: [EventType.SNAPSHOT], limit: 0 }).events[0] || undefined,
     );
+    const offeredMs: number[] = [];
+    const transport = cluster.network.ends.get(leader.id)!;
+    const { sendSnapshot } = transport;
+    transport.sendSnapshot = (...args) => {
+      offeredMs.push(cluster.clock.nowMs);
+      return sendSnapshot.apply(transport, args);
+    };
+    await cluster.until(() => offeredMs[2]);
+    const [first = 0, second = 0, third = 0] = offeredMs;
+    expect(third - second).toBeGreaterThan(1.5 * (second - first));
     expect(lastOf(filled)).toBeLessThan(lastOf(leader.id));
     await setFree(filled, ample, AMPLE);
     await cluster.until(() => lastOf(filled) >= lastOf(leader.id) || undefined);

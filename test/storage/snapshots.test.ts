@@ -1,10 +1,14 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
+import { orError } from '../../src/base/errors.js';
+import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
+import { SnapshotFileHeader } from '../../src/gen/raftctl/v1/storage.js';
 import type { SnapshotSource, StateRecord } from '../../src/node/ports.js';
 import { openEnvironment } from '../../src/storage/database/environment.js';
 import type { LmdbStore } from '../../src/storage/index.js';
@@ -32,6 +36,14 @@ async function storeAt(last: number): Promise<LmdbStore> {
   await store.write({ entries: run(2, last, 1) });
   await apply(store, last, 1, { at: String(last) });
   return store;
+}
+
+/** Chunks of records in key order. */
+function chunksOfSize(chunks: number, records: number, valueBytes: number): StateRecord[][] {
+  const recordAt = (at: number) => record(`key/${String(at).padStart(8, '0')}`, 'v'.repeat(valueBytes));
+  return Array.from({ length: chunks }, (_, n) =>
+    Array.from({ length: records }, (_, at) => recordAt(n * records + at)),
+  );
 }
 
 async function readAll(source: SnapshotSource | undefined): Promise<Buffer> {
@@ -366,6 +378,50 @@ describe('receiving', () => {
     await environment.close();
     expect(Math.max(...left)).toBeGreaterThan(10_000);
   });
+
+  test('the part of an aborted snapshot gives its pages back, and a complete one stays', async () => {
+    const store = await bootstrappedStore();
+    const usedBytes = () => store.status().dbUsedBytes ?? 0;
+    const large = snapshotFile({ index: 50, term: 2 }, chunksOfSize(40, 100, 2100));
+    const half = await store.snapshots.receive(metadataOf(50, 2));
+    await half.write(large.subarray(0, -100));
+    await store.settled();
+    expect(usedBytes()).toBeGreaterThan(4_000_000);
+    await half.abort();
+    await expect.poll(usedBytes, { timeout: 30_000 }).toBeLessThan(100_000);
+
+    const whole = await store.snapshots.receive(metadataOf(50, 2));
+    await whole.write(file);
+    await whole.finish();
+    await Promise.all([half.abort(), whole.abort()]);
+    await store.settled();
+    await store.write({ snapshot: metadataOf(50, 2), entries: [] });
+    await store.settled();
+    expect(Object.keys(stateOf(store))).toHaveLength(3000);
+  });
+
+  test.each([10, 1300, 2100, 4100, 100_000])(
+    'values of %i bytes never fill the disk of a restore, and fit into the space that the error names',
+    async (valueBytes) => {
+      const chunks = chunksOfSize(20, Math.ceil(200_000 / (valueBytes + 50)), valueBytes);
+      const stageOn = async (diskBytes: number) => {
+        const fileBytes = (folder: string) => statSync(join(folder, 'data.mdb')).size;
+        const store = await bootstrappedStore({ freeBytes: async (folder) => diskBytes - fileBytes(folder) });
+        const header = SnapshotFileHeader.create({
+          ...store.identity,
+          ...metadataOf(50, 2),
+          formatVersion: DATA_FORMAT,
+        });
+        const error = await orError(store.snapshots.stage(header, Readable.from(chunks)));
+        expect(fileBytes(store.status().dataDir)).toBeLessThan(diskBytes - 1024 ** 2);
+        return error;
+      };
+      const error = await stageOn(4 * 1024 ** 2);
+      expect(error).toMatchObject({ code: 'E_DISK', changed: 'no' });
+      const lacking = Number(/needs up to ([\d.]+) MiB more/.exec(String(error))?.[1]);
+      expect(await stageOn((4 + lacking + 0.5) * 1024 ** 2)).toBeUndefined();
+    },
+  );
 
   test('an aborted snapshot leaves no file and cannot be installed', async () => {
     const store = await bootstrappedStore();

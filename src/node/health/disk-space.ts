@@ -192,14 +192,17 @@ export class SpaceWatch {
     return spaceLevel(leftBytes, SpaceLevel.AMPLE, config, store.freePages.reusableBytes) !== SpaceLevel.FULL;
   }
 
-  /** @throws RaftctlError E_NO_SPACE unless `fitsSnapshot` */
-  requireForSnapshot(bytes: number, isRelief = false): void {
+  /**
+   * @param size of the snapshot in the message, if `bytes` is only a part of it
+   * @throws RaftctlError E_NO_SPACE unless `fitsSnapshot`
+   */
+  requireForSnapshot(bytes: number, isRelief = false, size = formatBytes(bytes)): void {
     const { id, config, store } = this.options;
     // The figure of the last tick is too old: a transfer can use the whole reserve within a second.
     const freeBytes = store.freeBytes();
     if (freeBytes === undefined || this.fitsSnapshot(bytes, isRelief, freeBytes)) return;
     const free = `${formatBytes(freeBytes)} free, its reserve of ${formatBytes(config.appendReserveBytes)} included`;
-    throw noSpace(`node ${id} has no space for a snapshot of about ${formatBytes(bytes)}: its disk has ${free}`);
+    throw noSpace(`node ${id} has no space for a snapshot of about ${size}: its disk has ${free}`);
   }
 
   report(): SpaceStatus {

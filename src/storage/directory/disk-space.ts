@@ -31,7 +31,7 @@ export class DiskSpace {
   #callsSinceAnswer = 0;
 
   constructor(
-    private readonly dataDir: string,
+    readonly dataDir: string,
     private readonly logger: Logger,
     private readonly ask: FreeBytes = freeOnFileSystem,
   ) {}
@@ -44,6 +44,11 @@ export class DiskSpace {
     const isStale = this.#callsSinceAnswer >= CALLS_PER_ANSWER_MAX;
     if (answered === undefined || isStale || queued > answered * WRITTEN_SHARE_MAX) void this.refresh();
     return answered === undefined ? undefined : Math.max(0, answered - queued);
+  }
+
+  /** Asks the file system now. Unknown space counts as enough. */
+  measure(): Promise<number> {
+    return this.ask(this.dataDir).catch(() => Number.POSITIVE_INFINITY);
   }
 
   onQueued(bytes: number): void {

@@ -21,12 +21,14 @@ import { type Environment, idleKeyspace, type KeyspaceNumber } from '../database
 import { appliedRecord, readStoredState } from '../database/meta-records.js';
 import type { HeldTransaction, Table } from '../database/table.js';
 import type { DiskFailure } from '../directory/disk-failure.js';
+import type { DiskSpace } from '../directory/disk-space.js';
 import { checkSameCluster } from '../directory/identity.js';
 import type { CommitQueue } from '../journal/commit-queue.js';
 import type { Sweeper } from '../journal/sweeper.js';
 import { SNAPSHOT_IDLE_MS } from '../limits.js';
 import { scanKeyspace } from '../scan/scan.js';
 import type { SnapshotCatalog } from './catalog.js';
+import { loadWithinSpace } from './load-within-space.js';
 import { KeyspaceLoader } from './loader.js';
 import { type HeldSnapshot, OutgoingSnapshot } from './outgoing.js';
 import { IncomingSnapshot } from './receive.js';
@@ -38,6 +40,7 @@ export interface SnapshotParts {
   readonly sweeper: Sweeper;
   readonly catalog: SnapshotCatalog;
   readonly failure: DiskFailure;
+  readonly space: DiskSpace;
   readonly logger: Logger;
   /** Milliseconds since 1970-01-01 UTC. */
   readonly clock: () => number;
@@ -144,6 +147,7 @@ export class NodeSnapshots implements SnapshotStore {
     this.#incoming = new IncomingSnapshot(metadata.index, {
       check: (header) => this.#checkHeader(header, metadata),
       clear: () => this.#clearIdleKeyspace(),
+      discard: () => this.parts.sweeper.sweepInBackground({ table: this.#idleTable }),
       complete: (header) => {
         this.#staged = header;
       },
@@ -154,8 +158,7 @@ export class NodeSnapshots implements SnapshotStore {
   async stage(header: SnapshotFileHeader, chunks: AsyncIterable<readonly StateRecord[]>): Promise<void> {
     this.#checkHeader(header, header);
     const loader = await this.#clearIdleKeyspace();
-    for await (const records of chunks) await loader.add(records);
-    await loader.finish();
+    await loadWithinSpace(loader, chunks, this.parts);
     this.#staged = header;
   }
 
@@ -263,12 +266,16 @@ export class NodeSnapshots implements SnapshotStore {
     }
   }
 
+  get #idleTable(): Table {
+    return this.parts.environment.states[idleKeyspace(this.store.keyspace)];
+  }
+
   async #clearIdleKeyspace(): Promise<KeyspaceLoader> {
-    const { environment, commits, sweeper } = this.parts;
+    const { commits, sweeper } = this.parts;
     this.#staged = undefined;
     // An earlier install queues its own sweep when it settles. That sweep must not run after the new records arrive.
     await commits.settled();
-    const table = environment.states[idleKeyspace(this.store.keyspace)];
+    const table = this.#idleTable;
     await sweeper.sweep({ table });
     return new KeyspaceLoader(commits, table);
   }

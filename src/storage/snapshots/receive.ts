@@ -10,6 +10,8 @@ interface Staging {
   check(header: SnapshotFileHeader): void;
   /** Empties the idle keyspace. */
   clear(): Promise<KeyspaceLoader>;
+  /** The records since `clear` will never be complete. */
+  discard(): void;
   /** All records are verified and flushed. The snapshot may now be installed. */
   complete(header: SnapshotFileHeader): void;
 }
@@ -24,6 +26,8 @@ export class IncomingSnapshot implements SnapshotSink {
   /** Calls run one after the other. After a failure, all later calls fail with the same error. */
   #lastStep = Promise.resolve();
   #loader: KeyspaceLoader | undefined;
+  /** The idle keyspace may have a part of this snapshot, and nothing else. */
+  #isPartial = false;
 
   constructor(
     private readonly index: number,
@@ -33,7 +37,7 @@ export class IncomingSnapshot implements SnapshotSink {
   async write(bytes: Uint8Array): Promise<void> {
     await this.#step(async () => {
       for (const records of this.#decoder.push(bytes)) {
-        const loader = this.#loader ?? (await this.staging.clear());
+        const loader = this.#loader ?? (await this.#begin());
         this.#requireOpen();
         this.#loader = loader;
         await loader.add(records);
@@ -44,9 +48,10 @@ export class IncomingSnapshot implements SnapshotSink {
   finish(): Promise<void> {
     return this.#step(async () => {
       const { header } = this.#decoder.end();
-      await (this.#loader ?? (await this.staging.clear())).finish();
+      await (this.#loader ?? (await this.#begin())).finish();
       this.#requireOpen();
       this.#close();
+      this.#isPartial = false;
       this.staging.complete(header);
     });
   }
@@ -54,6 +59,14 @@ export class IncomingSnapshot implements SnapshotSink {
   async abort(): Promise<void> {
     this.#close();
     await this.#lastStep.catch(() => undefined);
+    // Otherwise the part could fill the disk, and the node would refuse every later snapshot.
+    if (this.#isPartial) this.staging.discard();
+    this.#isPartial = false;
+  }
+
+  #begin(): Promise<KeyspaceLoader> {
+    this.#isPartial = true;
+    return this.staging.clear();
   }
 
   #step(work: () => Promise<void>): Promise<void> {
