@@ -7,7 +7,7 @@ import type { ChangeResult } from '../../src/cli/results.js';
 export default class OfflineCopy extends BaseCommand<typeof OfflineCopy> {
   static override summary = 'copy the data directory of a stopped node, and verify the copy';
   static override description =
-    'Every record is verified before the copy gets its name. Use the copy for inspection or to put it back, never for a second node. A node that starts from an old copy has forgotten votes and entries. Exits with 10 if the node is running; use raftctl snapshot save for a running cluster.';
+    'Every record is verified before the copy gets its name. A node refuses to start on the copy, because it may have forgotten votes and entries. If the node has never run since, remove copy.json from the copy to put it back. Exits with 10 if the node is running; use raftctl snapshot save for a running cluster.';
   static override examples = [
     'raftctl offline copy --data-dir data/1 --out n1-copy',
     'raftctl offline copy --data-dir data/1 --out n1-copy --compact',

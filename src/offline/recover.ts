@@ -127,6 +127,7 @@ async function finish(
     supersededBy: undefined,
     lost: undefined,
   });
+  await directory.unmarkCopy();
   onStep?.('end');
   await writeRecoveryNote(dataDir, { kind: 'recovery', planId, state: 'done', backup });
   return lifted;

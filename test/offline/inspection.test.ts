@@ -1,4 +1,4 @@
-import { readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
@@ -169,6 +169,23 @@ describe('copying', () => {
     await expect(offlineCopy(dataDir, other, false)).rejects.toMatchObject({ code: 'E_CORRUPT', exitCode: 14 });
     await expect(stat(other)).rejects.toMatchObject({ code: 'ENOENT' });
   });
+});
+
+test.each([
+  ['offline copy', async (dataDir: string) => (await offlineCopy(dataDir, join(temporaryFolder(), 'copy'), true)).to],
+  ['offline compact', async (dataDir: string) => (await offlineCompact({ ...confirm, dataDir })).backup],
+])('no node starts on the copy of %s, wherever it is moved, until its mark is removed', async (_, makeCopy) => {
+  const start = async (dataDir: string) =>
+    (await openStore({ dataDir, nodeId: 1, stateMachine: 'kv', logger: silentLogger })).close();
+  const original = await nodeWith(3);
+  const moved = join(temporaryFolder(), 'moved');
+  await rename(await makeCopy(original), moved);
+  await start(original);
+  const mark = join(moved, 'copy.json');
+  await expect(start(moved)).rejects.toMatchObject({ code: 'E_REFUSED', hint: expect.stringContaining(`rm ${mark}`) });
+  expect(await offlineCheck(moved)).toMatchObject({ damaged: [] });
+  await rm(mark);
+  await start(moved);
 });
 
 describe('compacting', () => {

@@ -12,7 +12,7 @@ import { eventsAfter } from '../../src/node/state/history-records.js';
 import { readMembers, readTombstones } from '../../src/node/state/member-records.js';
 import { ReplicatedState } from '../../src/node/state/replicated-state.js';
 import { SESSIONS_MAX } from '../../src/node/state/sessions.js';
-import { applyRecovery, collectNode, type RecoveryStep } from '../../src/offline/index.js';
+import { applyRecovery, collectNode, offlineCopy, type RecoveryStep } from '../../src/offline/index.js';
 import { planRecovery, type RecoveryPlan } from '../../src/planning/recovery/index.js';
 import { openStore } from '../../src/storage/index.js';
 import { applyWhole } from '../node/whole-entry.js';
@@ -148,6 +148,18 @@ describe('a plan that is applied to both survivors', () => {
     const after = await collectNode(base, now);
     expect(await applyRecovery(plan, { dataDir: base, planId })).toMatchObject({ already: true, backup });
     expect(await collectNode(base, now)).toEqual(after);
+  });
+
+  test('lets a node start on a copy, which has promised nothing in the new incarnation', async () => {
+    const { base, plan } = await survivors();
+    const dataDir = join(temporaryFolder(), 'copy');
+    await offlineCopy(base, dataDir, false);
+    const start = () => openStore({ dataDir, nodeId: 1, stateMachine: 'kv', logger: silentLogger });
+    await expect(start()).rejects.toMatchObject({ code: 'E_REFUSED' });
+    await applyRecovery(plan, { dataDir, planId });
+    const store = await start();
+    expect(store.identity.incarnation).toBe(plan.incarnation.after);
+    await store.close();
   });
 
   test('gives each survivor its own backup, if their directories have the same name', async () => {

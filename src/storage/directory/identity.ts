@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
 import { DATA_FORMAT, isInstance, type LostEntries } from '../../base/peer-facts.js';
+import { shellWord } from '../../base/shell-word.js';
 import type { NodeIdentity, NodeSettings, PlanOrigin } from '../../node/ports.js';
 import { rebuildHint, requireReadableFormat } from '../damage.js';
 import { readCheckedJson, writeCheckedJson } from './small-files.js';
@@ -11,6 +12,8 @@ export const IDENTITY_FILE = 'identity.json';
 export const SETTINGS_FILE = 'settings.json';
 export const RECOVERY_FILE = 'recovery.json';
 export const RETIRED_FILE = 'retired-ids.json';
+/** Marks a copy whose original may have run since. The operator removes it to accept that risk. */
+export const COPY_FILE = 'copy.json';
 
 /** The content of the identity file. */
 export interface StoredIdentity extends NodeIdentity {
@@ -147,7 +150,26 @@ export async function retireId(dataDir: string, id: number): Promise<void> {
   await writeCheckedJson(join(dataDir, RETIRED_FILE), { ids });
 }
 
-/** Checks that a node may start. @throws RaftctlError E_REFUSED during a recovery, E_IDENTITY for a retired id */
+/** Keeps a node from starting on `copy`, because the original may vote and acknowledge entries from now on. */
+export function markAsCopy(copy: string, original: string): Promise<void> {
+  return writeCheckedJson(join(copy, COPY_FILE), { of: resolve(original), madeAt: new Date().toISOString() });
+}
+
+async function refuseCopy(dataDir: string): Promise<void> {
+  const path = join(dataDir, COPY_FILE);
+  const hint = `replace the node; or, if it has never run since, accept the risk: rm ${shellWord(resolve(path))}`;
+  const source = await readCheckedJson(path, { hint }, ({ of, madeAt }) => `${of} from ${madeAt}`);
+  if (source === undefined) return;
+  throw new RaftctlError('E_REFUSED', `${dataDir} is a copy of ${source}`, {
+    facts: ['a node that has forgotten its later votes and acknowledgements can break its cluster'],
+    hint,
+  });
+}
+
+/**
+ * Checks that a node may start.
+ * @throws RaftctlError E_REFUSED during a recovery and for a copy, E_IDENTITY for a retired id
+ */
 export async function refuseByNotes(dataDir: string, nodeId: number): Promise<void> {
   const note = await readRecoveryNote(dataDir);
   if (note?.state === 'begun') {
@@ -157,6 +179,7 @@ export async function refuseByNotes(dataDir: string, nodeId: number): Promise<vo
     });
   }
   await refuseRetiredId(dataDir, nodeId);
+  await refuseCopy(dataDir);
   const owner = await readIdentity(dataDir);
   if (owner === undefined || !(await readRetiredIds(dataDir)).includes(owner.nodeId)) return;
   throw new RaftctlError('E_REFUSED', `${dataDir} is in the middle of a reset`, {

@@ -6,7 +6,7 @@ import { diskError, inconsistent } from '../damage.js';
 import { DATA_FILE, type Environment, openEnvironment, READERS_FILE, WriteBatch } from '../database/environment.js';
 import { bootRecord } from '../database/meta-records.js';
 import { freeOnFileSystem } from '../directory/disk-space.js';
-import { IDENTITY_FILE, RETIRED_FILE, readIdentity } from '../directory/identity.js';
+import { IDENTITY_FILE, markAsCopy, RETIRED_FILE, readIdentity } from '../directory/identity.js';
 import { COMPACT_FOLDER, exists, PARTIAL, removeAll, syncPath } from '../directory/small-files.js';
 import { checkDirectory } from './check.js';
 import { DATA_NAMES, type OfflineDirectory } from './directory.js';
@@ -18,15 +18,16 @@ const MARGIN_BYTES = 1024 * 1024;
 /**
  * Copies a node's files before a command changes them, and returns the path of the copy. If `wanted` exists, the path
  * gets a number: that folder may be outdated, or belong to another node.
+ * @param runsOn the node keeps its id and its incarnation, so the copy gets old, and must not start
  * @throws RaftctlError E_DISK; E_USAGE if the command would remove the copy too
  */
-export async function backUpDirectory(from: string, wanted: string): Promise<string> {
+export async function backUpDirectory(from: string, wanted: string, runsOn = false): Promise<string> {
   const hint = 'name a writable folder with enough space for the backup: --backup-dir DIR';
   const [folder = ''] = relative(from, wanted).split(sep);
   if (DATA_NAMES.includes(folder)) throw usageError(`${wanted} is among the files of the node`, hint);
   let to = wanted;
   for (let number = 2; await exists(to); number++) to = `${wanted}-${number}`;
-  await copyAtomically(from, to, hint);
+  await copyAtomically(from, to, hint, runsOn ? (copy) => markAsCopy(copy, from) : undefined);
   return to;
 }
 
@@ -51,7 +52,7 @@ async function copyAtomically(from: string, to: string, hint: string, finish?: (
 }
 
 /**
- * Copies the data directory of a stopped node, and verifies every record of the copy.
+ * Copies the data directory of a stopped node, and verifies every record of the copy. A node refuses to start on it.
  * @param compact leaves out free pages
  * @throws RaftctlError E_CONFLICT if `to` exists, E_CORRUPT if the copy is damaged, E_DISK
  */
@@ -62,6 +63,7 @@ export async function copyVerified({ path, identity }: OfflineDirectory, to: str
     if (damaged.length > 0) throw new RaftctlError('E_CORRUPT', `the copy of ${path} is damaged`, { facts: damaged });
     if (compact) await compactDatabase(copy);
     await rm(join(copy, READERS_FILE), { force: true });
+    await markAsCopy(copy, path);
   });
 }
 
@@ -110,7 +112,7 @@ export async function compactDatabase(path: string, backupPath?: string) {
     }
     const newFile = join(partial, DATA_FILE);
     const sizes = { bytesBefore: (await stat(oldFile)).size, bytesAfter: (await stat(newFile)).size };
-    const backup = backupPath === undefined ? '' : await backUpDirectory(path, backupPath);
+    const backup = backupPath === undefined ? '' : await backUpDirectory(path, backupPath, true);
     changed = 'unknown';
     await (partial === local ? rename(newFile, oldFile) : replaceFromElsewhere(path, newFile));
     await syncPath(path);

@@ -4,6 +4,7 @@ import { RaftctlError } from '../../base/errors.js';
 import { silentLogger } from '../../base/logger.js';
 import { DATA_FILE, READERS_FILE } from '../database/environment.js';
 import {
+  COPY_FILE,
   IDENTITY_FILE,
   RECOVERY_FILE,
   readIdentity,
@@ -28,6 +29,7 @@ export const DATA_NAMES: readonly string[] = [
   SNAPSHOT_FOLDER,
   SETTINGS_FILE,
   RECOVERY_FILE,
+  COPY_FILE,
 ];
 
 /** A reset also removes these, which a backup does not need. */
@@ -76,6 +78,11 @@ export class OfflineDirectory {
   async updateIdentity(changes: Partial<StoredIdentity>): Promise<void> {
     // Opening the store may have upgraded the directory.
     this.identity = await writeIdentity(this.path, { ...(await requireIdentity(this.path)), ...changes });
+  }
+
+  /** Lets a node start on a copy. That is safe in a new incarnation, in which it has neither voted nor acknowledged. */
+  async unmarkCopy(): Promise<void> {
+    await rm(join(this.path, COPY_FILE), { force: true });
   }
 
   /** Opens the database read-only for the duration of `use`. @throws RaftctlError E_CORRUPT */

@@ -4,6 +4,7 @@ import { codeOf, messageOf, optional, RaftctlError } from '../../base/errors.js'
 import { DATA_FILE, READERS_FILE } from '../database/environment.js';
 import { prepareFolder } from '../directory/folder.js';
 import {
+  COPY_FILE,
   IDENTITY_FILE,
   RECOVERY_FILE,
   RETIRED_FILE,
@@ -66,6 +67,7 @@ export class RestoredDirectory {
     await removeAll(join(path, SNAPSHOT_FOLDER));
     // Settings such as `drained` do not apply to the restored cluster.
     await rm(join(path, SETTINGS_FILE), { force: true });
+    await rm(join(path, COPY_FILE), { force: true });
     await removeJournal(path);
     await rename(join(folder, DATA_FILE), join(path, DATA_FILE));
     await rm(join(path, READERS_FILE), { force: true });
