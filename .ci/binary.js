@@ -34,6 +34,8 @@ const addon = `node_modules/@lmdb/lmdb-${platform}`;
 const addonSource = existsSync(addon)
   ? addon
   : download(`@lmdb/lmdb-${platform}@${manifestOf('node_modules/lmdb').version}`);
+const addonFile = join(addonSource, globSync('node.napi.{glibc.,}node', { cwd: addonSource })[0]);
+checkGlibc(addonFile);
 const files = [
   ...['package.json', 'oclif.manifest.json', 'bin/package.json', 'bin/raftctl.js'],
   ...globSync('dist/bundle/**/*.{cjs,json,binpb}'),
@@ -44,10 +46,7 @@ const files = [
 const assets = {
   ...Object.fromEntries(files.map((file) => [file, file])),
   // lmdb looks here first. Otherwise it would also look beside the executable, which may be in a shared folder.
-  'node_modules/lmdb/build/Release/lmdb.node': join(
-    addonSource,
-    globSync('node.napi.{glibc.,}node', { cwd: addonSource })[0],
-  ),
+  'node_modules/lmdb/build/Release/lmdb.node': addonFile,
   'dist/bundle/LICENSES.txt': write('LICENSES.txt', licences()),
 };
 
@@ -67,6 +66,15 @@ execFileSync(process.execPath, ['--build-sea', write('settings.json', JSON.strin
 writeFileSync(`${output}.sha256`, `${hash('sha256', readFileSync(output))}  ${basename(output)}\n`);
 rmSync(work, { recursive: true });
 process.stdout.write(`${output}\n`);
+
+/** A new release of lmdb may need a newer glibc. The addon's table of symbols names the versions that it uses. */
+function checkGlibc(file) {
+  const newest = (versions) => versions?.sort((a, b) => a.localeCompare(b, 'en', { numeric: true })).at(-1);
+  const needed = newest(readFileSync(file, 'latin1').match(/(?<=\0GLIBC_)[\d.]+(?=\0)/g));
+  if (needed === undefined) return;
+  const named = newest(readFileSync('docs/install.md', 'utf8').match(/(?<=glibc\s)\d+\.\d+/g)) ?? '0';
+  assert(newest([needed, named]) === named, `a node needs glibc ${needed}, but docs/install.md says ${named}`);
+}
 
 /** Workers get the files only from an archive. It is not compressed, because that would slow each start. */
 function archiveOf(sources) {

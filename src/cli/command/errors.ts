@@ -1,5 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Command } from '@oclif/core';
+import { addonError } from '../../base/addon-error.js';
 import { codeOf, isDiskFault, messageOf, RaftctlError, reasonOf } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
 import { escapeControl, loadStyle, type Style, wantsColor } from '../../output/style.js';
@@ -19,7 +20,7 @@ export function toRaftctlError(thrown: unknown, command: CommandInfo, argv: read
   const flagsOf = { ...command.baseFlags, ...command.flags };
   const named = (text: string) => withSource(text, flagsOf, argv);
   if (thrown instanceof RaftctlError) return withFlagName(withOwnerHint(thrown), named);
-  const systemError = diskError(thrown);
+  const systemError = diskError(thrown) ?? addonError(thrown);
   if (systemError !== undefined) return systemError;
   if (!isParserError(thrown)) {
     return new RaftctlError('E_INTERNAL', `unexpected: ${messageOf(thrown)}`, {

@@ -1,3 +1,4 @@
+import { addonError } from '../../base/addon-error.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { type Logger, silentLogger } from '../../base/logger.js';
 import type { TlsFiles } from '../../daemon/index.js';
@@ -61,7 +62,9 @@ export async function startNode(
   checkTypes(options);
   const { logger = silentLogger, stateMachine = 'kv', ...settings } = options;
   // A module for `--state-machine` may import this package. It must not load LMDB a second time.
-  const { startDaemon } = await import('../../daemon/daemon.js');
+  const { startDaemon } = await import('../../daemon/daemon.js').catch((thrown: unknown) => {
+    throw addonError(thrown) ?? thrown;
+  });
   const daemon = await startDaemon({ ...settings, stateMachine, keepsPort: true }, logger).catch((thrown: unknown) => {
     throw thrown instanceof RaftctlError ? withOptionNames(thrown) : thrown;
   });
