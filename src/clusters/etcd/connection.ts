@@ -24,6 +24,8 @@ const electionPollMs = 200;
 const loginPollMs = 50;
 /** A login is lost if it is forwarded to a leader that has just failed. */
 const loginTries = 2;
+const certificateHint =
+  "a password needs a quorum, and a voter among the endpoints; to act with the certificate's rights, unset ETCDCTL_USER, or use a context without a user";
 
 /**
  * Calls to the members of one etcd cluster. All methods throw `RaftctlError`. A call is never sent again if it may
@@ -35,7 +37,7 @@ export class EtcdConnection {
   #last: Survey | undefined;
   #token: string | undefined;
   #login: Promise<void> | undefined;
-  #firstLogin: Promise<unknown> | undefined;
+  #firstLogin: Promise<void> | undefined;
 
   constructor(readonly options: EtcdOptions) {}
 
@@ -86,10 +88,7 @@ export class EtcdConnection {
     }
   }
 
-  /**
-   * Like `call`, for a change. It tries a login first, or etcd would apply the rights of the client certificate. If no
-   * endpoint can check the password, the certificate still allows repairs.
-   */
+  /** Like `call`, for a change. It logs in first, or etcd would apply the rights of the client certificate. */
   async change<Request, Response>(
     to: Receiver,
     method: Method<Request, Response>,
@@ -98,9 +97,11 @@ export class EtcdConnection {
   ): Promise<Response> {
     const { login, tls } = this.options;
     if (login !== undefined && tls?.cert !== undefined && this.#token === undefined) {
-      this.#firstLogin ??= orError(this.#authenticate(login, 1));
-      const failure = await this.#firstLogin;
-      if (failure instanceof RaftctlError && failure.code === 'E_PERMISSION') throw failure;
+      this.#firstLogin ??= this.#authenticate(login).catch((error: RaftctlError) => {
+        this.#firstLogin = undefined;
+        throw error.code === 'E_PERMISSION' ? error : error.with({ hint: certificateHint });
+      });
+      await this.#firstLogin;
     }
     // A load balancer may have opened a new connection, and some responses do not name their sender.
     if (isMember(to)) await this.call(to, MaintenanceService.status, {});
