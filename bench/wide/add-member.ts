@@ -28,12 +28,12 @@ async function addToRaftctl(contender: Contender, build: string): Promise<Times>
     const startedMs = performance.now();
     await contender.ask({ job: 'start spare', id });
     await retry(() => connectOnce(address), pace);
-    await client.changeMembers({ voters: [...voters, id], peers: [{ id, address }] });
+    await client.changeMembers({ voters: [...voters, id], peers: [{ id, address }], acceptWarnings: true });
     const votes = performance.now() - startedMs;
     await contender.ask({ job: 'await spare' });
     const serves = performance.now() - startedMs;
     if (!(await client.listMembers()).voters.includes(id)) throw new Error('wrong result: the node is not a voter');
-    await client.changeMembers({ voters, learners: [] });
+    await client.changeMembers({ voters, learners: [], acceptWarnings: true });
     return { votes, serves };
   } finally {
     client.close();

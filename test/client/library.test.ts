@@ -85,9 +85,16 @@ test('a change is planned, waits for its promotion, and ends', async () => {
   );
   const voters = [1, 2, 3];
   expect(await client.planChange({ voters, peers })).toMatchObject({ from: { voters: [1] }, to: { voters } });
+  await expect(client.changeMembers({ voters: [1, 2], peers: peers.slice(0, 1) })).rejects.toMatchObject({
+    code: 'E_NOT_CONFIRMED',
+    changed: 'no',
+    facts: expect.arrayContaining([expect.stringMatching(/^even-voters {2}\S/)]),
+    hint: expect.stringContaining('acceptWarnings: true'),
+  });
+  expect(await client.listMembers()).toMatchObject({ voters: [1], learners: [] });
   const phases: string[] = [];
   const { id } = await client.changeMembers(
-    { voters, peers, promoteWhen: 'manual' },
+    { voters, peers, promoteWhen: 'manual', acceptWarnings: true },
     { onProgress: ({ phase }) => phases.push(phase) },
   );
   expect([phases[0], phases.at(-1)]).toEqual(['planned', 'ready']);
@@ -97,7 +104,7 @@ test('a change is planned, waits for its promotion, and ends', async () => {
   expect(await client.changes.list()).toMatchObject([{ id, result: 'done', endedAt: expect.any(Date) }]);
   expect(await client.changeMembers({ voters })).toMatchObject({ phase: 'done', unchanged: true, voters });
   await client.updateMember(2, { name: 'second' });
-  await client.changeMembers({ voters: [1, 2], learners: [3], peers });
+  await client.changeMembers({ voters: [1, 2], learners: [3], peers, acceptWarnings: true });
   expect(await client.updateMember(2, { zone: 'b' })).toMatchObject({ id: 2, name: 'second', zone: 'b' });
   expect(await client.preferZone('b')).toMatchObject({ previous: '' });
   await expect.poll(() => client.leader()).toMatchObject({ id: 2 });
@@ -105,7 +112,7 @@ test('a change is planned, waits for its promotion, and ends', async () => {
   const { latency } = await client.planChange({ voters: [2] });
   expect(latency.map(({ zone }) => zone)).toEqual([undefined, 'b', 'paris']);
   expect(await client.preferZone(null)).toMatchObject({ previous: 'b' });
-  const unwanted = await client.changeMembers({ voters, learners: [], promoteWhen: 'manual' });
+  const unwanted = await client.changeMembers({ voters, learners: [], promoteWhen: 'manual', acceptWarnings: true });
   await client.changes.abort(unwanted.id);
   await expect(client.changes.wait(unwanted.id)).rejects.toMatchObject({ code: 'E_ABORTED', changed: 'yes' });
   expect(new Set((await client.listEvents({ types: ['config'] })).map(({ type }) => type))).toEqual(

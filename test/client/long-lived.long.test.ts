@@ -71,7 +71,7 @@ test('a watch of events leaves a node that is removed', async () => {
     for await (const event of events) if (JSON.stringify(event).includes('db1')) return true;
     return false;
   })();
-  await admin.changeMembers({ voters: [1, 2] });
+  await admin.changeMembers({ voters: [1, 2], acceptWarnings: true });
   await admin.updateMember(1, { name: 'db1' });
   expect(await renamed).toBe(true);
 });
@@ -98,12 +98,12 @@ test('a client that only writes learns of a new member, and uses it after its en
   const second = await running.startNode(2);
   const [{ kv }, admin] = [open(first.address), open(first.address)];
   await kv.put('a', '1');
-  await admin.changeMembers({ voters: [1, 2], peers: [{ id: 2, address: second.address }] });
+  await admin.changeMembers({ voters: [1, 2], peers: [{ id: 2, address: second.address }], acceptWarnings: true });
   const realNow = performance.now.bind(performance);
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + 6000);
   afterThisTest(() => clock.mockRestore());
   await kv.put('a', '2');
-  await admin.changeMembers({ voters: [2] });
+  await admin.changeMembers({ voters: [2], acceptWarnings: true });
   await first.stop();
   expect(await kv.get('a')).toMatchObject({ value: '2' });
 });

@@ -126,7 +126,7 @@ describe('a fresh node without --join', () => {
     const { cert, key } = authority.certify({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'a' });
     const client = createClient({ endpoints: [nodeAt(1).address], tls: { ca: authority.cert, cert, key } });
     afterThisTest(() => client.close());
-    await client.changeMembers({ learners: [4], peers: [{ id: 4, address: nodeAt(4).address }] });
+    await client.changeMembers({ learners: [4], peers: [{ id: 4, address: nodeAt(4).address }], acceptWarnings: true });
     await running.untilStatus(nodeAt(4), ({ members }) => members.length === 2, admin);
   });
 });

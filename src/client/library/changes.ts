@@ -1,6 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { RaftctlError } from '../../base/errors.js';
-import { type ChangeMembersRequest, type ChangeMembersResponse, PromoteWhen } from '../../gen/raftctl/v1/member.js';
+import {
+  type ChangeMembersRequest,
+  type ChangeMembersResponse,
+  CheckStatus,
+  type PlanCheck,
+  PromoteWhen,
+} from '../../gen/raftctl/v1/member.js';
 import { checkJoiners } from '../joiners.js';
 import {
   abortChange,
@@ -93,9 +99,18 @@ export async function* openChange(
   signal: AbortSignal,
 ): AsyncGenerator<ChangeMembersResponse> {
   await checkJoiners(context, request.peers, request.acceptRisks);
+  let checks: readonly PlanCheck[] = [];
   try {
-    yield* changeMembers(context, request, { signal, onOutage: undefined });
+    for await (const event of changeMembers(context, request, { signal, onOutage: undefined })) {
+      checks = event.plan?.checks ?? checks;
+      yield event;
+    }
   } catch (thrown) {
+    if (thrown instanceof RaftctlError && thrown.code === 'E_NOT_CONFIRMED') {
+      const warnings = checks.filter(({ status }) => status === CheckStatus.WARN);
+      const facts = warnings.map(({ id, message }) => `${id}  ${message}`);
+      throw thrown.with({ facts, hint: 'to continue anyway, give acceptWarnings: true' });
+    }
     if (thrown instanceof RaftctlError && thrown.code === 'E_OUTCOME_UNKNOWN') {
       const requestId = JSON.stringify(request.requestId);
       throw thrown.with({ hint: `repeat the change with requestId: ${requestId} (it is not applied twice)` });
@@ -141,6 +156,7 @@ const checkChange = check.object({
   ifConfigIndex: check.integer(1),
   planHash: check.text,
   acceptRisks: check.listOf(check.text),
+  acceptWarnings: check.boolean,
   leaderAfter: check.id,
   maxLag: check.count,
   stallMs: check.count,
@@ -151,7 +167,7 @@ const checkChange = check.object({
 
 export function toRequest(change: MemberChange, dryRun: boolean): ChangeMembersRequest {
   checkChange(change, 'change');
-  const { voters, learners, peers = [], acceptRisks = [], promoteWhen, ...rest } = change;
+  const { voters, learners, peers = [], acceptRisks = [], acceptWarnings, promoteWhen, ...rest } = change;
   return {
     ...rest,
     dryRun,
@@ -159,6 +175,7 @@ export function toRequest(change: MemberChange, dryRun: boolean): ChangeMembersR
     learners: learners && { ids: [...learners] },
     peers: peers.map((peer) => ({ ...peer, name: peer.name ?? '', addedIndex: 0 })),
     acceptRisks: [...acceptRisks],
+    refuseWarnings: !dryRun && !acceptWarnings,
     promotion: promoteWhen && {
       when: promoteWhen === 'ready' ? PromoteWhen.READY : PromoteWhen.MANUAL,
       voterDownMs: 0,

@@ -205,10 +205,10 @@ export class Client {
   }
 
   /**
-   * Changes the members. Resolves when the change is done, or waits for `changes.promote` or `changes.leave`. A check
-   * that only warns does not stop it: `planChange` shows the warnings.
-   * @throws RaftctlError E_REFUSED if a check fails; E_WRONG_NODE or E_WRONG_CLUSTER if another node answers at the
-   * address of a peer; E_CHANGE_RUNNING, E_CHANGE_FAILED, E_ABORTED, E_PENDING
+   * Changes the members. Resolves when the change is done, or waits for `changes.promote` or `changes.leave`.
+   * @throws RaftctlError E_REFUSED if a check fails; E_NOT_CONFIRMED if one warns, unless `acceptWarnings` is set;
+   * E_WRONG_NODE or E_WRONG_CLUSTER if another node answers at the address of a peer;
+   * E_CHANGE_RUNNING, E_CHANGE_FAILED, E_ABORTED, E_PENDING
    */
   changeMembers(change: MemberChange, options: ChangeOptions = {}): Promise<ChangeProgress> {
     return runChange(this.#runner, change, options);

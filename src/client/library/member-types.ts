@@ -53,6 +53,8 @@ export interface MemberChange {
   readonly planHash?: string | undefined;
   /** The ids of checks that may fail. */
   readonly acceptRisks?: readonly string[] | undefined;
+  /** Go on although checks warn, as `--yes` does. */
+  readonly acceptWarnings?: boolean | undefined;
   /** The voter that leads after the change. */
   readonly leaderAfter?: number | undefined;
   /** The most entries that a new voter may lag when it is promoted. */
@@ -103,7 +105,7 @@ export interface WriteLatency {
   readonly afterMs: number | undefined;
 }
 
-/** The steps that a change would take. The cluster refuses the change if a check fails. */
+/** The steps that a change would take. The cluster refuses the change if a check fails or warns. */
 export interface ChangePlan {
   readonly from: Configuration;
   readonly to: Configuration;

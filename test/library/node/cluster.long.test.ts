@@ -58,7 +58,7 @@ test('a node that has started before the first election can be added at once', a
   const second = await startJournal(nodeOptions({ id: 2, join: [first.address], config: { tickMs: 50 } }));
   const client = createClient({ endpoints: [first.address] });
   afterThisTest(() => client.close());
-  await client.changeMembers({ voters: [1], learners: [2] });
+  await client.changeMembers({ voters: [1], learners: [2], acceptWarnings: true });
   expect(await second.propose('a', patient)).toMatchObject({ revision: 1 });
 });
 
@@ -68,7 +68,7 @@ test('a founder that has lost its directory makes another cluster, which the old
   const second = await startJournal(nodeOptions({ id: 2, join: [first.address] }));
   const [client, wire] = [createClient({ endpoints: [first.address] }), openClient({ endpoints: [second.address] })];
   afterThisTest(() => Promise.all([client.close(), wire.close()]));
-  await client.changeMembers({ voters: [2], learners: [1] });
+  await client.changeMembers({ voters: [2], learners: [1], acceptWarnings: true });
   await first.stop();
 
   const wiped = await startJournal(nodeOptions({ bootstrap: true, listen: first.address }));

@@ -149,7 +149,7 @@ test('a removed node ends its watches, and refuses calls in a way that sends the
   afterThisTest(() => admin.close());
   const ended = expect(next()).rejects.toThrow('UNAVAILABLE: there is no connection available');
   const staying = (await admin.status()).nodes.filter(({ address }) => address !== follower.address);
-  await admin.changeMembers({ voters: staying.map(({ id }) => id) });
+  await admin.changeMembers({ voters: staying.map(({ id }) => id), acceptWarnings: true });
   await ended;
   const written = unary(daemons.clientOf(KVClient, follower), KVService.put, PutRequest.create({ key: bytes('a') }));
   await expect(written).rejects.toThrow('UNAVAILABLE: there is no connection available');
@@ -170,14 +170,14 @@ test('a node that was removed while it was down sends watches elsewhere, until i
   // A voter can return only if its data directory was recorded.
   await daemons.untilStatus(leader, ({ members }) => members.every(({ instance }) => instance));
   await follower.stop();
-  await admin.changeMembers({ voters: [1, 2, 3].filter((other) => other !== id) });
+  await admin.changeMembers({ voters: [1, 2, 3].filter((other) => other !== id), acceptWarnings: true });
 
   const restarted = await daemons.startNode(id, { listen: address });
   const strict = Metadata.fromHttp2Headers({ hasleader: 'true' });
   const watchError = () => daemons.clientOf(WatchClient, restarted).watch(strict).toArray().catch(String);
   await expect.poll(watchError).toContain('UNAVAILABLE: there is no connection available');
 
-  await admin.changeMembers({ voters: [1, 2, 3], peers: [{ id, address }] });
+  await admin.changeMembers({ voters: [1, 2, 3], peers: [{ id, address }], acceptWarnings: true });
   const kv = daemons.clientOf(KVClient, restarted);
   await expect.poll(() => unary(kv, KVService.range, everything)).toMatchObject({ count: 1 });
 });
