@@ -8,7 +8,7 @@ export function addonError(thrown: unknown): RaftctlError | undefined {
   const glibc = /GLIBC_([\d.]+)' not found/.exec(reason)?.[1];
   const [why, hint] = glibc
     ? [`it needs glibc ${glibc} or newer`, 'use a newer system, or a container: see docs/install.md']
-    : ['its addon is missing, or does not work here', 'install raftctl again, for this system: see docs/install.md'];
+    : ['its addon is missing, or does not work here', 'install the build for this system: see docs/install.md'];
   const facts = [reason, 'nodes and their data directories need LMDB; commands that only call a cluster do not'];
   return new RaftctlError('E_USAGE', `LMDB cannot be loaded: ${why}`, { facts, hint, cause: thrown });
 }

@@ -21,7 +21,7 @@ describeWith('etcd', 'a login with a password', () => {
     const cluster = await startEtcd({ members: 2, tls: true, password: 'secret' });
     const setUp = 'etcdctl user add client:unused; etcdctl user grant-role client root; etcdctl user add bob:bob';
     expect(await cluster.shell(`set -e; ${setUp}`)).toMatchObject({ exitCode: 0 });
-    const [ca, cert, key] = ['ca.crt', 'client.crt', 'client.key'].map((name) =>
+    const [ca = '', cert = '', key = ''] = ['ca.crt', 'client.crt', 'client.key'].map((name) =>
       readFileSync(join(cluster.home, name), 'utf8'),
     );
     const connect = (login?: { name: string; password: string }) => {
