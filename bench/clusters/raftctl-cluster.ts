@@ -8,7 +8,6 @@ import type { Client, NodeStatus } from '../../src/client/index.js';
 import { findLeader } from '../../src/client/leadership.js';
 import { openClient } from '../../src/client/library/client.js';
 import { nodeStatus } from '../../src/client/node-calls.js';
-import type { MeasuredNode } from './measured-cluster.js';
 
 /** The options of a benchmark cluster. All other settings have their defaults. */
 export interface RaftctlClusterOptions {
@@ -63,13 +62,6 @@ export class RaftctlCluster {
 
   addressOf(id: number): string {
     return this.#local.describe(id).address;
-  }
-
-  nodes(): readonly MeasuredNode[] {
-    return this.#ids.flatMap((id) => {
-      const processId = this.#local.processId(id);
-      return processId === undefined ? [] : [{ address: this.addressOf(id), processId }];
-    });
   }
 
   async leader(): Promise<string> {

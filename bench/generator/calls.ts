@@ -1,7 +1,9 @@
 import * as etcd from '../../src/gen/etcdserverpb/etcd.js';
 import { GetRequest, KvServiceService, PutRequest } from '../../src/gen/raftctl/v1/kv.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
-import type { System } from '../clusters/measured-cluster.js';
+
+/** The system under test. */
+export type System = 'raftctl' | 'etcd';
 
 /** Reads are linearizable or local. */
 type CallKind = 'write' | 'read' | 'read-local';
