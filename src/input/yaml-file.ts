@@ -1,4 +1,4 @@
-import type { CST, Document } from 'yaml';
+import type { CST, Document, ErrorCode } from 'yaml';
 import { normalizeEndpoint } from '../base/address.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import { lineOf, strayIn } from '../base/pasted-text.js';
@@ -21,6 +21,11 @@ export interface YamlFile {
 interface YamlOptions extends Pick<InputFileRules, 'check'> {
   readonly wanted: Format;
   readonly hint?: string;
+  /**
+   * The file belongs to a program that reads it with Go's library. Aliases and `<<` then work, and only the first
+   * document counts. The file may hold secrets, so no error shows any of its text.
+   */
+  readonly isForeign?: boolean;
 }
 
 type Yaml = typeof import('yaml');
@@ -31,12 +36,17 @@ export const yamlBytesMax = 1024 * 1024;
 export const tokensMax = 100_000;
 /** The parser is recursive. On a nearly full stack, V8 may abort the process instead of throwing. */
 export const levelsMax = 100;
+/** Nested aliases can expand to a huge value. */
+const aliasesMax = 1000;
 
 /**
- * Reads one YAML document. It refuses duplicate keys, and aliases, which can expand to a huge value.
+ * Reads one YAML document. It refuses duplicate keys. It also refuses aliases in our own files, which have no use for them.
  * @throws RaftctlError E_USAGE with file, line and `hint`
  */
-export async function readYaml(path: string, { wanted, hint, check }: YamlOptions): Promise<YamlFile> {
+export async function readYaml(
+  path: string,
+  { wanted, hint, check, isForeign = false }: YamlOptions,
+): Promise<YamlFile> {
   const read = await readInputText(path, wanted.name, { bytesMax: yamlBytesMax, check });
   // In YAML a carriage return ends a line, but the library would continue a comment past it.
   const text = read.replace(/\r\n?/g, '\n');
@@ -49,32 +59,48 @@ export async function readYaml(path: string, { wanted, hint, check }: YamlOption
   // UTF-16 without a byte order mark is valid UTF-8, and so are the zeros that a crash leaves in a file.
   if (text.includes('\0'))
     throw refusal(text.indexOf('\0'), 'it has a zero byte: it is UTF-16, or damaged. Save it as UTF-8');
-  const document = onlyDocument(yaml, text, refusal);
-  refuseRepeats(yaml, document, refusal);
+  const document = onlyDocument(yaml, text, refusal, isForeign);
+  refuseRepeats(yaml, document, refusal, isForeign);
   /** Names the line of the innermost part of the path that exists. */
   const refuse: Refuse = (place, why) => {
     const around = place.map((_, at) => place.slice(0, place.length - at));
     const node = around.map((part) => document.getIn(part, true)).find(yaml.isNode);
     throw refusal(node?.range?.[0] ?? 0, why);
   };
-  return { value: document.toJS(), refuse };
+  try {
+    return { value: document.toJS({ maxAliasCount: aliasesMax }), refuse };
+  } catch {
+    return refuse([], 'its aliases expand too far, or << merges a value that is not a mapping');
+  }
 }
 
-function onlyDocument(yaml: Yaml, text: string, refusal: Refusal): Document {
+/** The library's own messages quote the text, which is a secret if the file has one, or was named by mistake. */
+const syntaxProblems: Partial<Record<ErrorCode, string>> = {
+  BAD_INDENT: 'its indentation is wrong, or a bracket is not closed',
+  TAB_AS_INDENT: 'it is indented with a tab',
+  MISSING_CHAR: 'a quote, a bracket, a colon or a space is missing',
+  BAD_DQ_ESCAPE: 'a backslash in double quotes begins no escape',
+};
+
+function onlyDocument(yaml: Yaml, text: string, refusal: Refusal, isForeign: boolean): Document {
   const composer = new yaml.Composer({
     schema: 'failsafe',
     customTags: ['null'],
     resolveKnownTags: false,
     stringKeys: true,
+    merge: isForeign,
+    logLevel: 'error',
     // The library compares each key with all earlier ones.
     uniqueKeys: false,
   });
-  const documents = [...composer.compose(tokensOf(yaml, text, refusal), true, text.length)];
+  const documents = [
+    ...composer.compose(tokensOf(yaml, text, refusal), true, text.length).take(isForeign ? 1 : Infinity),
+  ];
   const [problem] = documents.flatMap(({ errors }) => errors);
   if (problem !== undefined) {
     const [at] = problem.pos;
     const stray = strayIn(text.slice(text.lastIndexOf('\n', at) + 1, text.indexOf('\n', at) + 1 || undefined));
-    throw refusal(at, stray?.problem ?? problem.message);
+    throw refusal(at, stray?.problem ?? syntaxProblems[problem.code] ?? 'it is not valid YAML');
   }
   // Templates leave empty documents around their `---`.
   const [first, second] = documents.filter(({ contents }) => !yaml.isScalar(contents) || contents.value !== null);
@@ -107,15 +133,18 @@ function* tokensOf(yaml: Yaml, text: string, refusal: Refusal): Generator<CST.To
   yield* parser.end();
 }
 
-function refuseRepeats(yaml: Yaml, document: Document, refusal: Refusal): void {
+function refuseRepeats(yaml: Yaml, document: Document, refusal: Refusal, isForeign: boolean): void {
   yaml.visit(document, {
-    Alias(_, { range }) {
-      throw refusal(range?.[0] ?? 0, 'aliases are not read; write the value itself');
+    Alias(_, alias) {
+      const at = alias.range?.[0] ?? 0;
+      if (!isForeign) throw refusal(at, 'aliases are not read; write the value itself');
+      if (alias.resolve(document) === undefined) throw refusal(at, 'an alias has no anchor');
     },
     Map(_, { items }) {
       const seen = new Set<unknown>();
       for (const key of items.map((pair) => pair.key).filter(yaml.isScalar)) {
-        if (seen.has(key.value)) throw refusal(key.range?.[0] ?? 0, `keys must be unique: "${key.value}" is repeated`);
+        const name = isForeign ? 'this one' : `"${key.value}"`;
+        if (seen.has(key.value)) throw refusal(key.range?.[0] ?? 0, `keys must be unique: ${name} is repeated`);
         seen.add(key.value);
       }
     },

@@ -267,7 +267,7 @@ describe('the members in a file', () => {
     ['no id', (whole: string) => whole.replace('id: 2', 'id: two'), 9, 'needs an id'],
     ['the same node twice', (whole: string) => whole.replace('id: 4', 'id: 3'), 18, 'node 3 is a voter already'],
     ['an address that is none', (whole: string) => whole.replace('127.0.0.1:2', 'somewhere'), 11, 'somewhere'],
-    ['broken YAML', (whole: string) => whole.replace('id: 2', 'id: [2'), 10, 'Flow sequence'],
+    ['broken YAML', (whole: string) => whole.replace('id: 2', 'id: [2'), 10, 'a bracket is not closed'],
     ['another kind', (whole: string) => whole.replace('MemberSpec', 'Pod'), 2, 'kind: MemberSpec'],
     [
       'no voters',

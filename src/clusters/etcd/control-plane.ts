@@ -13,7 +13,7 @@ export async function readControlPlane(
   root: string,
   check?: (stats: Stats) => void,
 ): Promise<HostedCluster> {
-  const { value, refuse } = await readYaml(file, { wanted, hint, check });
+  const { value, refuse } = await readYaml(file, { wanted, hint, check, isForeign: true });
   const top = isMapping(value) ? value : {};
   const isPod = top['kind'] === 'Pod';
   const tls = top['client-transport-security'];
