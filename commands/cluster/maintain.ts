@@ -74,7 +74,7 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     const { flags } = this;
     // `inspect` may wait for an election, so the plan looks at the cluster after it.
     const facts = await space.inspect();
-    const { isFull } = facts;
+    const { isFull, hasKubernetesKeys } = facts;
     let compaction = planCompaction(facts, flags['no-compact'] ? 'all' : flags['keep-revisions']);
     if (!isFull && compaction.revision && !(await space.hasHistoryBefore(compaction.revision))) compaction = {};
     let seen = await this.observe();
@@ -87,7 +87,7 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
       if (result instanceof RaftctlError) throw result.with({ changed: 'no' });
       seen = await this.observe();
     }
-    const request = { compaction, isFull, defragmentsAll: flags['defragment-all'], hasStaleSizes };
+    const request = { compaction, isFull, defragmentsAll: flags['defragment-all'], hasStaleSizes, hasKubernetesKeys };
     return { seen, plan: planMaintenance(seen, request) };
   }
 }

@@ -117,6 +117,17 @@ test('cluster maintain does not count on a voter that is cut off, but still name
   expect(planMaintenance(toObservation(view), compacting).refusal?.message).toMatchSnapshot();
 });
 
+test('cluster maintain says what stays in the free pages of Kubernetes, unless it clears them all', () => {
+  const notes = (defragmentsAll: boolean) =>
+    planMaintenance(observed(tight, sparse, sparse), {
+      ...usual,
+      hasKubernetesKeys: true,
+      defragmentsAll,
+    }).notes.join();
+  expect(notes(false)).toMatch(/Free pages keep Secrets.*--defragment-all/);
+  expect(notes(true)).toBe('');
+});
+
 test('cluster maintain says that it does not clear NOSPACE without knowing the quota', () => {
   const { warnings } = planMaintenance(toObservation(steady()), { ...usual, isFull: true });
   expect(warnings).toContainEqual(expect.stringContaining('only --force clears NOSPACE'));

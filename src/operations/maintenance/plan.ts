@@ -53,6 +53,7 @@ interface Request {
   readonly defragmentsAll: boolean;
   /** The sizes were not refreshed, so they may lack the pages that an earlier compaction has freed. */
   readonly hasStaleSizes: boolean;
+  readonly hasKubernetesKeys?: boolean | undefined;
 }
 
 export interface MaintenancePlan {
@@ -94,6 +95,11 @@ export function planMaintenance(seen: Observation, request: Request): Maintenanc
     notes.push(`Defragmenting ${spared.sort().join(', ')} is not worth it. --defragment-all forces it.`);
     if (hasStaleSizes)
       notes.push('The sizes of an idle member may be stale. A run with --yes refreshes them, and may do more.');
+  }
+  if (request.hasKubernetesKeys && !serving.every(isCertain)) {
+    notes.push(
+      'Free pages keep Secrets from before their encryption, and so do backups. --defragment-all removes them.',
+    );
   }
   const warnings = seen.members
     .filter((member) => !serving.includes(member))
