@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { isDocument } from '../../src/cli/command/documents.js';
+import { isDocument, RawJson } from '../../src/cli/command/documents.js';
 import { consistencyFlag, identityFlags, numberFlag } from '../../src/cli/command/flags.js';
 import { LongList } from '../../src/cli/command/long-list.js';
 import { KeysCommand } from '../../src/cli/kv/keys-command.js';
@@ -20,7 +20,7 @@ export default class KvList extends KeysCommand<typeof KvList> {
   static override description = [
     'Reads all keys at one revision, which --json shows. In a pipe, with -q and with --json, the list is complete unless you give --limit. A long list in JSON or YAML needs space in TMPDIR.',
     'On a terminal, the list stops after 1000 keys or 1 MiB of values, and says how to continue. Long values are cut there, unless you give -o wide.',
-    '--manifest prints objects of Kubernetes for kubectl apply. Unless you name a resource, it leaves out Events, finished Jobs and the objects that controllers create. It exits with 12 if it cannot read some objects, and with 9 if it can read none.',
+    '--manifest prints objects of Kubernetes for kubectl apply. Unless you name a resource, it leaves out Events, finished Jobs and the kinds that controllers create again, such as Pods. It exits with 12 if it cannot read some objects, and with 9 if it can read none.',
   ].join('\n\n');
   static override examples = [
     'raftctl kv list',
@@ -96,7 +96,8 @@ export default class KvList extends KeysCommand<typeof KvList> {
 
   async #manifests(query: KvListOptions) {
     this.kind = 'KvManifests';
-    const { listManifests, Manifests, printInOrder } = await import('../../src/cli/kv/manifests.js');
+    const { Manifests } = await import('../../src/cli/kv/manifests.js');
+    const { inOrder, listManifests } = await import('../../src/cli/kv/manifest-list.js');
     const { format, flags } = this;
     const manifests = await Manifests.open(flags);
     if (isDocument(format)) this.longList = new LongList(format === 'ndjson' ? '' : '\n      ');
@@ -107,10 +108,14 @@ export default class KvList extends KeysCommand<typeof KvList> {
         { ...query, namespace: flags.namespace, resource: flags.resource },
         manifests,
       );
-      if (format === 'table' || this.wide) return printInOrder(batches);
-      for await (const batch of batches) {
-        if (this.longList !== undefined) await this.longList.add(batch.map(({ data }) => data()));
-        else for (const { key } of batch) names.push(`key/${storedText(key)}`);
+      if (format === 'table' || this.wide) {
+        const lines = new LineWriter();
+        for await (const yaml of inOrder(batches, ({ text }) => text())) await lines.write(yaml);
+      } else if (this.longList !== undefined) {
+        for await (const json of inOrder(batches, ({ data }) => data().text))
+          await this.longList.add(json.split('\n').map((line) => new RawJson(line)));
+      } else {
+        for await (const batch of batches) for (const { key } of batch) names.push(`key/${storedText(key)}`);
       }
     });
     this.warnOfOldData();

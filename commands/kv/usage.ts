@@ -3,15 +3,9 @@ import { optional } from '../../src/base/errors.js';
 import { formatDuration } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { consistencyFlag, durationFlag, identityFlags, numberFlag } from '../../src/cli/command/flags.js';
+import { plainSecretsError } from '../../src/cli/kv/plain-secrets.js';
 import { withKeyFile } from '../../src/cli/kv/snapshot-file.js';
-import {
-  type Database,
-  type Layout,
-  type Origin,
-  plainSecretsError,
-  storedOutput,
-  writesOutput,
-} from '../../src/cli/kv/usage-report.js';
+import { type Database, type Layout, type Origin, storedOutput, writesOutput } from '../../src/cli/kv/usage-report.js';
 import { snapshotFlag } from '../../src/cli/kv/values.js';
 import type { Result } from '../../src/cli/results.js';
 import { measureCluster, measureFile, measureWrites, type StoredUsage } from '../../src/clusters/keys/usage/measure.js';
@@ -22,7 +16,7 @@ import { isUtf8 } from '../../src/output/style.js';
 export default class KvUsage extends ClusterCommand<typeof KvUsage> {
   static override summary = 'show what fills the database';
   static override description = [
-    'Shows the keys, live bytes and history of each large prefix, the largest and the most rewritten keys, and the keys by lease. For Kubernetes it also totals each namespace, and counts the Secrets by their encryption key.',
+    'Shows the keys, live bytes and history of each large prefix, the largest and the most rewritten keys, and the keys by lease. For Kubernetes it also totals each namespace, and counts the encrypted objects by key and resource.',
     'A running cluster is read in pages, with a pause after each to limit the load. It does not report the size of old revisions, so that is estimated, and deleted keys are missing. A snapshot file gives exact figures.',
   ].join('\n\n');
   static override examples = [
@@ -60,7 +54,7 @@ export default class KvUsage extends ClusterCommand<typeof KvUsage> {
     return withKeyFile(path, this.ageIdentity, async (file) => {
       const database = { name: file.name, bytes: file.bytes, inUseBytes: null, quotaBytes: null };
       const origin = { source: 'snapshot', prefix: this.flags.prefix, database, needsMaintenance: false } as const;
-      return this.#output(await measureFile(file, this.flags), origin);
+      return this.#output(await measureFile(file, this.flags, this.flags['require-encryption']), origin);
     });
   }
 
@@ -74,7 +68,7 @@ export default class KvUsage extends ClusterCommand<typeof KvUsage> {
   }
 
   #output(usage: StoredUsage, origin: Origin) {
-    if (this.flags['require-encryption']) this.fail(plainSecretsError(usage));
+    if (this.flags['require-encryption']) this.fail(plainSecretsError(usage, origin.prefix));
     return storedOutput(usage, origin, this.#layout);
   }
 

@@ -149,7 +149,9 @@ const otherCommands = {
   W_SETTINGS: 'the compared benchmarks had different settings',
   W_TOO_SHORT: 'the benchmark ended before any answer came',
   W_UNCHANGED: 'the leadership is already as requested',
+  W_STORED_VERSION: 'a manifest has an API version that servers may not serve',
   W_UNKNOWN_FIELD: 'a manifest omits empty fields that are unknown to this release',
+  W_UNPLACED: 'objects of Kubernetes are left out, because their keys have an unknown prefix or form',
   W_VOLUME: 'a recreated claim stays Pending while its volume is Released',
   W_WATCH_LOST: 'the watch broke, so the count may miss writes',
 } as const;

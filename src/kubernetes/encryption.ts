@@ -12,14 +12,30 @@ export interface Encryption {
 const ENCRYPTED = Buffer.from('k8s:enc:');
 const PREFIX_BYTES_MAX = 300;
 
-/** Undefined for a value that is not encrypted. */
+/**
+ * A colon ends the name, but the name may have colons too, and so may the random bytes after it. A colon belongs to the
+ * name only if chance is ruled out: in a time of day, as after a rotation in k3s and RKE2, or before a long word.
+ */
+const prefixPattern = /^k8s:enc:(\w+):v\d+:((?:\d\d:\d\d:\d\d(?:[+-]\d\d:\d\d)?|[^:])*(?::[\w.-]{8,})*):/;
+
+/** The data of these providers shows where it begins, which tells the end of any name. */
+const beginsData: ReadonlyMap<string, (rest: Uint8Array) => boolean> = new Map([
+  ['aescbc', (rest: Uint8Array) => rest.length % 16 === 0],
+  // A length of 16 bits, or a tag of protobuf.
+  ['kms', ([first = 0]: Uint8Array) => first < 0x20],
+]);
+
+/** Undefined for a value that is not encrypted. With the API server's keys, `decrypted` needs no guess at the name. */
 export function encryptionOf(value: Uint8Array): Encryption | undefined {
   if (value[3] !== ENCRYPTED[3] || !ENCRYPTED.equals(value.subarray(0, ENCRYPTED.length))) return undefined;
   const head = Buffer.from(value.subarray(0, PREFIX_BYTES_MAX)).toString('latin1');
-  const [prefix, provider = '', name = ''] = /^k8s:enc:(\w+):v\d+:([^:]*):/.exec(head) ?? [];
-  if (prefix === undefined) return undefined;
-  const keyName = Buffer.from(name, 'latin1').toString();
-  return { provider, keyName, label: `${provider}:${keyName}`, prefix: value.subarray(0, prefix.length) };
+  const [shortest, provider = '', name = ''] = prefixPattern.exec(head) ?? [];
+  if (shortest === undefined) return undefined;
+  const longer = head.slice(shortest.length).matchAll(/[\w.+/@=-]*:/gy);
+  const ends = [shortest.length, ...longer.map((part) => shortest.length + part.index + part[0].length)];
+  const end = ends.find((at) => beginsData.get(provider)?.(value.subarray(at))) ?? shortest.length;
+  const keyName = Buffer.from(value.subarray(shortest.length - name.length - 1, end - 1)).toString();
+  return { provider, keyName, label: `${provider}:${keyName}`, prefix: value.subarray(0, end) };
 }
 
 /** Finds the keys that the current values of a snapshot need. It remembers the name of each encrypted object. */

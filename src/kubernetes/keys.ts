@@ -1,17 +1,22 @@
 /**
  * Where Kubernetes stores an object: `/registry/RESOURCE/[NAMESPACE/]NAME`. A custom resource has its group first.
  *
- *     keys.ts         the place of an object          encryption.ts   the prefix of an encrypted value
- *     objects.ts      a stored value ─► an object     decryption.ts   the API server's keys
- *     protobuf.ts     built-in kinds ─► JSON          census.ts       totals by namespace, and Secrets by key
- *     manifests.ts    an object ─► kubectl apply      changes.ts      the fields in which two objects differ
- *     yaml-text.ts    an object ─► text
+ *     keys.ts          the place of an object         encryption.ts        the prefix of an encrypted value
+ *     encodings.ts     the first bytes of a value     encryption-file.ts   the API server's keys
+ *     objects.ts       a stored value ─► an object    decryption.ts        the ciphers
+ *     protobuf.ts      built-in kinds ─► JSON         census.ts            totals by namespace and by encryption key
+ *     cbor.ts          custom kinds ─► JSON           remains.ts           Secrets in free pages
+ *     compression.ts   the frame around either        changes.ts           the fields in which two objects differ
+ *     manifests.ts     an object ─► kubectl apply     left-out.ts          the objects that need not come back
+ *     yaml-text.ts     an object ─► text
  *
  * This folder reads no cluster, and never talks to an API server.
  */
 
-/** The API server's default prefix, and that of OpenShift. */
-export const ROOTS: readonly string[] = ['/registry/', '/kubernetes.io/'];
+import { encodingOf } from './encodings.js';
+
+/** The API server's default prefix, and the two of OpenShift. */
+export const ROOTS: readonly string[] = ['/registry/', '/kubernetes.io/', '/openshift.io/'];
 
 export interface Place {
   /** As kubectl names it: `deployments`, or `widgets.example.com`. */
@@ -30,17 +35,28 @@ const renamed = new Map([
   ['ingress', 'ingresses'],
   ['services/specs', 'services'],
   ['services/endpoints', 'endpoints'],
+  ['useridentities', 'identities'],
 ]);
 
-const keyPattern =
-  /^(\/(?:registry|kubernetes\.io)\/(?:([^/]*\.[^/]*)\/)?(services\/(?:specs|endpoints)|[^/]+)\/)(?:([^/]+)\/)?([^/]+)$/;
+/** An aggregated API server may repeat its group. OpenShift has `oauth/clients` for `oauthclients`. */
+const keyPattern = new RegExp(
+  `^((?:${ROOTS.map(RegExp.escape).join('|')})(?:([^/.]*\\.[^/]*)/){0,2}` +
+    '(services/(?:specs|endpoints)|(?<=^/openshift\\.io/)oauth/\\w+|[^/.]+)/)(?:([^/]+)/)?([^/]+)$',
+);
 
-/** Undefined for a key that holds no object. */
+/** Undefined for a key that is outside the roots, or has another form. */
 export function placeOf(key: string | Uint8Array): Place | undefined {
   if (typeof key !== 'string' && key[0] !== 0x2f) return undefined;
   const [, prefix, group, stored = '', namespace = null, name = ''] = keyPattern.exec(textOf(key)) ?? [];
   if (prefix === undefined) return undefined;
-  return { resource: group ? `${stored}.${group}` : (renamed.get(stored) ?? stored), namespace, name, prefix };
+  const resource = group ? `${stored}.${group}` : (renamed.get(stored) ?? stored.replace('/', ''));
+  return { resource, namespace, name, prefix };
+}
+
+/** Whether a key is that of a Secret, also if the API server was given another prefix. */
+export function isSecretKey(key: string | Uint8Array): boolean {
+  const place = placeOf(key);
+  return place === undefined ? /^\/(?:.+\/)?secrets\/[^/]+\/[^/]+$/.test(textOf(key)) : place.resource === 'secrets';
 }
 
 function textOf(key: string | Uint8Array): string {
@@ -65,7 +81,8 @@ const shortNames = new Map(
 );
 
 /** The keys of built-in resources lack their group. */
-const builtInGroup = /^(?:apps|autoscaling|batch|policy|[a-z]+\.k8s\.io|(?:flowcontrol|rbac)\.[a-z]+\.k8s\.io)$/;
+const builtInGroup =
+  /^(?:apps|autoscaling|batch|policy|[a-z]+\.(?:k8s|openshift)\.io|(?:flowcontrol|rbac)\.[a-z]+\.k8s\.io)$/;
 
 function isNameOf(resource: string, word: string): boolean {
   const [plural = '', group = ''] = resource.split(/\.(.*)/);
@@ -75,9 +92,13 @@ function isNameOf(resource: string, word: string): boolean {
   return isInGroup && names.includes(shortNames.get(name) ?? name);
 }
 
-/** Applies a selection, and notices the names of resources that the data lacks, as after a typing error. */
+/**
+ * Applies a selection. It notices the names of resources that the data lacks, as after a typing error, and the objects
+ * of which it cannot tell whether they are selected.
+ */
 export class Selector {
   readonly unmatched: Set<string>;
+  readonly unplaced = { count: 0, first: '' };
   /** Keys come in order, so the next one mostly has the same resource. */
   #last = { resource: '', isSelected: false };
 
@@ -101,10 +122,21 @@ export class Selector {
     return this.hasResource(place) && (wanted ?? namespace) === namespace;
   }
 
+  /** Takes a pair without a place that is left out. It counts if its value is an object. */
+  skip(key: string | Uint8Array, value: Uint8Array): void {
+    if (encodingOf(value) !== undefined && this.unplaced.count++ === 0) this.unplaced.first = textOf(key);
+  }
+
   /** Once all keys have been seen. */
   get warnings() {
+    const { count, first } = this.unplaced;
     const message = `no key belongs to the resource ${[...this.unmatched].join(', ')}; kv usage lists the resources`;
-    return this.unmatched.size === 0 ? [] : [{ code: 'W_NO_RESOURCE', message } as const];
+    const keys = count > 1 ? `${first} and ${count - 1} more` : first;
+    const unplaced = `left out, because the key has an unknown prefix or form: ${keys}; select such objects by --prefix alone`;
+    return [
+      ...(this.unmatched.size === 0 ? [] : [{ code: 'W_NO_RESOURCE', message } as const]),
+      ...(count === 0 ? [] : [{ code: 'W_UNPLACED', message: unplaced } as const]),
+    ];
   }
 }
 

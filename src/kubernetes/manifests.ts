@@ -1,6 +1,6 @@
 /** Makes an object fit for `kubectl apply`. */
-import { isObject, partOf } from './objects.js';
-import type { Json, JsonObject } from './protobuf.js';
+import { listOf, partOf } from './objects.js';
+import type { JsonObject } from './protobuf.js';
 
 /** An owner that is created again gets a new uid. With the old one, the garbage collector would delete the object. */
 const serverMetadata = [
@@ -41,10 +41,6 @@ const cleaners: Readonly<Record<string, (object: JsonObject) => void>> = {
   },
 };
 
-function listOf(value: Json | undefined): JsonObject[] {
-  return Array.isArray(value) ? value.filter(isObject) : [];
-}
-
 function drop(object: JsonObject, fields: readonly string[]): void {
   for (const field of fields) delete object[field];
 }
@@ -61,21 +57,43 @@ export function typeOf(object: JsonObject): string {
   return `${object['apiVersion']}.${object['kind']}`;
 }
 
-/** Without its status, such an object would do its work again. */
-export function hasFinished(object: JsonObject): boolean {
-  const { phase, conditions } = partOf(object, 'status');
-  if (typeOf(object) === 'v1.Pod') return phase === 'Succeeded' || phase === 'Failed';
-  const hasEnded = ({ type, status }: JsonObject) => (type === 'Complete' || type === 'Failed') && status === 'True';
-  return typeOf(object) === 'batch/v1.Job' && listOf(conditions).some(hasEnded);
+/**
+ * The order for `kubectl apply`: an object comes after those that it needs. State comes before all that would create it
+ * anew, such as a claim before its StatefulSet, and a password before the resource of its operator.
+ */
+const stages = [
+  'namespaces customresourcedefinitions.apiextensions.k8s.io',
+  'priorityclasses runtimeclasses storageclasses volumeattributesclasses ingressclasses deviceclasses csidrivers',
+  // Kubernetes deletes a token whose account is missing.
+  'serviceaccounts roles clusterroles persistentvolumes',
+  'secrets configmaps persistentvolumeclaims rolebindings clusterrolebindings',
+  'services endpoints endpointslices networkpolicies limitranges resourceclaims resourceclaimtemplates',
+  '(owned-custom)',
+  '(custom)',
+  '(others)',
+  'pods',
+  // These can refuse other objects, or need a server that does not run yet.
+  'resourcequotas apiservices.apiregistration.k8s.io validatingwebhookconfigurations mutatingwebhookconfigurations',
+  'validatingadmissionpolicybindings mutatingadmissionpolicybindings',
+];
+const ranks = new Map(stages.flatMap((stage, rank) => stage.split(' ').map((name) => [name, rank])));
+
+/** Objects of a lower rank come first. Call it before `dropServerFields`. */
+export function rankOf(resource: string, object: JsonObject): number {
+  const isOwned = listOf(partOf(object, 'metadata')['ownerReferences']).length > 0;
+  const sort = !resource.includes('.') ? '(others)' : isOwned ? '(owned-custom)' : '(custom)';
+  return ranks.get(resource) ?? ranks.get(sort)!;
 }
 
-/** Whether a controller creates the object again by itself. */
-export function isMadeByController(object: JsonObject): boolean {
-  const { ownerReferences, name, annotations, labels } = partOf(object, 'metadata');
-  if (listOf(ownerReferences).some((owner) => owner['controller'])) return true;
-  if (object['apiVersion'] !== 'v1') return false;
-  if (object['kind'] === 'Endpoints') return isObject(labels) && 'endpoints.kubernetes.io/managed-by' in labels;
-  if (object['kind'] === 'ConfigMap') return name === 'kube-root-ca.crt';
-  const isBare = Object.keys(object).length === 3 && !annotations && !labels;
-  return object['kind'] === 'ServiceAccount' && name === 'default' && isBare;
+/**
+ * Whether servers may refuse the API version in which an object is stored. A built-in alpha or beta version is removed
+ * in time, and mostly is switched off before that.
+ * @param definition that of a custom resource, if it is known
+ */
+export function mayBeUnserved(resource: string, apiVersion: string, definition?: JsonObject): boolean {
+  const version = apiVersion.split('/').at(-1);
+  if (definition !== undefined)
+    return !listOf(partOf(definition, 'spec')['versions']).some(({ name, served }) => name === version && served);
+  const isBuiltIn = !resource.includes('.') || resource.endsWith('.apiregistration.k8s.io');
+  return isBuiltIn && /alpha|beta/.test(version ?? '');
 }

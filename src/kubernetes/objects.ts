@@ -1,6 +1,9 @@
 /** Turns a stored value into the object that it holds. */
 import { isDeeperThan, isMapping } from '../input/yaml-file.js';
+import { decodeCbor } from './cbor.js';
+import { unframed } from './compression.js';
 import { canDecrypt, decrypted, type EncryptionKeys } from './decryption.js';
+import { encodingOf } from './encodings.js';
 import { encryptionOf } from './encryption.js';
 import { decodeEnvelope, type Json, type JsonObject, parseJson, type UnknownField } from './protobuf.js';
 import { tableVersion } from './type-table.js';
@@ -18,7 +21,7 @@ export interface Unreadable {
   readonly needsKey?: true;
 }
 
-const MAGIC = Buffer.from('k8s\0');
+const MAGIC_BYTES = 4;
 /** Deeper JSON could overflow the stack of the code that prints or compares it. */
 const LEVELS_MAX = 200;
 
@@ -26,25 +29,38 @@ const LEVELS_MAX = 200;
 export function readObject(key: string, value: Uint8Array, keys: EncryptionKeys): Decoded | Unreadable {
   const encryption = encryptionOf(value);
   if (encryption === undefined) return decode(value, false) ?? { problem: 'the value is not an object of Kubernetes' };
-  const { label } = encryption;
-  if (!canDecrypt(encryption)) return { problem: `only the API server can decrypt with ${label}` };
-  if (!keys.has(label)) return { problem: `the encryption key ${label} is needed`, needsKey: true };
-  for (const plain of decrypted(key, value, encryption, keys)) {
-    const decoded = decode(plain, true);
+  if (!canDecrypt(encryption)) return { problem: `only the API server can decrypt with ${encryption.label}` };
+  let failure: Unreadable = { problem: `the encryption key ${encryption.label} is needed`, needsKey: true };
+  for (const { label, plain } of decrypted(key, value, encryption, keys)) {
+    const decoded = plain && decode(plain, true);
     if (decoded !== undefined) return decoded;
+    // The tag of the other ciphers proves the key.
+    if (plain !== undefined && encryption.provider !== 'aescbc')
+      return { problem: `the key ${label} fits, but the encoding of the value is not known` };
+    const otherwise = plain === undefined ? '' : ', or its encoding is not known';
+    failure = { problem: `the given key ${label} does not decrypt the value${otherwise}`, needsKey: true };
   }
-  return { problem: `the given key ${label} does not decrypt the value`, needsKey: true };
+  return failure;
 }
 
-/** Undefined if the bytes are neither protobuf nor JSON of an object. */
-function decode(bytes: Uint8Array, wasEncrypted: boolean): Decoded | Unreadable | undefined {
+/** Undefined if the bytes are in no encoding of an object. */
+function decode(stored: Uint8Array, wasEncrypted: boolean): Decoded | Unreadable | undefined {
+  let encoding = encodingOf(stored);
   let found: { object: Json | undefined; type?: string; unknownFields: UnknownField[] };
   try {
-    found = MAGIC.equals(bytes.subarray(0, MAGIC.length))
-      ? decodeEnvelope(bytes.subarray(MAGIC.length))
-      : { object: parseJson(Buffer.from(bytes).toString()), unknownFields: [] };
+    const bytes = encoding === 'compressed' ? unframed(stored) : stored;
+    if (bytes === undefined) return { problem: `the value has a compression that Kubernetes ${tableVersion} lacks` };
+    encoding = encodingOf(bytes);
+    if (encoding === undefined) return undefined;
+    found =
+      encoding === 'protobuf'
+        ? decodeEnvelope(bytes.subarray(MAGIC_BYTES))
+        : {
+            object: encoding === 'CBOR' ? decodeCbor(bytes) : parseJson(Buffer.from(bytes).toString()),
+            unknownFields: [],
+          };
   } catch {
-    return undefined;
+    return { problem: `the ${encoding} value is damaged` };
   }
   const { object, type, unknownFields } = found;
   if (object === undefined) return { problem: `the kind ${type} is not in Kubernetes ${tableVersion}` };
@@ -86,6 +102,11 @@ function upgradeDefinition(definition: JsonObject): void {
 
 export function isObject(value: Json | undefined): value is JsonObject {
   return isMapping(value);
+}
+
+/** The objects in a list, or none. */
+export function listOf(value: Json | undefined): JsonObject[] {
+  return Array.isArray(value) ? value.filter(isObject) : [];
 }
 
 /** The object at a path of fields, or an empty one. */

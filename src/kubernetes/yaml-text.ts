@@ -20,6 +20,8 @@ const KEY_CHARS_MAX = 1000;
 const SEARCHED_CHARS_MAX = 2 ** 20;
 
 function inline(value: Json): string {
+  // YAML 1.1 takes `1e-7` for text. A number with an exponent needs a point there.
+  if (typeof value === 'number') return String(value).replace(/^(-?\d)e/, '$1.0e');
   if (typeof value !== 'string') return Array.isArray(value) ? '[]' : isObject(value) ? '{}' : String(value);
   if (value.length < SEARCHED_CHARS_MAX && plain.test(value) && !keyword.test(value)) return value;
   return JSON.stringify(value).replace(unsafe, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);

@@ -63,6 +63,8 @@ interface FileFacts {
   readonly members: readonly SnapshotMember[];
   /** In the order of their ids, taken as unsigned numbers. */
   leases(): AsyncGenerator<StoredLease[]>;
+  /** The pages that hold no record, but may still hold the bytes of old ones. Only etcd's format has such pages. */
+  readonly unusedPages?: (() => AsyncGenerator<Buffer>) | undefined;
 }
 
 /**
@@ -100,6 +102,7 @@ export function keyFileOf(format: string, source: KeySource): KeyFile {
   return {
     ...{ name, format, bytes, sha256, revision, compactedRevision, keys, members },
     leases: () => source.leases(),
+    unusedPages: source.unusedPages,
     changes: () => changesOf(source),
     pairs: (bounds = {}, at = 0) => pairsOf(source, bounds, at || revision),
     [Symbol.asyncDispose]: () => source[Symbol.asyncDispose](),

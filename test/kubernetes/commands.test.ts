@@ -51,23 +51,26 @@ afterAll(async () => {
 });
 
 describe.each(['', ' --snapshot first.snap'])('objects as YAML%s', (source) => {
-  test('a namespace comes first, and without all that controllers create', async () => {
+  test('a namespace comes in the order of its needs, and without all that controllers create again', async () => {
     const { stdout, stderr, exitCode } = await raftctl(
       `kv list --manifest -n shop --encryption-config keys.yaml${source}`,
     );
     expect(namesIn(stdout)).toEqual([
       'Namespace/shop',
-      'ConfigMap/settings',
-      'Deployment/web',
-      'Widget/one',
-      'Job/once',
-      'Secret/login',
       'ServiceAccount/worker',
+      'ConfigMap/settings',
+      'Secret/login',
       'Service/peers',
       'Service/web',
+      'Widget/one',
+      'Deployment/web',
+      'Job/once',
     ]);
     expect(stdout).not.toMatch(/uid|resourceVersion|managedFields|status:|10\.96\./);
-    expect([exitCode, stderr]).toEqual([0, expect.stringMatching(/^left out: \d+ Events and \d+ objects/)]);
+    expect([exitCode, stderr]).toEqual([
+      0,
+      expect.stringMatching(/^left out: events \(\d+\); created again .* pods \(2\), /),
+    ]);
   });
 
   test('a resource that is named is whole, and so is one key', async () => {
@@ -84,7 +87,7 @@ describe.each(['', ' --snapshot first.snap'])('objects as YAML%s', (source) => {
     const { stdout, stderr } = await raftctl(
       `kv list --manifest -n shop --resource deployments.apps,svc,pots${source}`,
     );
-    expect(namesIn(stdout)).toEqual(['Deployment/web', 'Service/peers', 'Service/web']);
+    expect(namesIn(stdout)).toEqual(['Service/peers', 'Service/web', 'Deployment/web']);
     expect(stderr).toContain('no key belongs to the resource pots;');
   });
 
@@ -186,6 +189,45 @@ test('the revision for a deleted namespace is one at which it has all its object
   expect(namesIn((await raftctl(hint)).stdout)).toEqual(['Namespace/gone']);
   const { stdout } = await raftctl(`kv list --manifest -n gone --snapshot third.snap ${revision}`);
   expect(namesIn(stdout)).toEqual(['Namespace/gone', 'ConfigMap/settings']);
+});
+
+describe('objects that a filter could lose', () => {
+  const object = (apiVersion: string, kind: string, namespace: string, rest: object = {}) =>
+    JSON.stringify({ apiVersion, kind, metadata: { name: 'one', namespace }, ...rest });
+  const definition = { spec: { versions: [{ name: 'v1', served: false }] } };
+  const added = {
+    '/openshift.io/routes/lab/one': 'k8s\0\n\x1e\n\x15route.openshift.io/v1\x12\x05Route',
+    '/registry/a.example/a.example/flunders/lab/one': object('a.example/v1', 'Flunder', 'lab'),
+    '/registry/apiextensions.k8s.io/customresourcedefinitions/flunders.a.example': object('a/v1', 'D', '', definition),
+    '/registry/configmaps/lab/sealed': 'k8s:enc:secretbox:v1:old-2026-05-04T10:15:00+02:00:…',
+    '/registry/cronjobs/lab/one': object('batch/v1beta1', 'CronJob', 'lab'),
+    '/registry/deep/er/and/lab/one': object('b.example/v1', 'Deep', 'lab'),
+    '/registry/deep/er/and/zoo/one': object('b.example/v1', 'Deep', 'zoo'),
+    '/second/configmaps/lab/one': object('v1', 'ConfigMap', 'lab'),
+  };
+  beforeAll(async () => {
+    await raftctl('snapshot save without.snap');
+    for (const [key, value] of Object.entries(added)) await nodes?.kv.put(key, value);
+    await raftctl('snapshot save with.snap');
+  });
+
+  test.each(['', ' --snapshot with.snap'])('are printed or named%s', async (source) => {
+    const { stdout, stderr, exitCode } = await raftctl(`kv list --manifest -n lab${source}`);
+    expect([exitCode, namesIn(stdout)]).toEqual([12, ['Flunder/one', 'CronJob/one', 'Deep/one']]);
+    expect(stderr).toContain('route.openshift.io/v1.Route is not in Kubernetes');
+    expect(stderr).toContain('unknown prefix or form: /second/configmaps/lab/one;');
+    expect(stderr).toContain('version of flunders.a.example in a.example/v1, cronjobs in batch/v1beta1;');
+    const second = await raftctl(`kv list --manifest -n lab --prefix /second/${source}`);
+    expect([second.exitCode, namesIn(second.stdout)]).toEqual([0, ['ConfigMap/one']]);
+  });
+
+  test('are in a diff, in the count of keys, and guarded against writes', async () => {
+    const { stdout, stderr } = await raftctl('snapshot diff without.snap with.snap -n lab');
+    expect([stdout, stderr]).toEqual([expect.stringMatching(/^routes +1 /m), expect.stringContaining('and 2 more')]);
+    expect((await raftctl('kv usage')).stdout).toMatch(/ 1 +configmaps +secretbox:old-2026-05-04T10:15:00\+02:00\n/);
+    expect((await raftctl('kv delete /openshift.io/routes/lab/one')).exitCode).toBe(11);
+    expect((await raftctl('kv usage --prefix /registry/pods/ --require-encryption')).exitCode).toBe(1);
+  });
 });
 
 test('a private key in place of its file is not shown', async () => {

@@ -5,7 +5,6 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { checkout } from '../harness/environment.js';
-import { waitUntil } from '../wait-until.js';
 import { ControlPlane } from './control-plane.js';
 import { encryptionFile, recordedFile } from './recorded.js';
 
@@ -26,7 +25,6 @@ const ADDED_ON_READ = 'del(.items[].spec.volumeClaimTemplates[]? | .kind, .apiVe
 /** A claim is stored without a phase until a controller has come to it. The API server then adds this one. */
 const withPhase = (one: Served) =>
   one.kind === 'PersistentVolumeClaim' ? { ...one, status: { phase: 'Pending', ...one.status } } : one;
-const holds = (script: string) => waitUntil(async () => (await host.run(script)).exitCode === 0, { interval: 500 });
 
 /** Makes the API server encrypt new Secrets with one provider. */
 async function encryptWith(provider: string): Promise<void> {
@@ -43,8 +41,8 @@ beforeAll(async () => {
   }
   host.startControllers();
   await host.sh(`kubectl apply -f '${checkout}/test/kubernetes/objects.yaml'`);
-  await holds(`echo '${WIDGET}' | kubectl apply -f -`);
-  await holds('[ $(kubectl get pods,pvc -A -o name | wc -l) -ge 4 ]');
+  await host.holds(`echo '${WIDGET}' | kubectl apply -f -`);
+  await host.holds('[ $(kubectl get pods,pvc -A -o name | wc -l) -ge 4 ]');
   await host.stop('kube-controller-manager');
 }, 300_000);
 afterAll(() => host.remove());
@@ -123,10 +121,10 @@ test('a deleted namespace comes back by one pipe from an encrypted backup', asyn
   const { stdout, stderr, exitCode } = await host.run(
     `raftctl kv list --manifest --namespace shop --snapshot backups/* --identity identity ${KEYS} | kubectl apply -f -`,
   );
-  expect([exitCode, stderr]).toEqual([0, expect.stringMatching(/^left out: \d+ Events and \d+ objects[^\n]*\n$/)]);
+  expect([exitCode, stderr]).toEqual([0, expect.stringMatching(/^left out: events \(\d+\); created again [^\n]*\n$/)]);
   expect(stdout).toMatch(/^namespace\/shop created\n/);
   expect(await host.sh(essence)).toBe(before);
-  await holds('[ $(kubectl get pods -n shop -o name | wc -l) = 2 ]');
+  await host.holds('[ $(kubectl get pods -n shop -o name | wc -l) = 2 ]');
 });
 
 test('a retained volume binds its claim again by the printed command', async () => {
@@ -137,8 +135,8 @@ test('a retained volume binds its claim again by the printed command', async () 
   ];
   for (const rest of objects)
     await host.sh(`echo '{"apiVersion": "v1", "metadata": {"name": "data"}, ${rest}}' | kubectl create -f -`);
-  const isVolume = (phase: string) => holds(`kubectl get pv data | grep -q ${phase}`);
-  await holds('kubectl get pvc data | grep -q Bound');
+  const isVolume = (phase: string) => host.holds(`kubectl get pv data | grep -q ${phase}`);
+  await host.holds('kubectl get pvc data | grep -q Bound');
   const { stderr } = await host.run(
     'raftctl kv get /registry/persistentvolumeclaims/default/data --manifest >claim.yaml',
   );
@@ -153,7 +151,7 @@ test('a retained volume binds its claim again by the printed command', async () 
 test('a diff names the changed fields, and hides Events and the values of Secrets', async () => {
   await host.sh(`raftctl snapshot save before.db; kubectl set image -n shop deployment/web web=nginx:1.28
     kubectl patch secret -n shop login -p '{"stringData":{"password":"hunter3"}}'`);
-  await holds('kubectl get events -n shop | grep -c ScalingReplicaSet | grep -v ^1');
+  await host.holds('kubectl get events -n shop | grep -c ScalingReplicaSet | grep -v ^1');
   const text = await host.sh(`raftctl snapshot save after.db >&2; raftctl snapshot diff before.db after.db ${KEYS}`);
   expect(text).toContain('spec.template.spec.containers[web].image: "nginx:1.27" -> "nginx:1.28"');
   expect(text).toContain('data.password: changed, value hidden');
@@ -165,7 +163,7 @@ test('a Secret that was encrypted later is still found in the history of a backu
   const check = 'raftctl kv usage --require-encryption';
   const { exitCode, stderr } = await host.run(check);
   expect(exitCode).toBe(5);
-  await host.sh(`${/run: (.*)/.exec(stderr)?.[1]}; ${check}; raftctl snapshot save rewritten.db`);
+  await host.sh(`${/run: (.*?);/.exec(stderr)?.[1]}; ${check}; raftctl snapshot save rewritten.db`);
   expect(await host.run(`${check} --snapshot rewritten.db`)).toMatchObject({
     exitCode: 5,
     stderr: expect.stringContaining('1 old revision of Secrets'),

@@ -30,6 +30,11 @@ export class ControlPlane {
     return stdout;
   }
 
+  /** Waits until a script succeeds. */
+  async holds(script: string): Promise<void> {
+    await waitUntil(async () => (await this.run(script)).exitCode === 0, { interval: 500 });
+  }
+
   async start(): Promise<void> {
     const [client, peer, metrics, api] = await freePorts(4);
     const [clientUrl, peerUrl] = [client, peer].map((port) => `https://127.0.0.1:${port}`);
@@ -104,7 +109,10 @@ export class ControlPlane {
   startControllers(): void {
     const flags =
       '--kubeconfig=etc/kubernetes/super-admin.conf --secure-port=0 --leader-elect=false --root-ca-file=etc/kubernetes/pki/ca.crt';
-    this.#start('kube-controller-manager', flags.split(' '));
+    this.#start('kube-controller-manager', [
+      ...flags.split(' '),
+      '--service-account-private-key-file=etc/kubernetes/pki/sa.key',
+    ]);
   }
 
   async stop(program: string): Promise<void> {

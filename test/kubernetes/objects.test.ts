@@ -6,7 +6,8 @@ import { rootsReachedBy } from '../../src/clusters/keys/kubernetes.js';
 import { fieldChanges } from '../../src/kubernetes/changes.js';
 import { NeededKeys } from '../../src/kubernetes/encryption.js';
 import { placeOf, ROOTS, Selector } from '../../src/kubernetes/keys.js';
-import { dropServerFields, hasFinished } from '../../src/kubernetes/manifests.js';
+import { hasFinished, isMadeAgain } from '../../src/kubernetes/left-out.js';
+import { dropServerFields } from '../../src/kubernetes/manifests.js';
 import { type Decoded, jsonText, readObject } from '../../src/kubernetes/objects.js';
 import type { Json, JsonObject } from '../../src/kubernetes/protobuf.js';
 import { manifestText } from '../../src/kubernetes/yaml-text.js';
@@ -68,6 +69,47 @@ describe('a stored value', () => {
     expect(stored('Novelty')).toEqual({ problem: expect.stringMatching(/^the kind v1.Novelty is not in Kubernetes/) });
   });
 
+  test('is read from a frame of compression, unless that is damaged or of a later algorithm', () => {
+    const plain = Buffer.from('{"apiVersion":"v1","kind":"Secret"}');
+    const read = (head: string, body: Uint8Array) =>
+      readObject('', Buffer.concat([Buffer.from('\0k8s'), Buffer.from(head, 'hex'), body]), keys);
+    const decoded = { object: { kind: 'Secret' } };
+    // The algorithm, and the checksum from Go's hash/crc32.
+    expect(read('003b94f72d', plain)).toMatchObject(decoded);
+    expect(
+      read(
+        '01c416afe9',
+        Buffer.from('23aa564a2cc80c4b2d2acecccf53b2522a3354d251cacecc4b51b2520a4e4d2e4a2d51aa050c00', 'hex'),
+      ),
+    ).toMatchObject(decoded);
+    expect(read('0243e36e4a', plain)).toEqual({
+      problem: expect.stringContaining('has a compression that Kubernetes'),
+    });
+    expect(read('0043e36e4a', plain)).toEqual({ problem: 'the compressed value is damaged' });
+  });
+
+  test('is read from CBOR', () => {
+    const text = (word: string) => (0x40 + word.length).toString(16) + Buffer.from(word).toString('hex');
+    // The items are examples of RFC 8949, appendix A.
+    const list = '8a 1903e8 3863 1b0020000000000001 f93e00 fa47c35000 fb3ff199999999999a f5 f6 62c3bc d64101';
+    const hex = `d9d9f7a3${text('apiVersion')}${text('a/v1')}${text('kind')}${text('A')}${text('list')}${list}`;
+    const value = Buffer.from(hex.replaceAll(' ', ''), 'hex');
+    expect((readObject('', value, keys) as Decoded).object['list']).toEqual([
+      1000,
+      -100,
+      2n ** 53n + 1n,
+      1.5,
+      100_000,
+      1.1,
+      true,
+      null,
+      'ü',
+      'AQ==',
+    ]);
+    for (let end = 3; end < value.length; end++)
+      expect(readObject('', value.subarray(0, end), keys)).toEqual({ problem: 'the CBOR value is damaged' });
+  });
+
   test('with any damage gives an object that can be printed, or a problem', async () => {
     const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 });
     await fc.assert(
@@ -121,7 +163,7 @@ test('a manifest keeps any text, in both versions of YAML, and has no character 
       text,
       text,
       fc.integer(),
-      fc.constantFrom(null, true, 0.5),
+      fc.constantFrom(null, true, 0.5, 1e-7, -1e21),
       tie('object'),
       fc.array(tie('value'), { maxLength: 3 }),
     ),
@@ -130,6 +172,8 @@ test('a manifest keeps any text, in both versions of YAML, and has no character 
     fc.property(object, (data) => {
       const yaml = manifestText({ data });
       for (const version of ['1.1', '1.2'] as const) expect(parse(yaml, { version })).toEqual({ data });
+      // The library is more lenient with numbers than YAML 1.1 itself.
+      expect(yaml).not.toMatch(/ -?1e(?:-7|\+21)$/m);
       expect(yaml.replaceAll(/[\n\t]/g, '')).not.toMatch(/[\p{Cc}\u2028\u202e]/u);
     }),
     { numRuns: 1000 },
@@ -151,6 +195,22 @@ test('a manifest refers to no uid of the old objects', () => {
   ].map((object) => ({ apiVersion: 'v1', ...object }));
   for (const object of objects) dropServerFields(object);
   expect(JSON.stringify(objects)).not.toContain('old');
+});
+
+test.each([
+  ['v1', 'Pod', 'apps/v1', 'StatefulSet', true],
+  ['apps/v1', 'ReplicaSet', 'apps/v1', 'Deployment', true],
+  ['v1', 'PersistentVolumeClaim', 'v1', 'Pod', true],
+  ['v1', 'PersistentVolumeClaim', 'apps/v1', 'StatefulSet', false],
+  ['v1', 'PersistentVolumeClaim', 'a.example/v1', 'Pod', false],
+  ['v1', 'Secret', 'postgresql.cnpg.io/v1', 'Cluster', false],
+  ['v1', 'ConfigMap', 'apps/v1', 'Deployment', false],
+  ['apps/v1', 'ControllerRevision', 'kubevirt.io/v1', 'VirtualMachine', false],
+  ['a.example/v1', 'Pod', 'apps/v1', 'ReplicaSet', false],
+])('a %s %s of a %s %s is created again whole: %s', (apiVersion, kind, ownerVersion, ownerKind, expected) => {
+  const ownerReferences = [{ apiVersion: ownerVersion, kind: ownerKind, controller: true }];
+  expect(isMadeAgain({ apiVersion, kind, metadata: { ownerReferences } })).toBe(expected);
+  expect(isMadeAgain({ apiVersion, kind, metadata: {} })).toBe(false);
 });
 
 test('a Service keeps its address only if a client has chosen it', () => {
@@ -183,6 +243,9 @@ test.each([
   ['/registry/networkpolicies/shop/web', 'networkpolicies', 'shop', 'networkpolicy'],
   ['/registry/example.com/widgets/shop/one', 'widgets.example.com', 'shop', 'widgets'],
   ['/kubernetes.io/example.com/gadgets/a.b', 'gadgets.example.com', null, 'gadgets.example.com'],
+  ['/openshift.io/routes/shop/web', 'routes', 'shop', 'routes.route.openshift.io'],
+  ['/openshift.io/oauth/clients/console', 'oauthclients', null, 'oauthclient'],
+  ['/registry/a.example/a.example/fischers/one', 'fischers.a.example', null, 'fischers'],
 ])('%s holds one of the %s', (key, resource, namespace, word) => {
   expect(placeOf(Buffer.from(key))).toMatchObject({ resource, namespace });
   expect(

@@ -40,7 +40,7 @@ export const areas: readonly Area[] = [
   {
     path: 'src/kubernetes',
     imports: 'input',
-    packages: `${protobuf} @noble/ciphers yaml node:crypto`,
+    packages: `${protobuf} @noble/ciphers yaml node:crypto node:zlib`,
     forbids: outside,
   },
   { path: 'src/output', imports: 'base', types: 'model', packages: 'chalk cli-table3 node:*' },

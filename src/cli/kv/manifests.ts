@@ -1,25 +1,24 @@
-/** `kv get --manifest` and `kv list --manifest`. The commands load this file on demand. */
+/** The objects of `kv get --manifest` and `kv list --manifest`. The commands load this file on demand. */
 import { RaftctlError } from '../../base/errors.js';
 import { shellWord } from '../../base/shell-word.js';
 import { counted } from '../../base/words.js';
-import type { KvListOptions, KvPair } from '../../client/index.js';
-import type { KeyReader } from '../../clusters/keys/keys.js';
-import { isTerminating, lastWholeRevision } from '../../clusters/keys/namespaces.js';
-import { Spill } from '../../input/temporary-file.js';
-import { type EncryptionKeys, readEncryptionFile } from '../../kubernetes/decryption.js';
-import { isInternal, placeOf, ROOTS, type Selection, Selector } from '../../kubernetes/keys.js';
-import { dropServerFields, hasFinished, isMadeByController, typeOf } from '../../kubernetes/manifests.js';
+import type { KvPair } from '../../client/index.js';
+import type { EncryptionKeys } from '../../kubernetes/decryption.js';
+import { readEncryptionFile } from '../../kubernetes/encryption-file.js';
+import { isInternal, placeOf, type Selector } from '../../kubernetes/keys.js';
+import { hasFinished, isMadeAgain } from '../../kubernetes/left-out.js';
+import { dropServerFields, mayBeUnserved, rankOf, typeOf } from '../../kubernetes/manifests.js';
 import { jsonText, partOf, readObject } from '../../kubernetes/objects.js';
 import type { JsonObject } from '../../kubernetes/protobuf.js';
 import { tableVersion } from '../../kubernetes/type-table.js';
 import { manifestText } from '../../kubernetes/yaml-text.js';
-import { LineWriter } from '../../output/interrupted.js';
 import type { Warning } from '../../output/result.js';
 import { RawJson } from '../command/documents.js';
-import { pagesOf } from './listing.js';
 
 export interface Manifest {
   readonly key: string;
+  /** See `rankOf`. */
+  readonly rank: number;
   /** For a JSON document. */
   data(): RawJson;
   /** One YAML document, with its `---`. */
@@ -41,12 +40,36 @@ class Reasons extends Map<string, { count: number; key: string }> {
   }
 }
 
-/** Turns pairs into manifests, and keeps count of all that it could not print. */
+/** The reasons to leave an object out, and the words before their resources. */
+const reasonWords = {
+  event: '',
+  controlled: 'created again by controllers: ',
+  finished: 'finished, and would run again: ',
+  internal: "the API server's own records: ",
+};
+
+interface LeftOut {
+  readonly resource: string;
+  readonly reason: keyof typeof reasonWords;
+  objects: number;
+}
+
+/** The hint names this many volumes. */
+const VOLUMES_NAMED_MAX = 50;
+
+export const storedBytes = ({ rawValue, value }: KvPair) => rawValue ?? Buffer.from(value);
+
+/** Turns pairs into manifests, and keeps count of all that it does not print. */
 export class Manifests {
   #printed = 0;
   #needsKey = false;
-  readonly #leftOut = { events: 0, controlled: 0, finished: 0 };
+  readonly #leftOut = new Map<string, LeftOut>();
   readonly #volumes: string[] = [];
+  /** The API versions of the printed objects, by resource. */
+  readonly #versions = new Map<string, Set<string>>();
+  /** The roots of the printed custom resources. Only their definitions tell which versions are served. */
+  readonly customRoots = new Set<string>();
+  readonly #definitions = new Map<string, JsonObject>();
   /** Set by a list that has found its namespace half deleted. */
   halfDeleted: RaftctlError | undefined;
   /** Of a list. */
@@ -70,15 +93,21 @@ export class Manifests {
   of(pair: KvPair, isNamed: boolean): Manifest | undefined {
     const { key, version } = pair;
     const keepsAll = isNamed || this.isFull;
-    if (!keepsAll && placeOf(key)?.resource === 'events') return void this.#leftOut.events++;
-    const read = readObject(key, pair.rawValue ?? Buffer.from(pair.value), this.keys);
+    const resource = placeOf(key)?.resource ?? '';
+    if (!isNamed && isInternal({ resource })) return this.#leaveOut(resource, 'internal');
+    if (!keepsAll && resource === 'events') return this.#leaveOut(resource, 'event');
+    const read = this.read(pair);
     if ('problem' in read) {
       this.#needsKey ||= read.needsKey === true;
       return void this.#unreadable.add(read.problem, key);
     }
     const { object, unknownFields } = read;
-    if (!keepsAll && isMadeByController(object)) return void this.#leftOut.controlled++;
-    if (!keepsAll && hasFinished(object)) return void this.#leftOut.finished++;
+    const name = resource || typeOf(object);
+    if (!keepsAll && isMadeAgain(object)) return this.#leaveOut(name, 'controlled');
+    if (!keepsAll && hasFinished(object)) return this.#leaveOut(name, 'finished');
+    this.#versions.getOrInsert(name, new Set()).add(String(object['apiVersion']));
+    if (resource.includes('.')) this.customRoots.add(key.slice(0, key.indexOf('/', 1) + 1));
+    const rank = rankOf(resource, object);
     const { volumeName } = partOf(object, 'spec');
     if (typeOf(object) === 'v1.PersistentVolumeClaim' && typeof volumeName === 'string' && !this.isFull)
       this.#volumes.push(volumeName);
@@ -89,35 +118,60 @@ export class Manifests {
     if (this.isFull) partOf(object, 'metadata')['resourceVersion'] = String(version);
     else dropServerFields(object);
     this.#printed++;
-    return manifestOf(key, object, missing);
+    return manifestOf(key, rank, object, missing);
+  }
+
+  read(pair: KvPair) {
+    return readObject(pair.key, storedBytes(pair), this.keys);
+  }
+
+  #leaveOut(resource: string, reason: LeftOut['reason']): undefined {
+    this.#leftOut.getOrInsert(`${reason} ${resource}`, { resource, reason, objects: 0 }).objects++;
+  }
+
+  /** Takes a CustomResourceDefinition, after the objects. */
+  addDefinition(pair: KvPair): void {
+    const resource = placeOf(pair.key)?.name ?? '';
+    const read = this.#versions.has(resource) ? this.read(pair) : undefined;
+    if (read !== undefined && 'object' in read) this.#definitions.set(resource, read.object);
   }
 
   /** The fields of `data` beside the objects. */
   get data() {
-    return { leftOut: this.#leftOut };
+    const resources = [...this.#leftOut.values()];
+    const sum = (wanted: LeftOut['reason']) =>
+      resources.reduce((all, { reason, objects }) => all + (reason === wanted ? objects : 0), 0);
+    const unplaced = this.selector?.unplaced.count ?? 0;
+    return {
+      leftOut: { events: sum('event'), controlled: sum('controlled'), finished: sum('finished'), unplaced, resources },
+    };
   }
 
   /** For people. Empty if nothing was left out. */
   get leftOutText(): string {
-    const { events, controlled, finished } = this.#leftOut;
-    const parts = [
-      events > 0 && counted(events, 'Event'),
-      controlled > 0 && `${counted(controlled, 'object')} that controllers create`,
-      finished > 0 && `${finished} of the Jobs and Pods, which would run again`,
-    ];
-    return events + controlled + finished === 0
-      ? ''
-      : `left out: ${parts.filter(Boolean).join(' and ')}; to get them, name their --resource`;
+    const byReason = Map.groupBy(this.#leftOut.values(), ({ reason }): string => reason);
+    const parts = Object.entries(reasonWords).flatMap(([reason, words]) => {
+      const counts = byReason.get(reason)?.map(({ resource, objects }) => `${resource} (${objects})`);
+      return counts === undefined ? [] : words + counts.join(', ');
+    });
+    return parts.length === 0 ? '' : `left out: ${parts.join('; ')}; to get them, name their --resource`;
   }
 
   get warnings(): Warning[] {
     const message = `empty fields that Kubernetes ${tableVersion} lacks are not printed: ${[...this.#zeroFields].join(', ')}`;
-    const [volume, ...others] = this.#volumes;
-    const patch = `kubectl patch pv ${others.length > 0 ? 'NAME' : shellWord(volume ?? '')} -p '{"spec":{"claimRef":{"uid":null}}}'`;
+    const volumes = this.#volumes.length > VOLUMES_NAMED_MAX ? 'NAME' : this.#volumes.map(shellWord).join(' ');
+    const patch = `kubectl patch pv ${volumes} -p '{"spec":{"claimRef":{"uid":null}}}'`;
     const released = `a claim that is created again stays Pending while its volume is Released; to bind it: ${patch}`;
+    const old = [...this.#versions].flatMap(([resource, versions]) =>
+      [...versions]
+        .filter((version) => mayBeUnserved(resource, version, this.#definitions.get(resource)))
+        .map((version) => `${resource} in ${version}`),
+    );
+    const unserved = `servers may not serve the stored version of ${old.join(', ')}; if kubectl refuses it, convert it to one of kubectl api-versions`;
     return [
       ...(this.#zeroFields.size === 0 ? [] : [{ code: 'W_UNKNOWN_FIELD', message } as const]),
-      ...(volume === undefined ? [] : [{ code: 'W_VOLUME', message: released } as const]),
+      ...(old.length === 0 ? [] : [{ code: 'W_STORED_VERSION', message: unserved } as const]),
+      ...(volumes === '' ? [] : [{ code: 'W_VOLUME', message: released } as const]),
       ...(this.selector?.warnings ?? []),
     ];
   }
@@ -139,98 +193,12 @@ export class Manifests {
   }
 }
 
-function manifestOf(key: string, object: JsonObject, missing: ReadonlySet<string>): Manifest {
+function manifestOf(key: string, rank: number, object: JsonObject, missing: ReadonlySet<string>): Manifest {
   const comments = Array.from(missing, (name) => `# not decoded: ${name}\n`).join('');
   return {
     key,
+    rank,
     data: () => new RawJson(jsonText(object)),
     text: () => `---\n${comments}${manifestText(object).slice(0, -1)}`,
   };
-}
-
-/**
- * Prints the manifests in an order that `kubectl apply` can follow: a namespace before its objects, and Pods after
- * their ServiceAccounts. Until the last one is read, they wait in a temporary file.
- */
-export async function printInOrder(batches: AsyncIterable<readonly Manifest[]>): Promise<void> {
-  await using spill = new Spill();
-  const ranks = new Map([
-    ['namespaces', 0],
-    ['customresourcedefinitions.apiextensions.k8s.io', 0],
-    ['pods', 2],
-  ]);
-  const parts: { rank: number; position: number; length: number }[] = [];
-  for await (const batch of batches) {
-    for (const [rank, manifests] of Map.groupBy(batch, ({ key }) => ranks.get(placeOf(key)?.resource ?? '') ?? 1)) {
-      const bytes = Buffer.from(manifests.map(({ text }) => text()).join('\n'));
-      parts.push({ rank, position: await spill.append(bytes), length: bytes.length });
-    }
-  }
-  const lines = new LineWriter();
-  for (const { position, length } of parts.sort((a, b) => a.rank - b.rank)) {
-    await lines.write(spill.read(position, length).toString());
-  }
-}
-
-type Query = KvListOptions & Selection;
-
-/** The manifests of the selected objects, at one revision. */
-export async function* listManifests(
-  reader: KeyReader,
-  query: Query,
-  manifests: Manifests,
-): AsyncGenerator<Manifest[]> {
-  const { prefix = '', resource } = query;
-  // The user may know another root, such as /openshift.io/.
-  const isElsewhere = rootsOf(prefix).length === 0;
-  const isNamed = resource !== undefined || [`${prefix}x`, `${prefix}/x`].some((key) => placeOf(key) !== undefined);
-  const selector = new Selector(query);
-  manifests.selector = selector;
-  const isWanted = ({ key }: KvPair) => {
-    const place = placeOf(key);
-    return key.startsWith(prefix) && selector.has(place) && (place ? isNamed || !isInternal(place) : isElsewhere);
-  };
-  // Each list of a file is a pass over it.
-  const pages =
-    reader.listAll?.(query) ?? (isElsewhere ? pairsOf(reader, query) : selectedPairs(reader, query, selector));
-  let terminating: KvPair | undefined;
-  for await (const pairs of pages) {
-    const wanted = pairs.filter(isWanted);
-    if (query.namespace !== undefined) terminating ??= wanted.find(isTerminating);
-    yield wanted.flatMap((pair) => manifests.of(pair, isNamed) ?? []);
-  }
-  if (terminating === undefined) return;
-  const whole = await lastWholeRevision(reader, terminating.key, terminating.version - 1);
-  const hint = whole === undefined ? 'read an older snapshot' : `to read it as it was before, use --rev ${whole}`;
-  const message = `the namespace ${query.namespace} is being deleted, so its objects may be gone`;
-  manifests.halfDeleted = new RaftctlError('E_PARTIAL', message, { hint });
-}
-
-/** The parts of the roots that have a prefix. */
-function rootsOf(prefix: string): string[] {
-  return ROOTS.flatMap((root) => (prefix.startsWith(root) ? prefix : root.startsWith(prefix) ? root : []));
-}
-
-async function* pairsOf(reader: KeyReader, query: KvListOptions): AsyncGenerator<KvPair[]> {
-  for await (const { pairs } of pagesOf(reader, query)) yield pairs;
-}
-
-/** Jumps from resource to resource, so that a cluster sends hardly any values of other namespaces. */
-async function* selectedPairs(reader: KeyReader, query: Query, selector: Selector): AsyncGenerator<KvPair[]> {
-  const { namespace, consistency } = query;
-  let { revision } = query;
-  for (const root of rootsOf(query.prefix ?? '')) {
-    for (let after: string | Uint8Array = ''; ;) {
-      const page = await reader.list({ prefix: root, after, limit: 1, revision, consistency });
-      const [first] = page.pairs;
-      revision ??= page.revision;
-      if (first === undefined) break;
-      const place = placeOf(first.key);
-      after = place ? Buffer.concat([Buffer.from(place.prefix), Buffer.of(0xff)]) : (first.rawKey ?? first.key);
-      if (place === undefined || !selector.hasResource(place)) continue;
-      const part = namespace === undefined ? '' : place.resource === 'namespaces' ? namespace : `${namespace}/`;
-      const prefix = root.startsWith(place.prefix + part) ? root : place.prefix + part;
-      yield* pairsOf(reader, { prefix, revision, consistency });
-    }
-  }
 }

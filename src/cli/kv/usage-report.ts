@@ -1,13 +1,13 @@
 /** The output of `kv usage`. */
 
-import { RaftctlError } from '../../base/errors.js';
 import { formatShare } from '../../base/units.js';
 import { formatBytes, formatDuration } from '../../base/words.js';
 import { type Figures, figuresOf, totalBytes } from '../../clusters/keys/usage/figures.js';
 import type { StoredUsage } from '../../clusters/keys/usage/measure.js';
 import type { PrefixRow } from '../../clusters/keys/usage/prefix-tree.js';
 import type { Usage } from '../../clusters/keys/usage/tally.js';
-import { type CensusResult, REWRITE_SECRETS, type SecretCount } from '../../kubernetes/census.js';
+import type { CensusResult, EncryptionCount } from '../../kubernetes/census.js';
+import type { Remains } from '../../kubernetes/remains.js';
 import { barMarks, stackedBar } from '../../output/bars.js';
 import { factsText } from '../../output/style.js';
 import { fitSentence, type TableOptions, usualWidth } from '../../output/table.js';
@@ -62,35 +62,27 @@ export function storedOutput(usage: StoredUsage, origin: Origin, layout: Layout)
       ...{ id: leaseText(name), keys, liveBytes },
       ...prefixData(common),
     })),
-    ...(usage.kubernetes && { kubernetes: kubernetesData(usage.kubernetes, source) }),
+    ...(usage.kubernetes && { kubernetes: kubernetesData(usage.kubernetes, usage.remains, source) }),
   };
   return { data, text: () => storedReport(usage, origin, layout), names: prefixNames(usage) };
 }
 
 /** A cluster does not tell the values in its history. */
-function kubernetesData({ namespaces, secrets }: CensusResult, source: Origin['source']) {
+function kubernetesData(
+  { namespaces, secrets, encryption }: CensusResult,
+  remains: Remains | undefined,
+  source: Origin['source'],
+) {
+  const known = <Count extends { oldRevisions: number }>({ oldRevisions, ...count }: Count) => ({
+    ...count,
+    oldRevisions: source === 'cluster' ? null : oldRevisions,
+  });
   return {
     namespaces,
-    secrets: secrets.map((count) => ({ ...count, ...(source === 'cluster' && { oldRevisions: null }) })),
+    secrets: secrets.map(known),
+    encryption: encryption.map(known),
+    plainInFreePages: remains ?? null,
   };
-}
-
-/** The error of `--require-encryption`. */
-export function plainSecretsError({ kubernetes }: StoredUsage): RaftctlError | undefined {
-  if (kubernetes === null)
-    return new RaftctlError('E_NOT_FOUND', 'no key holds an object of Kubernetes, so nothing is checked');
-  const { secrets = 0, oldRevisions = 0 } =
-    kubernetes.secrets.find(({ encryptionKey }) => encryptionKey === null) ?? {};
-  if (secrets + oldRevisions === 0) return undefined;
-  const found = [
-    secrets > 0 && amount(secrets, 'Secret'),
-    oldRevisions > 0 && `${amount(oldRevisions, 'old revision')} of Secrets`,
-  ];
-  const hint =
-    secrets > 0
-      ? `with an EncryptionConfiguration, run: ${REWRITE_SECRETS}`
-      : 'save again after the API server has compacted, in about 10 minutes; older backups keep them';
-  return new RaftctlError('E_UNHEALTHY', `not encrypted: ${found.filter(Boolean).join(' and ')}`, { hint });
 }
 
 /** The report on the writes of a period. The tally has each write as an old revision. */
@@ -106,7 +98,7 @@ export function writesOutput(usage: Usage, prefix: string, periodMs: number, lay
 
 function storedReport(usage: StoredUsage, origin: Origin, layout: Layout): string {
   const { total, leased } = usage;
-  const { namespaces = [], secrets = [] } = usage.kubernetes ?? {};
+  const { namespaces = [], encryption = [] } = usage.kubernetes ?? {};
   const isLive = origin.source === 'cluster';
   const history = ({ historyBytes }: Figures) =>
     historyBytes === 0 ? '-' : `${isLive ? '~' : ''}${formatBytes(historyBytes)}`;
@@ -139,15 +131,17 @@ function storedReport(usage: StoredUsage, origin: Origin, layout: Layout): strin
       namespaces.slice(0, namespacesShown),
       layout,
     ),
-    table<SecretCount>(
+    table<EncryptionCount>(
       {
-        SECRETS: (count) => digits(count.secrets),
+        OBJECTS: (count) => digits(count.objects),
         ...(!isLive && { 'OLD REVISIONS': (count) => digits(count.oldRevisions) }),
+        RESOURCE: ({ resource }) => storedText(resource),
       },
       ['ENCRYPTION KEY', ({ encryptionKey }) => storedText(encryptionKey ?? '(not encrypted)')],
-      secrets,
+      encryption,
       layout,
     ),
+    sentences(encryption.length > 0 ? encryptionLimits(usage, origin) : [], layout),
     sentences([...(isLive ? liveLimits : []), ...partialNote(usage)], layout),
     factsText(summary(usage, origin)),
     sentences(verdict(usage, origin), layout),
@@ -159,6 +153,16 @@ const liveLimits = [
   '~ A cluster tells neither the size of old revisions nor its deleted keys. Each old revision is taken to be as large as the current one.',
   'For exact figures: raftctl snapshot save FILE, then raftctl kv usage --snapshot FILE',
 ];
+
+/** Says where the table of encryption keys has not looked. */
+function encryptionLimits({ remains }: StoredUsage, { source, prefix }: Origin): string[] {
+  return [
+    prefix !== '' && 'Objects outside the prefix may need other keys. Before you remove a key, count without --prefix.',
+    source === 'cluster' && 'Old revisions and free pages may still hold plain Secrets. Only a snapshot shows them.',
+    remains !== undefined &&
+      'In free pages, a Secret is found by its beginning or its end. If both are overwritten, only a defragmentation removes the rest.',
+  ].filter((line) => line !== false);
+}
 
 function partialNote({ isPartial }: Usage): string[] {
   return isPartial ? ['There are too many names to follow all, so the figures of a row may be too low.'] : [];

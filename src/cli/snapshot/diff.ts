@@ -80,8 +80,12 @@ export async function* keyDifferences(
   }
   const right = reportingPairs(after.pairs(bounds), (done) => onProgress(done, after.keys));
   for await (const { before: old, after: now, fields } of unequalPairs(noting(before.pairs(bounds)), noting(right))) {
-    const { key } = (old ?? now)!;
-    if (!selector.has(placeOf(key))) continue;
+    const { key, value } = (old ?? now)!;
+    const place = placeOf(key);
+    if (!selector.has(place)) {
+      if (place === undefined) selector.skip(key, value);
+      continue;
+    }
     const { object } = objectAt(key);
     const values = object && old && now && fields.includes('value') ? await compareValues(old, now) : {};
     const name = { name: recordName(key), ...(!isUtf8(key) && { nameEncoding: 'hex' as const }) };

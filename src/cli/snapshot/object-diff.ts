@@ -19,8 +19,8 @@ export type CompareValues = (before: KeyPair, after: KeyPair) => Promise<Pick<Ob
 
 /** The decoder is loaded for the first object that has changed. @throws RaftctlError E_USAGE for a bad file */
 export async function valueComparer(encryptionFile: string | undefined, showsSecrets: boolean): Promise<CompareValues> {
-  const decryption = () => import('../../kubernetes/decryption.js');
-  const keys = encryptionFile === undefined ? new Map() : await (await decryption()).readEncryptionFile(encryptionFile);
+  const reader = () => import('../../kubernetes/encryption-file.js');
+  const keys = encryptionFile === undefined ? new Map() : await (await reader()).readEncryptionFile(encryptionFile);
   const load = () => Promise.all([import('../../kubernetes/objects.js'), import('../../kubernetes/changes.js')]);
   let loaded: ReturnType<typeof load> | undefined;
   return async (before, after) => {

@@ -2,7 +2,7 @@
 import { optional } from '../../base/errors.js';
 import { counted } from '../../base/words.js';
 import type { KvKeys } from '../../client/index.js';
-import { Census, REWRITE_SECRETS } from '../../kubernetes/census.js';
+import { Census, encryptionSteps } from '../../kubernetes/census.js';
 import type { Encryption } from '../../kubernetes/encryption.js';
 import { placeOf, ROOTS } from '../../kubernetes/keys.js';
 import type { Finding, NotChecked } from '../../model/observation.js';
@@ -61,8 +61,7 @@ export async function checkSecrets(keys: Keys): Promise<{ findings: Finding[]; n
       evidence: ['each backup and each data directory shows their values'],
       next: [
         ...(plain === total ? ['give the API servers an EncryptionConfiguration'] : []),
-        REWRITE_SECRETS,
-        countCommand(root),
+        ...Object.values(encryptionSteps),
       ],
     };
     return { findings: [finding], notChecked };

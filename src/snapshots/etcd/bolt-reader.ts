@@ -165,6 +165,17 @@ export class BoltWalk {
     }
   }
 
+  /** Yields the bytes that the walk has not reached, in pieces of whole pages. Call it after all buckets. */
+  *unusedPages(fileBytes: number): Generator<Buffer> {
+    const isUnused = (id: number) => id * this.#pageSize < fileBytes && !this.#isMarked(id);
+    for (let id = 2; id * this.#pageSize < fileBytes; id++) {
+      if (!isUnused(id)) continue;
+      const first = id;
+      while (isUnused(id + 1) && (id - first) * this.#pageSize < LOADED_BYTES_MAX) id++;
+      yield this.#read(first * this.#pageSize, (id + 1 - first) * this.#pageSize);
+    }
+  }
+
   #readMeta(id: number, position: number): Fields | undefined {
     const bytes = this.#read(position, meta.bytes);
     const page = new Fields(bytes, bytes.readUInt32LE(meta.magic) === MAGIC);
@@ -271,12 +282,15 @@ export class BoltWalk {
     return id >= 2 && id < this.#pageCount;
   }
 
+  #isMarked(id: number): boolean {
+    return ((this.#reached[Math.floor(id / 8)] ?? 0) & (1 << (id % 8))) !== 0;
+  }
+
   /** Returns false if the page was marked before. */
   #mark(id: number): boolean {
-    const [at, bit] = [Math.floor(id / 8), 1 << (id % 8)];
-    const bits = this.#reached[at] ?? 0;
-    this.#reached[at] = bits | bit;
-    return (bits & bit) === 0;
+    if (this.#isMarked(id)) return false;
+    this.#reached[Math.floor(id / 8)]! |= 1 << (id % 8);
+    return true;
   }
 
   #slice({ name, loaded, position, bytes }: TreeNode, start: number, length: number): Buffer {

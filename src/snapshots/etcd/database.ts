@@ -171,6 +171,20 @@ export class Database {
     }
   }
 
+  /** Yields the pages that hold no record. They keep the bytes that they had when they were freed. */
+  async *unusedPages(): AsyncGenerator<Buffer> {
+    try {
+      const walk = new BoltWalk(this.file.fd, this.#databaseBytes);
+      for (const { name, records } of walk.buckets()) await Array.fromAsync(decoded(name, records, () => undefined));
+      for (const pages of walk.unusedPages(this.#databaseBytes)) {
+        yield pages;
+        await setImmediate();
+      }
+    } catch (cause) {
+      this.#fail(cause);
+    }
+  }
+
   read(position: number, length: number): Buffer {
     try {
       return readAt(this.file.fd, position, length);

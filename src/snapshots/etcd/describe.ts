@@ -62,6 +62,7 @@ export async function openEtcdKeys(input: SnapshotInput): Promise<KeySource> {
     ...{ name: input.name, bytes: database.bytes, sha256, revision, compactedRevision, keys, members },
     leases: () => database.bucket('lease', decodeLease),
     versions: () => database.bucket('key', versionOf),
+    unusedPages: () => database.unusedPages(),
     readValue: (position, length) => database.read(position, length),
     [Symbol.asyncDispose]: () => file.close(),
   };

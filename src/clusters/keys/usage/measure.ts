@@ -4,6 +4,7 @@ import { Subcode } from '../../../base/error-codes.js';
 import { orError, RaftctlError } from '../../../base/errors.js';
 import type { ReadOptions } from '../../../client/index.js';
 import { Census, type CensusResult } from '../../../kubernetes/census.js';
+import { plainRemains, type Remains } from '../../../kubernetes/remains.js';
 import { toRange } from '../../../rpc/keys/messages.js';
 import type { KeyFile, KeyPair, OnProgress } from '../../../snapshots/key-file.js';
 import { bytesOf, KeyPager, keyAfter } from '../key-pager.js';
@@ -18,13 +19,19 @@ export interface StoredUsage extends Usage {
   readonly oldestRevision: number;
   /** Null if no key holds an object of Kubernetes. */
   readonly kubernetes: CensusResult | null;
+  /** The plain Secrets in the free pages of a file. Absent if there are no such pages, or no search was asked for. */
+  readonly remains?: Remains | undefined;
 }
 
 /** How often one page may find that the history has been compacted again. */
 const compactionsMax = 5;
 
-/** All figures are exact. A file with too many names for one pass is read twice. */
-export async function measureFile(file: KeyFile, options: TallyOptions): Promise<StoredUsage> {
+/**
+ * All figures are exact. A file with too many names for one pass is read twice.
+ * @param searchesAll whether to search the free pages too
+ */
+export async function measureFile(file: KeyFile, options: TallyOptions, searchesAll = false): Promise<StoredUsage> {
+  const remains = searchesAll && file.unusedPages ? await plainRemains(file.unusedPages(), options.prefix) : undefined;
   const tally = new Tally(options);
   const prefix = Buffer.from(options.prefix);
   for (;;) {
@@ -40,7 +47,7 @@ export async function measureFile(file: KeyFile, options: TallyOptions): Promise
     }
     const oldestRevision = Math.max(1, file.compactedRevision);
     if (!tally.isPartial)
-      return { ...tally.usage(), revision: file.revision, oldestRevision, kubernetes: census.result() };
+      return { ...tally.usage(), revision: file.revision, oldestRevision, kubernetes: census.result(), remains };
     tally.restart();
   }
 }
