@@ -38,7 +38,9 @@ const clientWith = (options: object) =>
   new JsonClient(daemon.address, { ca: authority.cert, ALPNProtocols: ['h2', 'http/1.1'], ...options });
 
 test('a login returns the token, which works in JSON and in gRPC', async () => {
-  const { token } = (await clientWith({}).call('/v3/auth/authenticate', { name: 'root', password: operator })).body;
+  const login = await clientWith({}).call('/v3/auth/authenticate', { name: 'root', password: operator });
+  expect(login.status, JSON.stringify(login.body)).toBe(200);
+  const { token } = login.body;
   for (const authorization of [token, `Bearer ${token}`]) {
     const { status, body } = await clientWith({ headers: { authorization } }).call('/v3/kv/put', { key });
     expect(status, JSON.stringify(body)).toBe(200);

@@ -5,6 +5,8 @@ import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import type { ConnectionOptions } from 'node:tls';
+// A node loads this during its first JSON call. In a test it must be compiled first, which can outlast the call's timeout.
+import '../../../src/server/etcd/gateway/json.js';
 
 export const base64 = (plain: string) => Buffer.from(plain).toString('base64');
 
