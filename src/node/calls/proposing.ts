@@ -3,7 +3,6 @@ import { RaftctlError } from '../../base/errors.js';
 import { ControlResult } from '../../gen/raftctl/v1/control.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
-import { numberAt } from '../../planning/recovery/later-incarnation.js';
 import type { ProposedEntry } from '../../raft/raw-node.js';
 import type { CallOptions, OutcomeListener, Proposal, ProposalResult } from '../api.js';
 import type { NodeContext } from '../context.js';
@@ -12,21 +11,20 @@ import { batchLength, encodeCommands, notify, PendingProposals } from '../loop/p
 import type { LinkStatus } from '../ports.js';
 import { controlProposal } from '../state/control-commands.js';
 import type { Control } from '../state/keyspace.js';
-import { isJumpPending } from '../state/pending-jump.js';
 import { SHORT_RESULT_BYTES } from '../state/replicated-state.js';
 import { sessionProblem } from '../state/sessions.js';
+import type { RevisionJump } from './revision-jump.js';
 
 /** Admits proposals on the leader, turns them into entries, and returns their outcomes. */
 export class Proposing {
   readonly pending: PendingProposals;
-  /** Only an offline command makes a jump pending, so one look without it is enough. */
-  private mayNeedJump = true;
   /** The last entry of this leader that may store a value too long for the result of a batch. */
   private longValuesUntil = 0;
 
   constructor(
     private readonly context: NodeContext,
     private readonly inbox: Inbox,
+    private readonly jump: RevisionJump,
   ) {
     const { id, random } = context.options;
     this.pending = new PendingProposals(id, Math.floor(random() * 2 ** 32));
@@ -92,7 +90,8 @@ export class Proposing {
    * that, because a release without that kind stops at it.
    */
   toEntries(proposals: readonly QueuedProposal[]): ProposedEntry[] {
-    if (proposals.length === 0) return [];
+    const entries = this.jump.entries(proposals.length > 0);
+    if (proposals.length === 0) return entries;
     const { context, pending } = this;
     const { config, stateMachine, store } = context.options;
     const timeMs = stateMachine.isStamped ? context.clusterTimeMs() : undefined;
@@ -103,7 +102,6 @@ export class Proposing {
     const view = isSettled ? store.view() : undefined;
     const isLone = ({ kind, payload }: Proposal) =>
       kind === CommandKind.MACHINE && context.state.needsOwnEntry(payload, view);
-    const entries = this.jumpEntry();
     for (let start = 0; start < proposals.length;) {
       const count = batchLength(proposals, start, config.proposalBytesMax, isLone);
       const together = proposals.slice(start, start + count);
@@ -116,20 +114,6 @@ export class Proposing {
     }
     if (hasLongValue) this.longValuesUntil = core.raft.raftLog.lastIndex() + entries.length;
     return entries;
-  }
-
-  /**
-   * The entry that precedes all others after a restore or a recovery, until it is applied. Only the first one has an
-   * effect. A member that is not connected has applied the same plan, so its version knows the entry.
-   */
-  private jumpEntry(): ProposedEntry[] {
-    const { store, transport } = this.context.options;
-    const lacksIt = ({ abilities }: LinkStatus) => abilities?.features.includes('revision-jumps') === false;
-    this.mayNeedJump &&= isJumpPending(store.view());
-    if (!this.mayNeedJump || transport.links().some(lacksIt)) return [];
-    const revision = numberAt(this.context.clusterTimeMs());
-    const proposal = controlProposal({ $case: 'jumpRevisions', value: { revision } });
-    return [{ context: new Uint8Array(), data: encodeCommands([proposal]) }];
   }
 
   /** Whether commands may get the higher limits. A large deletion needs space for its history, and is accepted without any. */

@@ -9,6 +9,7 @@ import { absenceOf } from '../health/absence.js';
 import { defaultNodeConfig, type Timing } from '../options.js';
 import type { StateView } from '../ports.js';
 import { KeyspacePrefix, readU64, scopedView, u64Bytes } from '../state/keyspace.js';
+import type { RevisionJump } from './revision-jump.js';
 
 /** Ticks that a voter may count early: one right after the leader's message, and two after a late tick. */
 const earlyTicksMax = 3;
@@ -63,12 +64,14 @@ export class Reading {
   constructor(
     private readonly context: NodeContext,
     private readonly wholeView: () => StateView | undefined,
+    private readonly jump: RevisionJump,
   ) {}
 
   async query(query: Uint8Array, consistency: Consistency, call: CallOptions = {}): Promise<QueryResult> {
     this.context.requireRunning();
     if (!this.context.isBootstrapped) throw this.context.notLeaderError();
     if (consistency !== Consistency.LOCAL) await this.waitUntilFresh(consistency, call);
+    if (this.jump.isDue) await this.jump.untilMade(call, consistency === Consistency.LOCAL);
     if (this.wholeView() === undefined) await this.untilWhole(call);
     const turn = turnOf(call);
     if (turn !== undefined) {
@@ -133,6 +136,7 @@ export class Reading {
     if (!this.context.isBootstrapped) throw this.context.notLeaderError();
     await this.untilLed(call);
     await this.waitUntilFresh(Consistency.LINEARIZABLE, call, this.backupTimer());
+    if (this.jump.isDue) await this.jump.untilMade(call, false);
     const { applied, conditions, options } = this.context;
     await conditions.until(() => options.store.flushedApplied >= applied.index, {
       signal: call.signal,

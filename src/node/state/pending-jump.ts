@@ -1,6 +1,6 @@
 /**
  * A plan of a restore or a recovery has fixed revisions, and may be used again after the next loss. So it leaves this
- * record, and the first leader moves the revisions on to its own time, before the first write.
+ * record, and the first leader moves the revisions on to its own time, before the first read or write.
  */
 
 import type { StateTxn, StateView } from '../ports.js';
