@@ -12,6 +12,7 @@ import {
 import { collectHashes, toVerifyData, verifyError, verifyText } from '../../src/cli/health/verify.js';
 import type { Result } from '../../src/cli/results.js';
 import { inputName } from '../../src/input/read-input.js';
+import { verdictOf } from '../../src/operations/backup/proof.js';
 import { progressBar } from '../../src/output/progress-bar.js';
 import { escapeControl } from '../../src/output/style.js';
 import type { KeyFile } from '../../src/snapshots/key-file.js';
@@ -21,7 +22,7 @@ export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> 
   static override description = [
     'Every node hashes its state at the same log index: values, sessions, members, changes and history. Reads and writes continue. Exits with 14 if a state differs, and with 12 if a node was not compared, for example because it is down.',
     'Nodes stop hashing a few seconds after this command ends, and after an hour at the latest. etcd members hash their keys and history at the current revision, and take neither --at nor --rate.',
-    '--snapshot checks a restore: it exits with 13 unless the cluster has the keys of that file. It allows for expired leases, and for writes since the restore, which it knows by the jump of the revision. If the restore made no jump, add --as-saved.',
+    '--snapshot checks a restore: it exits with 13 unless the cluster began with the keys of that file, at the jump of the revision. Clients may have changed keys since. After a compaction it may be unable to tell, and exits with 12. If the restore made no jump, add --as-saved.',
   ].join('\n\n');
   static override examples = [
     'raftctl cluster verify',
@@ -66,15 +67,20 @@ export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> 
     this.kind = 'SnapshotComparison';
     const keys = await this.ability('keys');
     const { withKeyFile } = await import('../../src/cli/kv/snapshot-file.js');
-    const { compareWithFile, comparisonError, comparisonText } = await import('../../src/operations/backup/compare.js');
+    const { compareAsRestored, compareWithFile, comparisonError, comparisonGaps, comparisonText } = await import(
+      '../../src/operations/backup/compare.js'
+    );
     const { openRestoreSource } = await import('../../src/input/restore-source.js');
     const compare = async (file: KeyFile) => {
       using bar = progressBar('comparing', 'keys');
-      return await compareWithFile(keys, file, this.flags['as-saved'], bar.update);
+      if (this.flags['as-saved']) return await compareAsRestored(keys, file, true, bar.update);
+      return await compareWithFile(keys, file, bar.update);
     };
     const data = await withKeyFile(path, this.ageIdentity, compare, openRestoreSource);
-    const error = comparisonError(data, 'the cluster', inputName(path));
-    this.fail(error?.with({ hint: 'if no client has changed these keys since, the restore has not worked' }));
+    const hint = 'if no client has changed these keys since, the restore has not worked';
+    const fault = comparisonError(data, 'the cluster', inputName(path))?.with({ hint });
+    const { error } = verdictOf([{ subject: `the restore of ${inputName(path)}`, fault, gaps: comparisonGaps(data) }]);
+    this.fail(error);
     const later = this.flags['as-saved'] ? data.revision - data.fileRevision : 0;
     const text = [
       `the cluster ${later > 0 ? 'had' : 'has'} the data of ${escapeControl(inputName(path))}`,

@@ -13,6 +13,7 @@ import type { Result } from '../../src/cli/results.js';
 import { readPassword } from '../../src/clusters/access/credential-files.js';
 import { filesToVerify } from '../../src/operations/backup/backup-folder.js';
 import { comparisonText } from '../../src/operations/backup/compare.js';
+import { isProven, verdictOf } from '../../src/operations/backup/proof.js';
 import { type Drill, runDrill } from '../../src/operations/drill/drill.js';
 import { removeLeftovers } from '../../src/operations/drill/private-folder.js';
 import { escapeControl } from '../../src/output/style.js';
@@ -23,7 +24,7 @@ export default class SnapshotDrill extends BaseCommand<typeof SnapshotDrill> {
   static override description = [
     'Restores a snapshot in TMPDIR, starts one member on it, compares its revision and every key with the file, and removes the copy. The copy reaches no cluster, and no other user can reach it.',
     "The command takes snapshots of raftctl's own nodes and of etcd. For etcd, it needs etcd and etcdutl of the cluster's version. In a folder of snapshot save --dir, it takes the newest backup of each series.",
-    'Exits with 14 if the file is damaged, with 5 if it has no keys or the copy does not start, and with 13 if the copy differs.',
+    'Exits with 14 if the file is damaged, with 5 if it has no keys or the copy does not start, with 13 if the copy differs, and with 12 if its keys cannot be compared.',
   ].join('\n\n');
   static override examples = ['raftctl snapshot drill prod.snap', 'raftctl snapshot drill backups --json'];
   static override args = { file: fileArg({ description: 'snapshot file, or folder of backups', required: true }) };
@@ -50,30 +51,21 @@ export default class SnapshotDrill extends BaseCommand<typeof SnapshotDrill> {
       onStep: (step: string) => this.progress(escapeControl(step)),
     };
     const { files, error } = await filesToVerify(this.args.file, undefined);
-    this.fail(error);
-    const drills = [];
-    for (const { path } of files) {
-      const { drill, error } = await runDrill(path, options);
-      this.fail(error);
-      drills.push({
-        ...drill,
-        proven: error === undefined && drill.notChecked.length === 0,
-        hasFailed: error !== undefined,
-      });
-    }
-    const text = drills.flatMap((drill) => (drill.hasFailed ? [] : this.#lines(drill))).join('\n');
+    const results = [];
+    for (const { path } of files) results.push(await runDrill(path, options));
+    this.fail(verdictOf([{ subject: this.args.file, fault: error }, ...results.map(({ evidence }) => evidence)]).error);
+    const text = results.flatMap(({ drill, evidence }) => (evidence.fault ? [] : this.#lines(drill))).join('\n');
     return {
-      data: { drills: drills.map(({ hasFailed: _, ...drill }) => drill) },
+      data: { drills: results.map(({ drill, evidence }) => ({ ...drill, proven: isProven(evidence) })) },
       text,
       paths: files.map(({ path }) => path),
     };
   }
 
-  #lines({ path, server, restoreMs, comparison, notChecked }: Drill): string[] {
+  #lines({ path, server, restoreMs, comparison }: Drill): string[] {
     const lines = [
       `${server} has served it after ${formatDuration(restoreMs)}`,
       ...(comparison ? [comparisonText(comparison)] : []),
-      ...notChecked.map(({ check, reason }) => `not checked: ${check}: ${reason}`),
     ];
     const verdict = comparison ? 'restored and compared' : 'restored, but not compared';
     return [

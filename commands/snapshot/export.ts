@@ -2,6 +2,7 @@ import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { fileArg, identityFlags, overwriteFlag } from '../../src/cli/command/flags.js';
 import type { ChangeResult } from '../../src/cli/results.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
+import { refuseAgeName } from '../../src/input/age.js';
 import { openSnapshot } from '../../src/input/snapshot-input.js';
 import { saveSnapshotFile } from '../../src/operations/backup/save.js';
 import { progressBar } from '../../src/output/progress-bar.js';
@@ -27,6 +28,7 @@ export default class SnapshotExport extends BaseCommand<typeof SnapshotExport> {
 
   async execute(): Promise<ChangeResult<'SnapshotFile'>> {
     const { snapshot, file } = this.args;
+    refuseAgeName(file, 'choose another name, and encrypt that file with age');
     await refuseToOverwrite(file, this.flags.overwrite);
     const { planEtcdSnapshot } = await import('../../src/snapshots/etcd/snapshot-writer.js');
     using bar = progressBar('exporting', 'bytes');

@@ -14,7 +14,7 @@ import {
 import type { ChangeResult } from '../../src/cli/results.js';
 import { snapshotFileData, snapshotFileText } from '../../src/cli/snapshot/report.js';
 import type { Download } from '../../src/clusters/snapshots.js';
-import { type Encrypt, encryptionTo } from '../../src/input/age.js';
+import { type Encrypt, encryptionTo, refuseAgeName } from '../../src/input/age.js';
 import { resolveMember } from '../../src/input/member-names.js';
 import { listBackups } from '../../src/operations/backup/backup-folder.js';
 import { addBackup, prepareBackupFolder, type Rotation, removeExpired } from '../../src/operations/backup/rotation.js';
@@ -84,6 +84,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
 
   async #toFile(path: string) {
     const { overwrite, gzip } = this.flags;
+    if (this.#encrypt === undefined) refuseAgeName(path, 'add --recipient KEY or --recipients-file FILE');
     await refuseToOverwrite(path, overwrite);
     const saved = await this.#save((download) => saveSnapshotFile(path, download, { gzip, encrypt: this.#encrypt }));
     return { ...this.#output(path, saved), written: [saved.file] };

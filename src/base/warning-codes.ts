@@ -115,6 +115,7 @@ const backups = {
   W_FUTURE_BACKUP: 'backups with a future date are kept; check the clock',
   W_KEPT_ZONE: 'members on new hosts keep their old zones',
   W_NEW_SERIES: 'this backup starts a new series; the old files stay',
+  W_NOT_PROVEN: 'an encrypted backup of 0.2.0 was not checked for damage; add --identity',
   W_OTHER_BACKUP: 'backups that this one may not continue are kept',
   W_RISK_ACCEPTED: 'the plan relies on `--accept-risk`',
   W_SETTINGS_REWRITTEN: "autopilot's settings were rewritten unchanged, to allow a snapshot",

@@ -1,5 +1,5 @@
 /** Files that are encrypted with age (https://age-encryption.org/v1). The library is loaded on first use. */
-import type { Stats } from 'node:fs';
+import { createHash } from 'node:crypto';
 import { messageOf, RaftctlError, usageError } from '../base/errors.js';
 import { readInputText } from './read-file.js';
 import { CREDENTIAL_BYTES_MAX, inputChunks } from './read-input.js';
@@ -103,19 +103,28 @@ const [NONCE_BYTES, TAG_BYTES, BLOCK_BYTES] = [16, 16, 64 * 1024];
 /** A header of a thousand post-quantum recipients fits. */
 const HEADER_BYTES_MAX = 2 * 1024 * 1024;
 
-/** Makes the few checks that need no identity. Returns the size of the file. @throws RaftctlError E_CORRUPT, E_USAGE */
-export async function checkLocked(path: string): Promise<number> {
+/**
+ * Makes the few checks that need no identity.
+ * @returns the size and the SHA-256 of the encrypted file
+ * @throws RaftctlError E_CORRUPT, E_USAGE
+ */
+export async function checkLocked(path: string): Promise<{ bytes: number; sha256: string }> {
   let [head, bytes] = ['', 0];
-  const noteSize = ({ size }: Stats) => {
-    bytes = size;
-  };
-  for await (const chunk of inputChunks(path, noteSize)) {
-    head += chunk.toString('latin1');
-    if (head.length > HEADER_BYTES_MAX) break;
+  const hash = createHash('sha256');
+  for await (const chunk of inputChunks(path)) {
+    if (head.length <= HEADER_BYTES_MAX) head += chunk.toString('latin1');
+    hash.update(chunk);
+    bytes += chunk.length;
   }
   const header = /^age-encryption\.org\/v1\n(?:[ -~]*\n)+?--- [A-Za-z0-9+/]{43}\n/.exec(head)?.[0];
   if (header === undefined) throw new RaftctlError('E_CORRUPT', `${path} is damaged: it lacks the header of age`);
   const payloadBytes = bytes - header.length - NONCE_BYTES;
-  if ((payloadBytes - 1) % (BLOCK_BYTES + TAG_BYTES) >= TAG_BYTES) return bytes;
+  if ((payloadBytes - 1) % (BLOCK_BYTES + TAG_BYTES) >= TAG_BYTES) return { bytes, sha256: hash.digest('hex') };
   throw new RaftctlError('E_CORRUPT', `${path} is damaged: it is cut short`);
+}
+
+/** For a file that is written without encryption. @throws RaftctlError E_USAGE if its name says otherwise */
+export function refuseAgeName(path: string, hint: string): void {
+  if (/\.age(?:\.gz)?$/i.test(path))
+    throw usageError(`${path} would not be encrypted, although its name says so`, hint);
 }

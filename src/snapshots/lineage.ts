@@ -15,6 +15,10 @@ export interface Lineage {
   readonly lastWrite?: string | undefined;
   /** For etcd: the mark of all the keys and the history that it has. */
   readonly content?: string | undefined;
+  /** For etcd: the mark of the oldest write that it has. Its key is rarely written again, so it outlasts compactions. */
+  readonly oldestWrite?: string | undefined;
+  /** For etcd: the marks of some of its members' ids. A twin with the same peer URLs has them too. */
+  readonly ids?: readonly string[] | undefined;
   /** For raftctl's own nodes: the mark of their bootstrap, which a restore keeps. */
   readonly founding?: string | undefined;
 }
@@ -27,6 +31,12 @@ export interface FullLineage extends Lineage {
   readonly writes?: ReadonlyMap<number, readonly string[]> | undefined;
   /** For the same revisions, the marks of its content up to each. A compaction changes them. */
   readonly contents?: ReadonlyMap<number, string> | undefined;
+  /** For the same revisions, the marks of the writes that it still has. A compaction may have removed others. */
+  readonly keptWrites?: ReadonlyMap<number, readonly string[]> | undefined;
+  /** For etcd: the marks of the ids that it has removed. A restore forgets them. */
+  readonly removedIds?: readonly string[] | undefined;
+  /** For etcd: the revision to which its last restore was bumped. */
+  readonly bumpedTo?: number | undefined;
   /** Whether it has never been compacted. */
   readonly hasWholeHistory?: boolean | undefined;
 }
@@ -56,15 +66,18 @@ export function memberMarks(current: readonly string[], former: readonly string[
  * - `older`: it shares a member, but its data is older.
  * - `diverged`: it shares a member, but has another write at the earlier one's revision, or a restore has bumped it.
  * - `unrelated`: it shares no member.
+ *
+ * A snapshot that has removed all members of the earlier one counts as sharing them.
  */
 export type Relation = 'proven' | 'alike' | 'older' | 'diverged' | 'unrelated';
 
 export function relationOf(now: FullLineage, earlier: Lineage): Relation {
+  if (sharesMember(now, earlier) && isBumped(now, earlier)) return 'diverged';
   const hasData = hasDataOf(now, earlier);
   if (hasData) return 'proven';
   if (!sharesMember(now, earlier)) return 'unrelated';
   if (now.position < earlier.position) return 'older';
-  return hasData === false || isBumped(now, earlier) ? 'diverged' : 'alike';
+  return hasData === false ? 'diverged' : 'alike';
 }
 
 /** Whether a snapshot may take the place of an earlier one. */
@@ -73,21 +86,45 @@ export function continues(relation: Relation | undefined): boolean {
 }
 
 /**
- * Whether a cluster was restored from one of these backups, and has taken the place of their cluster. Ask only if it
- * does not continue them. A copy on other machines has not taken that place.
+ * How well a snapshot shows that its cluster was restored from a series, and has taken the place of that cluster. Ask
+ * only if it does not continue the series. A copy on other machines has not taken that place.
+ *
+ * A bump alone shows a restore, but not its source: that may be a backup of the same members after a wipe.
+ * @returns the revision up to which it has the data of the series; 0 if only their beginning is known to be the same;
+ * undefined without a proof
  */
-export function isRestoredFrom(now: FullLineage, backups: readonly Lineage[]): boolean {
+export function restoreProof(now: FullLineage, series: readonly Lineage[]): number | undefined {
   const hasFounding = ({ founding, position }: Lineage) => founding === now.founding && position < now.position;
-  if (now.founding !== undefined) return backups.every((backup) => hasFounding(backup) && !sharesMember(now, backup));
-  return backups.some((backup) => sharesMember(now, backup) && (hasDataOf(now, backup) || isBumped(now, backup)));
+  if (now.founding !== undefined)
+    return series.every((backup) => hasFounding(backup) && !sharesMember(now, backup)) ? 0 : undefined;
+  const proofs = series.flatMap((backup) => {
+    const { position, lastWrite = '', oldestWrite } = backup;
+    if (!sharesMember(now, backup)) return [];
+    if (hasDataOf(now, backup)) return position;
+    if (!isBumped(now, backup)) return [];
+    if (now.keptWrites?.get(position)?.includes(lastWrite)) return position;
+    return oldestWrite !== undefined && oldestWrite === now.oldestWrite ? 0 : [];
+  });
+  return proofs.length === 0 ? undefined : Math.max(...proofs);
 }
 
-function sharesMember({ allMembers }: FullLineage, { members }: Lineage): boolean {
-  return members.some((mark) => allMembers.includes(mark));
+/** Whether all members of an earlier snapshot have been replaced in the cluster of this one. */
+export function hasRemovedAll({ removedIds = [] }: FullLineage, { ids = [] }: Lineage): boolean {
+  return ids.length > 0 && ids.every((id) => removedIds.includes(id));
 }
 
-function isBumped(now: Lineage, earlier: Lineage): boolean {
-  return now.position - earlier.position >= BUMP_MIN;
+/** Whether two snapshots list a member with the same mark. */
+export function hasCommonMember(members: readonly string[], other: Lineage): boolean {
+  return other.members.some((mark) => members.includes(mark));
+}
+
+function sharesMember(now: FullLineage, earlier: Lineage): boolean {
+  return hasCommonMember(now.allMembers, earlier) || hasRemovedAll(now, earlier);
+}
+
+/** Whether a restore has raised the revision since the earlier snapshot. A second one may raise it only a little. */
+export function isBumped({ position, bumpedTo = 0 }: FullLineage, earlier: Lineage): boolean {
+  return bumpedTo > earlier.position || position - earlier.position >= BUMP_MIN;
 }
 
 /** Undefined if the snapshots do not show it. Twins from one script may end with the same write. */

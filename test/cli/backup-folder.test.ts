@@ -104,11 +104,13 @@ test('a name gives back its series and time, and no changed name gives the same'
       position: 7,
       lastWrite: '0b17e3',
       content: '77d2c4',
-      founding: undefined,
+      oldestWrite: '4e07aa',
+      ids: ['93c1d0', '0a55fe'],
       members: ['1c9f00', 'a41b27'],
     };
+    const digest = '9f86d081884c7d65';
     const place = { run: 12, family: '5f2a9c', generation: 1, lineage };
-    const parts = { cluster: clusterLabel('vault', id), timeMs: Date.UTC(2027, 1, 28, 23, 59, 59, 999), place };
+    const parts = { cluster: clusterLabel('vault', id), timeMs: Date.UTC(2027, 1, 28, 23, 59, 59, 999), place, digest };
     const name = nameOf(parts, false);
     expect([parseBackupName(name), parseBackupName(`${name}.gz`)]).toEqual([parts, parts]);
     for (let at = 0; at <= name.length; at++) {
@@ -242,6 +244,8 @@ test.each([
   [['a.snap', '--keep', '1']],
   [['--dir', 'd', '--overwrite']],
   [['-', '--gzip']],
+  [['a.snap.age']],
+  [['A.AGE', '--gzip']],
   [['--dir', '']],
 ])('snapshot save %j is refused', async (argv) =>
   expect((await runCommand(SnapshotSave, 'snapshot:save', argv)).exitCode).toBe(2),

@@ -2,9 +2,9 @@
 
 import { expect, test } from 'vitest';
 import { type Random, randomInt, seededRandom } from '../../src/base/random.js';
-import { backupName, clusterLabel, parseBackupName } from '../../src/operations/backup/backup-name.js';
+import { backupName, clusterLabel, parseBackupName, seriesOf } from '../../src/operations/backup/backup-name.js';
 import { expiredBackups } from '../../src/operations/backup/retention.js';
-import { earlierInSeries, type PlacedBackup, placeBackup } from '../../src/operations/backup/series.js';
+import { earlierInSeries, endedByRestore, type PlacedBackup, placeBackup } from '../../src/operations/backup/series.js';
 import { type FullLineage, markOf, memberMarks } from '../../src/snapshots/lineage.js';
 import { oneOf } from '../base/choice.js';
 import { seed } from '../harness/environment.js';
@@ -16,6 +16,7 @@ interface Data {
   readonly writes: readonly { readonly position: number; readonly number: number }[];
   readonly position: number;
   readonly compactedTo: number;
+  readonly bumpedTo?: number;
 }
 
 type File = PlacedBackup & { readonly data: Data; readonly owner: Model };
@@ -30,6 +31,9 @@ const newMarks = () => [1, 2, 3].map(() => markOf(++counter));
 class Model {
   data = empty;
   members = newMarks();
+  /** Twins with the same peer URLs begin with the same ids. */
+  ids = [1, 2, 3].map((id) => markOf('id', id));
+  removedIds: string[] = [];
   founding = markOf(++counter);
   /** After a loss, only a fall shows it. So the cluster must not pass this position before its next backup. */
   ceiling = Infinity;
@@ -53,6 +57,8 @@ class Model {
 
   replaceMember(): void {
     this.members = [...this.members.slice(1), markOf(++counter)];
+    this.removedIds.push(this.ids[0]!);
+    this.ids = [...this.ids.slice(1), markOf(++counter)];
   }
 
   /** The last writes are missing, as on a member that lags. */
@@ -62,7 +68,7 @@ class Model {
     return { ...this.data, writes: this.data.writes.filter((write) => write.position <= position), position };
   }
 
-  lineageOf({ writes, position, compactedTo }: Data, asked: readonly number[]): FullLineage {
+  lineageOf({ writes, position, compactedTo, bumpedTo }: Data, asked: readonly number[]): FullLineage {
     const general = { position, ...memberMarks(this.members) };
     if (this.product === 'raftctl') return { ...general, founding: this.founding };
     if (this.product !== 'etcd') return general;
@@ -80,6 +86,9 @@ class Model {
         asked.filter((at) => kept.some((write) => write.position === at)).map((at) => [at, contentAt(at)]),
       ),
       hasWholeHistory: compactedTo === 0,
+      keptWrites: new Map(asked.map((at) => [at, kept.some((write) => write.position === at) ? marksAt(at) : []])),
+      oldestWrite: kept[0] && markOf(kept[0]),
+      ...{ bumpedTo, ids: this.ids, removedIds: this.removedIds },
     };
   }
 }
@@ -132,7 +141,10 @@ function loseData(model: Model, folder: Folder, random: Random): void {
   const latest = own.at(-1)?.data.position ?? 0;
   if (latest !== model.data.position || model.ceiling < Infinity || data.position >= latest) return;
   const isBumped = model.product === 'etcd' && !isWipe && random() < 0.5;
-  model.data = isBumped ? { ...data, position: latest + BUMP, compactedTo: latest + BUMP } : data;
+  // A second restore within minutes gets a small bump.
+  const bumpedTo = latest + (latest < BUMP ? BUMP : oneOf(random, [BUMP, BUMP / 100]));
+  model.data = isBumped ? { ...data, position: bumpedTo, compactedTo: bumpedTo, bumpedTo } : data;
+  model.removedIds = [];
   if (!isBumped) model.ceiling = latest;
 }
 
@@ -191,4 +203,68 @@ test.each(products)('on %s, ordinary jobs of twins keep only what their flags sa
       `seed ${one}`,
     ).toEqual([folder.last, folder.last]);
   }
+});
+
+test('on etcd, a series goes on after all its members were replaced, but a twin with their ids does not join it', () => {
+  const [model, twin, folder] = [new Model('etcd'), new Model('etcd'), new Folder(1)];
+  let hours = 0;
+  const saveAfter = (owner: Model, replacements: number) => {
+    for (let count = 0; count < replacements; count++) owner.replaceMember();
+    // The model's compaction removes the odd revisions, so no content proves the series.
+    owner.write(10 * ++hours);
+    owner.compact();
+    return folder.save(owner, hours * HOUR_MS);
+  };
+  expect([saveAfter(twin, 0), saveAfter(twin, 7)]).toEqual(['first', 'continues']);
+  expect([saveAfter(model, 0), saveAfter(twin, 1), saveAfter(model, 0)]).toEqual([
+    'unrelated',
+    'continues',
+    'continues',
+  ]);
+  // The twin has removed the ids of both series.
+  expect([saveAfter(twin, 3), folder.of(model).length]).toEqual(['unrelated', 1]);
+});
+
+test('on etcd, a restore ends the series of its source and those after it, and no earlier one', () => {
+  for (const one of seeds) {
+    const random = seededRandom(one);
+    const [model, folder] = [new Model('etcd'), new Folder(3)];
+    let hours = 0;
+    // Each wipe starts a series.
+    const lives = [40, 20, 10].map((writes) => {
+      model.data = empty;
+      model.write(writes + randomInt(random, 0, 5));
+      folder.save(model, ++hours * HOUR_MS);
+      return folder.files.at(-1)!;
+    });
+    const source = oneOf(random, lives);
+    model.data = { ...source.data, position: BUMP * 2, compactedTo: BUMP * 2, bumpedTo: BUMP * 2 };
+    model.write(randomInt(random, 0, 9));
+    expect(folder.save(model, ++hours * HOUR_MS), `seed ${one}`).toBe('restored');
+    expect(endedByRestore(folder.files), `seed ${one}`).toEqual(
+      new Set(lives.slice(lives.indexOf(source)).map(seriesOf)),
+    );
+  }
+});
+
+test('on etcd, a restore from a backup that the folder lacks ends no series', () => {
+  const [model, folder] = [new Model('etcd'), new Folder(3)];
+  model.write(40);
+  folder.save(model, HOUR_MS);
+  model.data = empty;
+  model.write(9);
+  model.data = { ...model.data, position: BUMP * 2, compactedTo: BUMP * 2, bumpedTo: BUMP * 2 };
+  expect([folder.save(model, 2 * HOUR_MS), endedByRestore(folder.files).size]).toEqual(['bumped', 0]);
+});
+
+test('on etcd, a restore is not credited to a wiped cluster that began with the same write', () => {
+  const [model, folder] = [new Model('etcd'), new Folder(3)];
+  model.write(40);
+  const good = model.data;
+  folder.save(model, HOUR_MS);
+  model.data = { ...empty, writes: good.writes.slice(0, 1), position: 2 };
+  folder.save(model, 2 * HOUR_MS);
+  // The compaction has removed the last write of the good backup.
+  model.data = { ...good, position: BUMP * 2, compactedTo: BUMP * 2, bumpedTo: BUMP * 2 };
+  expect([folder.save(model, 3 * HOUR_MS), endedByRestore(folder.files).size]).toEqual(['bumped', 0]);
 });

@@ -63,7 +63,7 @@ describe.runIf(hasPrograms('etcd', 'etcdutl', 'age'))('backups of etcd', () => {
       ),
     ).toMatch(/^0 (?:\S+\.snap\.age\n){2}$/);
     expect(await sh('raftctl snapshot verify sealed --max-age 1h')).toMatch(
-      /^0 not verified .*not checked: its content/s,
+      /^0 unchanged since it was saved .*not checked: that your identity opens it/s,
     );
     expect(await sh('raftctl snapshot verify sealed --max-age 1h --identity key')).toMatch(/^0 verified /);
     expect(await sh('cp -r sealed cut; truncate -s 100 cut/*; raftctl snapshot verify cut --max-age 1h')).toMatch(
@@ -121,7 +121,7 @@ describe.runIf(hasPrograms('etcd', 'etcdutl', 'age'))('backups of etcd', () => {
   test('a drill names what a login has kept it from reading', async () => {
     await sh('etcdctl user add root:pw; etcdctl auth enable; ETCDCTL_USER=root:pw raftctl snapshot save locked.db');
     expect(await sh('raftctl snapshot drill locked.db')).toMatch(
-      /^0 restored, but not compared.*not checked: the keys.*login/s,
+      /^12 restored, but not compared.*not checked: the keys.*login/s,
     );
     expect(await sh('echo pw | raftctl snapshot drill locked.db --user root --password-file -')).toMatch(
       /^0 restored and compared/,

@@ -1,5 +1,6 @@
 /** The output of `snapshot save`, `verify` and `inspect`, for every format. */
 import { formatBytes } from '../../base/words.js';
+import type { LockedBackup } from '../../operations/backup/locked-backup.js';
 import { escapeControl, factsText } from '../../output/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../../output/table.js';
 import type { RecordGroup, SnapshotDescription, VerifiedSnapshot } from '../../snapshots/format.js';
@@ -61,15 +62,12 @@ export function snapshotFileText(
 }
 
 /** The output for an encrypted backup whose identity is not given. */
-export function lockedFileOutput(file: Pick<SnapshotFile, 'path' | 'replaced'>, bytes: number, width?: number) {
-  const checks = {
-    checked: ['the date in its name', 'the header of age'],
-    notChecked: [{ check: 'its content', reason: 'it is encrypted; add --identity FILE' }],
-  };
-  const lines = [formatBytes(bytes), ...checkLines(checks)].map((line) => fitSentence(`  ${line}`, width, '    '));
+export function lockedFileOutput(file: Pick<SnapshotFile, 'path' | 'replaced'>, locked: LockedBackup, width?: number) {
+  const { bytes, isIntact, checked, notChecked } = locked;
+  const lines = [formatBytes(bytes), ...checkLines(locked)].map((line) => fitSentence(`  ${line}`, width, '    '));
   return {
-    data: { ...file, bytes, encrypted: true, verified: false, ...checks },
-    text: [`not verified  ${file.path}`, ...lines].join('\n'),
+    data: { ...file, bytes, encrypted: true, verified: isIntact, checked, notChecked },
+    text: [`${isIntact ? 'unchanged since it was saved' : 'not verified'}  ${file.path}`, ...lines].join('\n'),
   };
 }
 

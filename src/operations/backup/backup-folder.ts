@@ -7,7 +7,7 @@ import { shellWord } from '../../base/shell-word.js';
 import { formatDuration } from '../../base/words.js';
 import { inputName, STANDARD_INPUT } from '../../input/read-input.js';
 import { type BackupName, parseBackupName, seriesOf } from './backup-name.js';
-import { continuesShortNames, isReplacedBy, newestData } from './series.js';
+import { continuesShortNames, endedByRestore, newestData } from './series.js';
 
 export interface BackupFile extends BackupName {
   readonly path: string;
@@ -47,12 +47,13 @@ interface WantedFile {
 async function newestBackups(folder: string, ageMsMax = Number.POSITIVE_INFINITY) {
   const nowMs = Date.now();
   const all = await listBackups(folder);
+  const ended = endedByRestore(all);
   const files: WantedFile[] = [];
   const problems: string[] = [];
   for (const [series, backups] of Map.groupBy(all, seriesOf)) {
     const [first] = backups as [BackupFile];
     if (all.some((other) => continuesShortNames(other, first))) continue;
-    const replaced = all.some((other) => isReplacedBy(first, other));
+    const replaced = ended.has(series);
     const newest = newestData(backups.filter(({ timeMs }) => replaced || timeMs <= nowMs + CLOCK_SKEW_MS_MAX));
     if (newest === undefined) {
       problems.push(`all backups of ${series} in ${folder} are dated in the future`);

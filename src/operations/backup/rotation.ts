@@ -19,13 +19,14 @@ import type { VerifiedSnapshot } from '../../snapshots/format.js';
 import { continues, type FullLineage, type Lineage, relationOf } from '../../snapshots/lineage.js';
 import { verifySnapshot } from '../../snapshots/readers.js';
 import { type BackupFile, CLOCK_SKEW_MS_MAX, fileNamesIn, listBackups } from './backup-folder.js';
-import { type BackupName, backupName, clusterLabel, parseBackupName, seriesOf } from './backup-name.js';
+import { type BackupName, backupName, clusterLabel, DIGEST_CHARS, parseBackupName, seriesOf } from './backup-name.js';
 import { expiredBackups, type Retention } from './retention.js';
 import { type SavedSnapshot, type SaveOptions, saveSnapshotFile } from './save.js';
 import {
   earlierInSeries,
   isInSeries,
   isPlaced,
+  newestData,
   type PlacedBackup,
   type Placement,
   placeBackup,
@@ -87,9 +88,10 @@ export async function addBackup(
     gzip,
     encrypt,
     revisions: before.map(positionOf),
-    async finalPath({ snapshot, mismatch }, partial) {
+    async finalPath({ snapshot, mismatch, encryptedSha256 }, partial) {
       placement = mismatch?.isSuspect ? undefined : await choosePlace(folder, run, snapshot, partial);
-      path = pathOf(placement ?? { cluster, place: 'suspect' });
+      const digest = encryptedSha256?.slice(0, DIGEST_CHARS);
+      path = pathOf(placement ? { ...placement, digest } : { cluster, place: 'suspect' });
       return path;
     },
   });
@@ -104,9 +106,13 @@ async function choosePlace(folder: string, run: BackupRun, snapshot: VerifiedSna
   const { lineage, members = [] } = snapshot;
   const cluster = clusterLabel(product, id ?? JSON.stringify(members.map((member) => member.id).sort()));
   const all = (await listBackups(folder)).filter((file) => file.cluster.startsWith(`${product}-`));
-  const known = new Set<BackupName>(all.filter((file) => before.some((earlier) => earlier.path === file.path)));
   const backup = { cluster, hasId: id !== undefined, lineage, isStale };
-  const placement = placeBackup(backup, all.filter(isPlaced), (file) => !known.has(file));
+  const placeAmong = (files: readonly BackupFile[]) => {
+    const known = new Set<BackupName>(files.filter((file) => before.some((earlier) => earlier.path === file.path)));
+    return placeBackup(backup, files.filter(isPlaced), (file) => !known.has(file));
+  };
+  let placement = placeAmong(all);
+  if (placement.reason !== 'continues' && lineage.ids !== undefined) placement = placeAmong(await withAllMarks(all));
   if (placement.reason !== 'first' && placement.reason !== 'unrelated') return placement;
 
   // The first backup with a long name decides whether its series continues the short ones.
@@ -120,10 +126,24 @@ async function choosePlace(folder: string, run: BackupRun, snapshot: VerifiedSna
   return { cluster: related[0].file.cluster, place, reason: 'continues' } as const;
 }
 
+/** The names of 0.2.0 lack two marks of etcd. This reads them from the newest file of each series, if it opens. */
+async function withAllMarks(all: readonly BackupFile[]): Promise<BackupFile[]> {
+  const files: BackupFile[] = [];
+  for (const series of Map.groupBy(all, seriesOf).values()) {
+    const newest = newestData(series)!;
+    const { place } = newest;
+    const found = place !== undefined && place.lineage.ids === undefined ? await read(newest.path) : undefined;
+    const complete = place && found ? { ...newest, place: { ...place, lineage: found.lineage } } : newest;
+    files.push(...series.map((file) => (file === newest ? complete : file)));
+  }
+  return files;
+}
+
+const read = (path: string, revisions?: number[]) =>
+  optional(openSnapshot(path).then((input) => verifySnapshot(input, undefined, revisions)));
+
 /** Reads backups with short names, and compares a new one with each. The relation is undefined if one is unreadable. */
 async function compareShortNames(path: string, lineage: FullLineage, files: readonly BackupFile[]) {
-  const read = (file: string, revisions?: number[]) =>
-    optional(openSnapshot(file).then((input) => verifySnapshot(input, undefined, revisions)));
   const earlier: (Lineage | undefined)[] = [];
   for (const file of files) earlier.push((await read(file.path))?.lineage);
   const revisions = earlier.flatMap((one) => (one?.lastWrite === undefined ? [] : one.position));
@@ -139,6 +159,7 @@ function warningOf({ reason, other, place }: Placement): Warning | undefined {
   const cause = {
     first: `it is of another cluster than ${series}`,
     restored: `the cluster was restored since the backups of ${series}`,
+    bumped: `the cluster was restored, and nothing proves that its data is that of ${series}`,
     older: `the cluster may have lost data: ${fall}`,
     alike: `the stale backups of ${series} show a fall of its data`,
     diverged: `the cluster may have lost data: it lacks the last write of ${series}`,

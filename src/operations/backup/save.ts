@@ -30,6 +30,8 @@ export interface SaveOptions {
 export interface SavedSnapshot {
   readonly snapshot: InFormat<VerifiedSnapshot>;
   readonly mismatch?: Mismatch | undefined;
+  /** Of the bytes that were written, if they are encrypted. */
+  readonly encryptedSha256?: string | undefined;
 }
 
 /** Saves a snapshot atomically. It gets its name after it has been verified: on its way, or else read back. */
@@ -85,8 +87,12 @@ async function passThrough(download: Download, write: (bytes: Uint8Array) => Pro
   const { gzip, encrypt, revisions } = options;
   const plain = new PassThrough({ objectMode: true, highWaterMark: PASSED_CHUNKS_MAX });
   const packed = gzip ? gzipped(plain[Symbol.asyncIterator]()) : plain;
+  const hash = encrypt && createHash('sha256');
   const written = (async () => {
-    for await (const bytes of encrypt ? encrypt(packed) : packed) await write(bytes);
+    for await (const bytes of encrypt ? encrypt(packed) : packed) {
+      hash?.update(bytes);
+      await write(bytes);
+    }
   })();
   // A failed write must also end a wait for room in the buffer.
   const failed = new AbortController();
@@ -113,7 +119,7 @@ async function passThrough(download: Download, write: (bytes: Uint8Array) => Pro
     );
     plain.end(Buffer.concat(withheld));
     await written;
-    return await compared(snapshot, download);
+    return { ...(await compared(snapshot, download)), encryptedSha256: hash?.digest('hex') };
   } finally {
     // An encrypted stream must not get its last block, which would say that it is whole.
     plain.destroy();

@@ -7,7 +7,8 @@ import { discard, inspectHint, openSnapshot, refuseStream } from '../../input/sn
 import type { NotChecked } from '../../model/observation.js';
 import { progressBar, withProgressBar } from '../../output/progress-bar.js';
 import { openKeyFile, verifySnapshot } from '../../snapshots/readers.js';
-import { type Comparison, compareWithFile, comparisonError } from '../backup/compare.js';
+import { type Comparison, compareAsRestored, comparisonError } from '../backup/compare.js';
+import type { Evidence } from '../backup/proof.js';
 import { privateFolder } from './private-folder.js';
 
 export interface Drill {
@@ -22,13 +23,13 @@ export interface Drill {
 }
 
 /**
- * @returns an `error` if the copy has started, but lacks the data
+ * @returns evidence with a fault if the copy has started, but lacks the data
  * @throws RaftctlError E_CORRUPT; E_UNHEALTHY if the copy does not start; E_USAGE
  */
 export async function runDrill(
   path: string,
   options: Omit<CopyOptions, 'folder' | 'signal'>,
-): Promise<{ drill: Drill; error?: RaftctlError | undefined }> {
+): Promise<{ drill: Drill; evidence: Evidence }> {
   await refuseStream(path);
   const input = await openSnapshot(path, options.identity);
   const load = input.format === ownSnapshot ? () => import('./own-copy.js') : copyStarters.get(input.format);
@@ -48,20 +49,21 @@ export async function runDrill(
   const startMs = performance.now();
   await using copy = await startCopy(path, { ...options, folder: folder.path, signal: folder.signal });
   const facts = { path, format, server: copy.server, restoreMs: Math.round(performance.now() - startMs) };
-  const without = (reason: string) => ({
-    drill: { ...facts, comparison: null, notChecked: [{ check: 'the keys and the revision', reason }] },
-  });
+  const without = (reason: string) => {
+    const gaps = [{ check: 'the keys and the revision', reason }];
+    return { drill: { ...facts, comparison: null, notChecked: gaps }, evidence: { subject: path, gaps } };
+  };
   const { keys } = copy;
   if (keys === undefined) return without('its state machine has no keys');
 
   options.onStep('comparing the keys');
   await using file = await openKeyFile(await openSnapshot(path, options.identity));
   using bar = progressBar('comparing', 'keys');
-  const comparison = await orError(compareWithFile(keys, file, copy.keepsRevisions, bar.update));
+  const comparison = await orError(compareAsRestored(keys, file, copy.keepsRevisions, bar.update));
   if (comparison instanceof RaftctlError) {
     if (comparison.code !== 'E_PERMISSION' || options.login !== undefined) throw comparison;
     return without('the copy demands a login; add --user and --password-file');
   }
   const drill: Drill = { ...facts, comparison, notChecked: [] };
-  return { drill, error: comparisonError(comparison, 'the restored copy', path) };
+  return { drill, evidence: { subject: path, fault: comparisonError(comparison, 'the restored copy', path) } };
 }

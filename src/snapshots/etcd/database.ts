@@ -7,7 +7,7 @@ import { crc32 } from 'node:zlib';
 import { messageOf, usageError } from '../../base/errors.js';
 import { cannotRead, damagedInput, type SnapshotInput } from '../../input/snapshot-input.js';
 import type { SnapshotMember, StoredVersion } from '../key-file.js';
-import { type FullLineage, markOf, memberMarks } from '../lineage.js';
+import { type FullLineage, MARKED_MEMBERS_MAX, markOf, memberMarks } from '../lineage.js';
 import { BoltWalk, Damage, type PlacedRecord, readAt } from './bolt-reader.js';
 import { KeySet } from './key-set.js';
 import {
@@ -15,6 +15,7 @@ import {
   decodeChange,
   decodeLease,
   decodeMember,
+  decodeMemberId,
   decodeSetting,
   otherBuckets,
   type Settings,
@@ -42,6 +43,10 @@ export class Contents {
   /** See `BoltWalk`. */
   badMetaPage: number | undefined;
   lastChange: StoredVersion | undefined;
+  /** See `FullLineage`. */
+  oldestWrite: string | undefined;
+  bumpedTo: number | undefined;
+  readonly removedIds: string[] = [];
   /** The marks of the changes at the revisions that the caller wants. */
   readonly writes: Map<number, string[]>;
   /** The CRC-32 of the records of keys so far, and its value after each of those revisions. */
@@ -81,6 +86,9 @@ export class Contents {
       contents: new Map(this.crcs.entries().map(([at, crc]) => [at, markOf(crc)])),
       hasWholeHistory: compactedRevision === 0,
       ...memberMarks(this.marks),
+      ...{ oldestWrite: this.oldestWrite, keptWrites: this.writes, bumpedTo: this.bumpedTo },
+      ids: this.memberRecords.slice(0, MARKED_MEMBERS_MAX).map(({ id }) => markOf(id)),
+      removedIds: this.removedIds,
     };
   }
 
@@ -269,6 +277,8 @@ function addRecord(contents: Contents, bucket: string, record: PlacedRecord): St
     contents.writes.get(change.modRevision)?.push(writeMark(change));
     contents.crcs.set(change.modRevision, contents.crc);
   }
+  if (change === undefined) contents.bumpedTo = contents.lastRevision;
+  else if (change.version > 0) contents.oldestWrite ??= markOf(writeMark(change), change.modRevision);
   contents.lastChange = change;
   return change;
 }
@@ -287,6 +297,9 @@ function addOther(contents: Contents, bucket: string, record: PlacedRecord): boo
       contents.marks.push(markOf(member.name, member.peerAddresses, clientUrls));
       return true;
     }
+    case 'members_removed':
+      contents.removedIds.push(markOf(decodeMemberId(record.key)));
+      return true;
     case 'alarm':
       contents.alarms.add(decodeAlarm(record));
       return true;

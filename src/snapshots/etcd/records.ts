@@ -132,7 +132,8 @@ export function decodeAlarm({ key }: BoltRecord): string {
   return ['NONE', 'NOSPACE', 'CORRUPT'][type] ?? String(type);
 }
 
-function decodeMemberId(key: Buffer): string {
+/** The key of a record of the buckets `members` and `members_removed`. */
+export function decodeMemberId(key: Buffer): string {
   check(/^[0-9a-f]{1,16}$/.test(key.toString()), 'the id of a member is malformed');
   return key.toString();
 }
@@ -206,5 +207,4 @@ export const otherBuckets: ReadonlyMap<string, (record: BoltRecord) => unknown> 
 >([
   ['authRoles', (record) => checkNamed(record, ['bytes', ['int', 'bytes', 'bytes']])],
   ['authUsers', (record) => checkNamed(record, ['bytes', 'bytes', 'bytes', ['int']])],
-  ['members_removed', ({ key }) => decodeMemberId(key)],
 ]);
