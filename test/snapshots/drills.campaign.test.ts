@@ -22,7 +22,7 @@ const DRILLS_PER_SIZE = 4;
 /** A little more than a file needs for a key, besides its value. */
 const KEY_BYTES = 150;
 
-test(`${drills} drills of sound backups pass`, { timeout: drills * 60_000 }, async () => {
+test(`${drills} drills of sound backups up to ${bytesMax} bytes pass`, { timeout: drills * 60_000 }, async () => {
   const cluster = await InProcessCluster.start({ ids: [1], voters: [1] });
   const client = createClient({ endpoints: [cluster.address(1)], timeoutMs: 60_000 });
   afterThisTest(async () => {
@@ -56,7 +56,7 @@ test(`${drills} drills of sound backups pass`, { timeout: drills * 60_000 }, asy
     expect(exported.exitCode, exported.stderr).toBe(0);
     for (const files of [['own.snap'], ['own.snap', 'own.snap', other]])
       results.push(...(await Promise.all(files.slice(0, drills - results.length).map(drill))));
+    expect(results.filter((result) => result !== 'proven')).toEqual([]);
   }
-  expect(results.filter((result) => result !== 'proven')).toEqual([]);
   expect(results).toHaveLength(drills);
 });
