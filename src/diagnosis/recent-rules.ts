@@ -2,7 +2,7 @@
  * Restarts and elections of the last minutes. A counter has no times, so each finding says only what it proves. A
  * planned rolling restart gives a note, and none of these findings fails a check of `cluster health`.
  */
-import { formatDuration, listed } from '../base/words.js';
+import { counted, formatDuration, listed } from '../base/words.js';
 import type { Finding, Member } from '../model/observation.js';
 import { RECENT_MS } from '../model/vitals.js';
 import { STOPPED, tolerance } from '../planning/members/tolerance.js';
@@ -18,10 +18,17 @@ const logHistory = 'raftctl history --logs FILE';
 
 export const recentRules: Rules = {
   *elections({ members, seen, advice }): Iterable<Finding> {
-    const witnesses = members
-      .flatMap((member) => (member.vitals?.elections ? { member, ...member.vitals.elections } : []))
-      .filter(({ withinMs }) => withinMs <= RECENT_MS);
-    const [most] = witnesses.sort((a, b) => b.count - a.count);
+    const counts = members.flatMap((member) =>
+      member.vitals?.elections ? { member, ...member.vitals.elections } : [],
+    );
+    // A real change is also counted by the members that have run for longer.
+    const changesOf = ({ count, withinMs, changesMax }: (typeof counts)[number]) =>
+      changesMax === undefined
+        ? count
+        : Math.min(changesMax, ...counts.flatMap((other) => (other.withinMs >= withinMs ? other.count : [])));
+    const [most] = counts
+      .filter(({ withinMs }) => withinMs <= RECENT_MS)
+      .sort((a, b) => changesOf(b) - changesOf(a) || b.count - a.count);
     const about = {
       id: 'recent-elections',
       code: 'W_RECENT_ELECTIONS',
@@ -29,9 +36,21 @@ export const recentRules: Rules = {
       next: [`see what happened: ${advice.history ?? logHistory}`],
     } as const;
     if (most !== undefined && most.count > 0) {
-      const what = `the leader has changed ${most.count === 1 ? 'once' : `${most.count} times`} in the last ${formatDuration(most.withinMs)}`;
-      const evidence = [`as ${namesOf([most.member], seen)} has counted`];
-      return yield { ...about, severity: most.count > electionsMax ? 'warning' : 'note', what, evidence };
+      const [name, changes] = [namesOf([most.member], seen), changesOf(most)];
+      const severity = changes > electionsMax ? 'warning' : 'note';
+      const times = `${most.count === 1 ? 'once' : `${most.count} times`} in the last ${formatDuration(most.withinMs)}`;
+      if (most.changesMax === undefined)
+        return yield {
+          ...about,
+          severity,
+          what: `the leader has changed ${times}`,
+          evidence: [`as ${name} has counted`],
+        };
+      const cause =
+        changes < most.count
+          ? `the term and the other members show ${changes === 0 ? 'no change' : `at most ${counted(changes, 'change')}`} of the leader, so check the links of ${name}`
+          : `each was a change of the leader, or a cut of the links of ${name}`;
+      return yield { ...about, severity, what: `${name} has lost its leader ${times}`, evidence: [cause] };
     }
     const leader = members.find(({ id }) => id === seen.leader?.id);
     const { leadsForMs = Infinity, uptimeMs = Infinity } = leader?.vitals ?? {};

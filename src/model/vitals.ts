@@ -37,8 +37,11 @@ export interface Counters {
   /** Its link to the leader: the round trip of the last seconds, and the one that it usually has. */
   readonly rttMs?: number | undefined;
   readonly usualRttMs?: number | undefined;
-  /** Changes of the leader that it has seen within the last `withinMs`. */
-  readonly elections?: { readonly count: number; readonly withinMs: number } | undefined;
+  /**
+   * Changes of the leader that it has seen within the last `withinMs`. `changesMax` is set if the count also rises when
+   * the member finds the same leader again. It is the number of changes that the term allows.
+   */
+  readonly elections?: { readonly count: number; readonly withinMs: number; readonly changesMax?: number } | undefined;
   /** How long it has been the leader. */
   readonly leadsForMs?: number | undefined;
   /** What this reading lacks, such as `restarts`, and why. */

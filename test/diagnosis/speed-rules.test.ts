@@ -115,6 +115,16 @@ describe('restarts and elections', () => {
     ]);
   });
 
+  test('are no changes of the leader if a member may have found the same one again', () => {
+    const lost = (withinMs: number, count: number, changesMax = count) => ({
+      elections: { count, withinMs, changesMax },
+    });
+    const what = 'b has lost its leader 3 times in the last 50.0s';
+    expect(found({ b: lost(50_000, 3, 0) })).toEqual([`note: ${what}`]);
+    expect(found({ a: lost(86_400_000, 0), b: lost(50_000, 3) })).toEqual([`note: ${what}`]);
+    expect(found({ a: lost(86_400_000, 9), b: lost(50_000, 3), c: lost(9000, 0) })).toEqual([`warning: ${what}`]);
+  });
+
   test('of a new cluster are a note', () => {
     expect(found({ a: up(9000), b: up(9000), c: up(9000) })).toEqual(['note: a, b and c started in the last 9.0s']);
   });

@@ -1,4 +1,4 @@
-import type { Member } from '../../model/observation.js';
+import type { Leader, Member } from '../../model/observation.js';
 import type { Counters, Timing } from '../../model/vitals.js';
 import type { Meter } from '../model.js';
 import { type MetricsPage, parseMetricsPage } from '../probing/prometheus.js';
@@ -7,6 +7,8 @@ import { fetchPage, idOf } from './metrics.js';
 
 /** kubeadm, k3s and RKE2 serve the metrics here too. The client URLs of the last two have none. */
 const metricsPort = 2381;
+/** The term of a cluster's first leader. */
+const firstTerm = 2;
 /** The calls of this client, and of health checks. */
 const routineCalls = ['MemberList', 'Status', 'Check'];
 
@@ -32,7 +34,7 @@ export function etcdMeter(connection: EtcdConnection): Meter {
       const asked = members.filter(({ seenBy, address }) => seenBy === 'itself' && address !== undefined);
       const readings = asked.map(async (member) => {
         const page = await pageOf(member);
-        return [member.id, typeof page === 'string' ? page : countersOf(page, String(leader?.id))] as const;
+        return [member.id, typeof page === 'string' ? page : countersOf(page, leader)] as const;
       });
       return new Map(await Promise.all(readings));
     },
@@ -41,8 +43,7 @@ export function etcdMeter(connection: EtcdConnection): Meter {
   };
 }
 
-/** @param leader the id of the leader */
-export function countersOf(page: MetricsPage, leader: string, nowMs = Date.now()): Counters {
+export function countersOf(page: MetricsPage, leader: Leader | undefined, nowMs = Date.now()): Counters {
   const timing = (name: string): Timing | undefined => {
     const [count, seconds] = [page.total(`${name}_count`), page.total(`${name}_sum`)];
     return count === undefined || seconds === undefined ? undefined : { count, ms: seconds * 1000 };
@@ -66,10 +67,15 @@ export function countersOf(page: MetricsPage, leader: string, nowMs = Date.now()
     sentBytes: page.total('etcd_network_client_grpc_sent_bytes_total'),
     failedProposals: page.total('etcd_server_proposals_failed_total'),
     pendingProposals: page.total('etcd_server_proposals_pending'),
-    usualRttMs: medianRttMs(page, leader),
-    // The first leader that a process sees counts as a change.
-    elections: leaders && uptimeMs !== undefined ? { count: leaders - 1, withinMs: uptimeMs } : undefined,
+    usualRttMs: medianRttMs(page, String(leader?.id)),
+    elections: leaders && uptimeMs !== undefined ? electionsOf(leaders, uptimeMs, leader?.term) : undefined,
   };
+}
+
+/** The counter rises whenever a member finds a leader: also its first one, and the same one after a cut of its links. */
+function electionsOf(found: number, withinMs: number, term = Infinity): Counters['elections'] {
+  const count = found - 1;
+  return { count, withinMs, changesMax: Math.max(0, Math.min(count, term - firstTerm)) };
 }
 
 /** The upper end of the bucket. etcd adds a round trip only every 30 s, so this is the usual one, and not a recent one. */

@@ -1,5 +1,5 @@
 /**
- * The speed of the servers of Vault, Nomad and Consul. Their metrics cover the last finished interval of 10 s, and have
+ * The speed of the servers of Vault, Nomad and Consul. Their metrics cover the last finished interval, and have
  * the same names for Raft. A leader also times its followers, which helps if those tell nothing themselves.
  */
 import { orError, RaftctlError } from '../../base/errors.js';
@@ -11,7 +11,10 @@ import { send } from '../probing/http.js';
 import type { Api } from './api.js';
 import { startOf } from './start-times.js';
 
-const spanMs = 10_000;
+/** Only Nomad has a setting for the interval. */
+const usualSpanMs = 10_000;
+/** No flush below this time counts as slow. */
+const harmlessMs = 50;
 const samplesMax = 10_000;
 
 /** The parts that differ between the products. */
@@ -33,7 +36,7 @@ export function hashicorpMeter(api: Api, gauges: Gauges): Meter {
     const answer = await orError(api.ask(url, call));
     if (answer instanceof RaftctlError) return answer.message;
     if (answer.status === 307) return 'a standby tells its metrics only with unauthenticated_metrics_access';
-    return textAt(answer.json, 'Timestamp') === undefined ? 'its answer has no metrics' : timingsOf(answer.json);
+    return textAt(answer.json, 'Timestamp') === undefined ? 'its answer has no metrics' : samplesOf(answer.json);
   };
   const ownCounters = async ({ id, address = '' }: Member, leader: MemberId | undefined) => {
     const [page, startedMs, leadsForMs] = await Promise.all([
@@ -44,10 +47,10 @@ export function hashicorpMeter(api: Api, gauges: Gauges): Meter {
     if (typeof page === 'string') return { page, counters: undefined };
     const counters: Counters = {
       atMs: performance.now(),
-      spanMs,
+      spanMs: page.spanMs,
       uptimeMs: startedMs && Math.max(0, Date.now() - startedMs),
-      flush: page.get('raft.leader.dispatchLog') ?? page.get('raft.rpc.appendEntries.storeLogs'),
-      apply: page.get('raft.fsm.applyBatch') ?? page.get('raft.fsm.apply'),
+      flush: timingOf(page.get('raft.leader.dispatchLog') ?? page.get('raft.rpc.appendEntries.storeLogs')),
+      apply: timingOf(page.get('raft.fsm.applyBatch') ?? page.get('raft.fsm.apply')),
       calls: { requests: page.get(gauges.requests)?.count ?? 0 },
       leadsForMs,
       gaps: startedMs ? {} : { restarts: 'only metrics in the format of Prometheus tell them, and those are off' },
@@ -68,7 +71,7 @@ export function hashicorpMeter(api: Api, gauges: Gauges): Meter {
           const reason = typeof page === 'string' ? page : 'its HTTP address is not known';
           const timed = typeof ofLeader === 'object' ? timedBy(ofLeader, id) : undefined;
           if (counters) return [id, { ...counters, rttMs: timed?.rttMs }] as const;
-          return [id, timed ? { ...timed, gaps: { 'load and restarts': reason } } : reason] as const;
+          return [id, timed ? { ...timed, gaps: { ...timed.gaps, 'load and restarts': reason } } : reason] as const;
         });
       return new Map<MemberId, Counters | string>(readings);
     },
@@ -78,33 +81,57 @@ export function hashicorpMeter(api: Api, gauges: Gauges): Meter {
   };
 }
 
-/** A follower answers a heartbeat at once, and new entries after its flush. So the difference is the time of its disk. */
-function timedBy(leader: ReadonlyMap<string, Timing>, id: MemberId): Counters | undefined {
-  const meanOf = (name: string) => {
-    const timing = leader.get(`raft.replication.${name}.${id}`);
-    return timing && timing.ms / timing.count;
-  };
-  const [rttMs, appendMs, count] = [
-    meanOf('heartbeat'),
-    meanOf('appendEntries.rpc'),
-    leader.get('raft.leader.dispatchLog')?.count,
-  ];
-  if (rttMs === undefined) return undefined;
-  const flush = count && appendMs !== undefined ? { count, ms: count * Math.max(0, appendMs - rttMs) } : undefined;
-  return { atMs: performance.now(), spanMs, rttMs, flush };
+/**
+ * A follower answers a heartbeat at once, and new entries after its flush. So the difference is the time of its disk.
+ * The leader also times the empty appends that it sends every 50 to 100 ms, and they must not dilute the mean.
+ */
+export function timedBy(leader: Samples, id: MemberId): Counters | undefined {
+  const [heartbeats, appends, entries] = ['heartbeat', 'appendEntries.rpc', 'appendEntries.logs'].map((name) =>
+    leader.get(`raft.replication.${name}.${id}`),
+  );
+  if (heartbeats === undefined) return undefined;
+  const counters = { atMs: performance.now(), spanMs: leader.spanMs, rttMs: heartbeats.sum / heartbeats.count };
+  const batches = leader.get('raft.leader.dispatchLog')?.count ?? 0;
+  // Each append with entries has at least one entry, and at least one batch of the leader.
+  const count = Math.min(batches, entries?.sum ?? batches, appends?.count ?? 0);
+  if (appends === undefined || count === 0) return counters;
+  const slowestMs = appends.max - counters.rttMs;
+  const meanMs = Math.max(0, Math.min(slowestMs, (appends.sum - appends.count * counters.rttMs) / count));
+  // The jitter of many empty appends can hide a few slow flushes.
+  if (2 * count < appends.count && meanMs < harmlessMs && slowestMs >= harmlessMs)
+    return { ...counters, gaps: { 'disk speed': "too few writes to tell it from the leader's replication times" } };
+  return { ...counters, flush: { count, ms: count * meanMs } };
 }
 
-/** The samples and counters of a page, by their names without the first word. A label for the peer becomes the last word. */
-export function timingsOf(json: unknown): Map<string, Timing> {
-  const timings = new Map<string, Timing>();
+interface Sample {
+  readonly count: number;
+  readonly sum: number;
+  readonly max: number;
+}
+
+/** The samples and counters of one interval. */
+interface Samples {
+  readonly spanMs: number;
+  /** @param name without the prefix, which is a setting and may have dots. A label for the peer is the last word. */
+  get(name: string): Sample | undefined;
+}
+
+const timingOf = (sample: Sample | undefined): Timing | undefined => sample && { count: sample.count, ms: sample.sum };
+
+export function samplesOf(json: unknown): Samples {
+  const samples: (readonly [name: string, Sample])[] = [];
+  let spanMs: number | undefined;
   for (const list of ['Samples', 'Counters'].map((name) => fieldAt(json, name))) {
     for (const sample of Array.isArray(list) ? list.slice(0, samplesMax) : []) {
-      const [count, ms] = [fieldAt(sample, 'Count'), fieldAt(sample, 'Sum')];
-      if (typeof count !== 'number' || typeof ms !== 'number' || count <= 0 || ms < 0) continue;
-      const peer = textAt(sample, 'Labels', 'peer_id');
-      const name = (textAt(sample, 'Name') ?? '').replace(/^[^.]*\./, '');
-      timings.set(peer === undefined ? name : `${name}.${peer}`, { count, ms });
+      const [count, sum, max, rate] = ['Count', 'Sum', 'Max', 'Rate'].map((name) => fieldAt(sample, name));
+      if (typeof count !== 'number' || typeof sum !== 'number' || count <= 0 || sum < 0) continue;
+      // The rate is the sum per second of the interval.
+      if (typeof rate === 'number' && rate > 0) spanMs ||= Math.round((sum / rate) * 1000);
+      const name = ['', textAt(sample, 'Name'), textAt(sample, 'Labels', 'peer_id') ?? []].flat().join('.');
+      samples.push([name, { count, sum, max: typeof max === 'number' ? max : sum }]);
     }
   }
-  return timings;
+  // Of two names with the same end, the shorter one has nothing but the prefix before it.
+  samples.sort(([a], [b]) => a.length - b.length);
+  return { spanMs: spanMs || usualSpanMs, get: (name) => samples.find(([full]) => full.endsWith(`.${name}`))?.[1] };
 }

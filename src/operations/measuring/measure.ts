@@ -79,11 +79,13 @@ function unmeasured(seen: Observation, last: Reading, vitals: Measurement['vital
     if (counters === undefined) return [];
     const hasCounters = typeof counters === 'object';
     const isFollower = role === 'voter' && id !== seen.leader?.id;
+    const told: Counters['gaps'] = hasCounters ? counters.gaps : { 'disk, load and restarts': counters };
     return Object.entries({
-      ...(hasCounters ? counters.gaps : { 'disk, load and restarts': counters }),
+      ...told,
       'disk and load': hasCounters && own?.spanMs === 0 && 'it has just restarted, or answered only once',
       'disk speed':
-        hasCounters && own?.spanMs !== 0 && own?.flushMs === undefined && 'nothing was written while it was measured',
+        told?.['disk speed'] ??
+        (hasCounters && own?.spanMs !== 0 && own?.flushMs === undefined && 'nothing was written while it was measured'),
       'round trip': isFollower && own?.rttMs === undefined && 'the leader or this member has not told it',
       processor: own?.stallMs === undefined && 'too few requests of this client were answered',
     }).filter((gap): gap is [string, string] => typeof gap[1] === 'string');
