@@ -3,8 +3,8 @@ import { orError, RaftctlError, rethrowAfterChanges } from '../../src/base/error
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import type { ChangeResult } from '../../src/cli/results.js';
-import { takeClaim } from '../../src/clusters/claim.js';
 import type { Space } from '../../src/clusters/upkeep.js';
+import { claimRun } from '../../src/operations/claiming.js';
 import {
   isShortOfRoom,
   planCompaction,
@@ -63,7 +63,10 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     if (yes) this.progress(`${text}\n`);
     else this.showAlways(`${text}\n`);
     if (!yes) await this.confirm(changeText(steps));
-    await using claim = await takeClaim(cluster.claims, (message) => this.caution({ code: 'W_NO_CLAIM', message }));
+    await using claim = await claimRun(cluster.claims, {
+      warn: (message) => this.caution({ code: 'W_NO_CLAIM', message }),
+      interrupted: (kept) => kept && this.showAlways(`interrupted: a step that has begun may still go on; ${kept}`),
+    });
     const run = await runMaintenance(plan, { cluster, space, claim, force, timeoutMs, progress: this.progress });
     const members = toSizes(seen, { ...run, after: await this.observe().catch(rethrowAfterChanges) });
     const data = { result: 'done', steps: run.taken, members, notes } as const;

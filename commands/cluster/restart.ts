@@ -13,21 +13,23 @@ import {
 } from '../../src/cli/command/flags.js';
 import { resumeHint } from '../../src/cli/health/resume-restart.js';
 import type { ChangeResult } from '../../src/cli/results.js';
-import { takeClaim } from '../../src/clusters/claim.js';
 import { membersOf, ofOneCluster, requireMembers } from '../../src/diagnosis/members.js';
 import { resolveMembers } from '../../src/input/member-names.js';
 import type { Member, Observation } from '../../src/model/observation.js';
+import { claimRun } from '../../src/operations/claiming.js';
 import { parseExec, type Step, stepsOf } from '../../src/operations/restart/exec.js';
 import { OUTAGE, planRestart, restartText } from '../../src/operations/restart/plan.js';
 import { RestartRun } from '../../src/operations/restart/run.js';
-import { beforeFatalSignal } from '../../src/output/interrupted.js';
+import { VERSION, versionChange } from '../../src/operations/restart/versions.js';
 import { escapeControl } from '../../src/output/style.js';
+import { fitMessage } from '../../src/output/table.js';
 
 export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart> {
   static override summary = 'restart the members one at a time, the leader last';
   static override description = [
     'Runs your command for each member, and waits until that member has restarted, caught up, and stayed up for some time. At the first failure it stops, and prints the command that continues.',
     'To keep the quorum, it checks each step as node ok-to-stop does, and moves the leadership away first. It refuses if a member is down, unless --only names that one, and during another restart or maintenance.',
+    'The run shows each version before and after, and stops at a step that the product forbids. If the last member ends the way back to the old version, it asks again.',
     'Your command runs in sh without a time limit, and its output goes to stderr. {host} is the host of the member’s peer address. A sealed Vault waits for you to unseal it.',
   ].join('\n\n');
   static override examples = [
@@ -44,7 +46,10 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
     'wait-timeout': durationFlag({ description: 'time to wait for each member', default: 600_000 }),
     'stay-up': durationFlag({ description: 'time that each member must stay up', default: 30_000 }),
     'require-tolerance': numberFlag({ description: 'failures that must still be tolerated', default: 0 }),
-    'accept-risk': riskFlag({ description: 'restart one or two voters', options: [OUTAGE] }),
+    'accept-risk': riskFlag({
+      description: 'outage: too few voters; version: a forbidden step',
+      options: [OUTAGE, VERSION],
+    }),
     reason: Flags.string({ description: 'reason; a protected context needs one', helpValue: 'TEXT' }),
   };
   static override kind = 'Restart';
@@ -65,13 +70,15 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
     const rules = {
       cluster: await this.cluster(),
       requireTolerance: this.flags['require-tolerance'],
-      acceptsOutage: this.flags['accept-risk'] !== undefined,
+      acceptsOutage: this.flags['accept-risk']?.includes(OUTAGE) === true,
+      acceptsVersion: this.flags['accept-risk']?.includes(VERSION),
       mayRepair: only !== undefined,
     };
     const chosen = only === undefined ? membersOf(seen) : await ofFlag('--only', () => membersNamed(only, seen));
     const steps = stepsOf(exec, chosen, seen.members);
     const plan = planRestart(steps, seen, rules);
     for (const message of plan.warnings) this.note({ code: 'W_RESTART', message });
+    if (plan.noRollback) this.note({ code: 'W_NO_ROLLBACK', message: plan.noRollback });
     const planned = { reason: reason || null, steps: plan.steps };
     const text = `${await this.clusterLine(seen.cluster.id || seen.cluster.name)}\n\n${restartText(plan)}`;
     if (dryRun || plan.refusal) {
@@ -84,33 +91,45 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
     if (!(yes && this.quiet)) process.stderr.write(`${text}\n\n`);
     if (!yes) await this.confirm(`Restart ${listed(plan.steps.map(({ name }) => name))}`);
 
-    await using claim = await takeClaim(rules.cluster.claims, (message) =>
-      this.caution({ code: 'W_NO_CLAIM', message }),
-    );
     const log = (line: string) => this.quiet || process.stderr.write(`${escapeControl(line)}\n`);
     const typed = { tokens: this.raw, values: this.values, chosen: await this.chosenCluster() };
-    const { endpoints } = typed.chosen;
-    const run = new RestartRun(plan.steps, seen, {
+    let run: RestartRun | undefined;
+    const resume = () => resumeHint(idsOf(run?.remaining ?? plan.steps), seen.members, typed);
+    await using claim = await claimRun(rules.cluster.claims, {
+      warn: (message) => this.caution({ code: 'W_NO_CLAIM', message }),
+      interrupted: (kept) =>
+        this.showAlways(
+          `interrupted: a restart that has begun may still go on${kept ? `; ${kept}` : ''}\nhint: ${resume()}`,
+        ),
+    });
+    let hasWarned = plan.noRollback !== undefined;
+    run = new RestartRun(plan.steps, seen, {
       ...rules,
       timeoutMs,
       stayUpMs: this.flags['stay-up'],
       claim,
-      endpoints,
+      endpoints: typed.chosen.endpoints,
       log,
+      warn: (message) => {
+        if (!hasWarned) this.caution({ code: 'W_NO_ROLLBACK', message });
+        hasWarned = true;
+      },
+      confirmLast: async (name, message) => {
+        if (!hasWarned) this.note({ code: 'W_NO_ROLLBACK', message });
+        hasWarned = true;
+        this.showAlways(fitMessage(`next: ${escapeControl(message)}`, 6));
+        if (!yes) await this.confirm(`Restart ${name} and end the way back`);
+      },
     });
-    const resume = () => resumeHint(idsOf(run.remaining), seen.members, typed);
-    const removeHandler = beforeFatalSignal(() =>
-      this.showAlways(`interrupted: a restart that has begun may still go on\nhint: ${resume()}`),
-    );
-    const failure = await orError(run.finish()).finally(removeHandler);
-    if (failure) this.fail(stopError(failure, run).with({ hint: resume() }));
+    const failure = await orError(run.finish());
+    if (failure) this.fail(stopError(failure, run).with({ hint: run.forbidden?.hint ?? resume() }));
     const { restarted, remaining } = run;
     const unproven = restarted.filter(({ proven }) => !proven);
     const doubt = unproven.length === 0 ? '' : `\nnot proven by a start time, but seen to stop: ${listOf(unproven)}`;
     return {
       data: { result: failure ? 'stopped' : 'done', ...planned, restarted, remaining: idsOf(remaining) },
       changed: true,
-      text: failure ? '' : `restarted ${listOf(restarted)}${doubt}`,
+      text: failure ? '' : `restarted ${listOf(restarted)}${versionLines(restarted)}${doubt}`,
       names: restarted.map(({ id }) => `member/${id}`),
     };
   }
@@ -128,6 +147,14 @@ export default class ClusterRestart extends ClusterCommand<typeof ClusterRestart
 const idsOf = (steps: readonly Step[]) => steps.map(({ id }) => id);
 const listOf = (steps: readonly Pick<Step, 'name'>[]) => escapeControl(steps.map(({ name }) => name).join(', '));
 
+function versionLines(restarted: RestartRun['restarted']): string {
+  const width = Math.max(...restarted.map(({ name }) => name.length));
+  const lines = restarted.map(
+    (one) => `${one.name.padEnd(width)}  ${versionChange(one.versionBefore, one.versionAfter)}`,
+  );
+  return lines.map((line) => `\n  ${escapeControl(line)}`).join('');
+}
+
 /** @throws RaftctlError E_NOT_FOUND, or E_USAGE if a word is ambiguous or two mean the same member */
 function membersNamed(words: readonly string[], seen: Observation): Member[] {
   const members = membersOf(seen);
@@ -144,12 +171,16 @@ function membersNamed(words: readonly string[], seen: Observation): Member[] {
 }
 
 /** Once a command has run, any failure leaves the cluster partly restarted. */
-function stopError(failure: RaftctlError, { hasRunCommand, restarted, remaining }: RestartRun): RaftctlError {
+function stopError(
+  failure: RaftctlError,
+  { hasRunCommand, restarted, remaining, forbidden }: RestartRun,
+): RaftctlError {
   if (!hasRunCommand) return failure;
   const facts = [
     ...failure.facts,
     ...(restarted.length > 0 ? [`restarted: ${listOf(restarted)}`] : []),
     `remaining: ${listOf(remaining)}`,
   ];
-  return new RaftctlError('E_PARTIAL', failure.message, { facts, changed: restarted.length > 0 ? 'yes' : 'unknown' });
+  const changed = restarted.length > 0 || forbidden ? 'yes' : 'unknown';
+  return new RaftctlError('E_PARTIAL', failure.message, { facts, changed });
 }

@@ -15,7 +15,7 @@ const findings = {
   W_NO_MARGIN: 'one more voter failure stops writes',
   W_NO_SPACE: "a disk is low or full, or etcd's quota is reached",
   W_PLAIN_SECRETS: 'Secrets of Kubernetes are not encrypted',
-  W_RECENT_ELECTIONS: 'the leader has changed recently',
+  W_RECENT_ELECTIONS: 'the leader has changed recently, or a member has lost it',
   W_RECENT_RESTARTS: 'members have started recently',
   W_REMOVED: 'a removed member still runs',
   W_SHRUNK: 'the cluster has fewer voters than it was set up for',
@@ -78,10 +78,12 @@ const hashicorpFindings = {
   W_ENDPOINT: 'an endpoint does not answer, and is not a listed server',
   W_NOT_IN_RAFT: 'a server is in the gossip, but not in Raft',
   W_NOT_JOINED: 'a server has no data, and has joined no cluster',
+  W_NOT_SERVING: 'a server replicates, but is cut off from gossip or cannot forward calls',
   W_PEERS_FILE: 'if the missing servers are lost, `peers.json` recovers Vault',
   W_SEAL: "Vault's seal fails, so a restarted server stays sealed",
   W_SEALED: 'a Vault server is sealed',
   W_SPLIT: 'split brain: a server has a Raft cluster of its own',
+  W_TERM_RESET: 'the term is below that of a snapshot, so new snapshots are discarded',
 } as const;
 
 /** `checkWarnings` derives most of these from the ids of a plan's checks. */
@@ -145,6 +147,7 @@ const otherCommands = {
   W_NO_CLAIM: 'no lock prevents a concurrent restart or maintenance',
   W_NO_KEY_CHANGED: 'the state machine `kv` ignores proposed entries',
   W_NO_RESOURCE: 'no key belongs to the named Kubernetes resource',
+  W_NO_ROLLBACK: 'the last member of an upgrade ends the way back to the old version',
   W_NOT_FLUSHED: 'a power cut may still undo a written file',
   W_RESTART: '`cluster restart` interrupts writes, or cannot prove a restart',
   W_SETTINGS: 'the compared benchmarks had different settings',

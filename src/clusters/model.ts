@@ -10,6 +10,7 @@ import type { Membership } from './membership.js';
 import type { Records } from './records.js';
 import type { Recovery } from './recovery.js';
 import type { Snapshots } from './snapshots.js';
+import type { Upgrades } from './upgrades.js';
 import type { Space, StateHashes } from './upkeep.js';
 
 /** The addresses of a cluster, and the settings to talk to it. All files have been read. */
@@ -54,6 +55,7 @@ export interface Cluster extends Disposable, Partial<Records> {
   readonly recovery?: Recovery;
   readonly membership?: Membership;
   readonly claims?: Claims;
+  readonly upgrades?: Upgrades;
   readonly stateHashes?: StateHashes;
   /** `automatic`: the members reclaim space by themselves. */
   readonly space?: Space | 'automatic';
@@ -95,8 +97,8 @@ export interface Leadership {
   transfer?(to?: MemberId, maxLag?: number, isOnce?: boolean): Promise<Transfer>;
   /** Lets the cluster choose the successor. */
   stepDown?(cooldownMs?: number, isOnce?: boolean): Promise<Transfer>;
-  /** Whether this leader's version has neither call. */
-  isFixed?(leader: Member): boolean;
+  /** Whether this leader must stop without a hand-over: its version has neither call, or an upgrade forbids them. */
+  isFixed?(leader: Member, seen: Observation): boolean;
 }
 
 export interface Transfer {

@@ -128,6 +128,8 @@ export interface Member<Id extends MemberId = MemberId> {
   readonly isLowOnSpace?: boolean | undefined;
   /** Why it would not serve a client now, although it replicates. */
   readonly notReady?: string | undefined;
+  /** Why it fails the calls of clients until it is repaired. It counts for the quorum, but must not lead. */
+  readonly servingProblem?: string | undefined;
   /** The end of its log. Without it, any voter may win an election. */
   readonly lastEntry?: { readonly term: number; readonly index: number } | undefined;
   /** The product's word for an unusual state, such as `sealed` or `not started`. It is shown as the role. */

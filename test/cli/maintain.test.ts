@@ -33,7 +33,7 @@ async function compactTo(after: Observation, dies = false) {
   const calls: string[] = [];
   let seen = observed(tight, tight, tight);
   const done = runMaintenance(planMaintenance(seen, compacting), {
-    claim: { confirm: async () => {} },
+    claim: { confirm: async () => {}, cover: <Result>(work: () => Promise<Result>) => work() },
     cluster: {
       observe: async () => seen,
       leadership: { transfer: vi.fn().mockImplementation(async (id) => calls.push(`transfer to ${id}`)) },

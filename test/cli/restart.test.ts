@@ -2,12 +2,18 @@ import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { orError, RaftctlError } from '../../src/base/errors.js';
+import { consulUpgrades } from '../../src/clusters/consul/upgrades.js';
+import { etcdUpgrades } from '../../src/clusters/etcd/upgrades.js';
+import { agentUpgrades } from '../../src/clusters/hashicorp/upgrades.js';
 import type { Cluster } from '../../src/clusters/model.js';
+import type { Upgrades } from '../../src/clusters/upgrades.js';
+import { isUpgrading, vaultUpgrades } from '../../src/clusters/vault/upgrades.js';
 import type { Member, MemberId, Observation } from '../../src/model/observation.js';
 import { hasRestarted } from '../../src/operations/restart/evidence.js';
 import { parseExec, stepsOf } from '../../src/operations/restart/exec.js';
 import { planRestart, type Rules } from '../../src/operations/restart/plan.js';
 import { RestartRun } from '../../src/operations/restart/run.js';
+import { judgeStep } from '../../src/operations/restart/versions.js';
 
 const memberOf = (name: string, changes: Partial<Member> = {}): Member => ({
   id: name,
@@ -34,6 +40,9 @@ const restarted = { startedMs: 60_000 };
 class Fake implements Cluster {
   readonly meter = { read: async () => new Map(), ping: async () => false };
   stayUpMs = 0;
+  confirms = true;
+  acceptsVersion = false;
+  upgrades: Upgrades = {};
   leader: MemberId = 'a';
   readonly members: Map<string, Member>;
   readonly advice = {
@@ -41,7 +50,7 @@ class Fake implements Cluster {
     handOver: () => '',
   };
   readonly leadership = {
-    isFixed: (leader: Member) => leader.version === 'old',
+    isFixed: (leader: Member, _: Observation) => leader.version === 'old',
     transfer: async () => {
       const from = this.leader;
       this.leader = from === 'b' ? 'c' : 'b';
@@ -73,7 +82,14 @@ class Fake implements Cluster {
 
   plan(only?: string, demands: Partial<Rules> = {}) {
     const { seen } = this;
-    const rules = { cluster: this, requireTolerance: 0, acceptsOutage: false, mayRepair: !!only, ...demands };
+    const rules = {
+      cluster: this,
+      acceptsVersion: this.acceptsVersion,
+      requireTolerance: 0,
+      acceptsOutage: false,
+      mayRepair: !!only,
+      ...demands,
+    };
     const chosen = only ? [...only].map((name) => this.members.get(name)!) : seen.members;
     return { rules, ...planRestart(stepsOf(': {name}', chosen, seen.members), seen, rules) };
   }
@@ -90,7 +106,12 @@ class Fake implements Cluster {
       ...rules,
       timeoutMs,
       stayUpMs: this.stayUpMs,
-      claim: { confirm: async () => {} },
+      claim: { confirm: async () => {}, cover: (work) => work() },
+      warn: (message) => log(`warning: ${message}`),
+      confirmLast: async (name) => {
+        log(`asks for ${name}`);
+        if (!this.confirms) throw new RaftctlError('E_NOT_CONFIRMED', 'not confirmed');
+      },
       endpoints: [],
       log,
     });
@@ -191,15 +212,19 @@ describe('the plan', () => {
     });
   });
 
-  test.each<Partial<Member>>([down, sealed, { isStalled: true }, { liveness: 'unknown' }, { replicates: undefined }])(
-    'refuses five voters if one is %j, unless --only names it',
-    (state) => {
-      const cluster = new Fake('abcde').set('d', state);
-      for (const only of [undefined, 'b']) expect(cluster.plan(only).refusal?.message).toMatch(/^d is not in service/);
-      expect(cluster.plan('bd')).toMatchObject({ steps: [{ id: 'd' }, { id: 'b' }], refusal: undefined });
-      expect(cluster.set('e', down).plan('de').refusal).toBeDefined();
-    },
-  );
+  test.each<Partial<Member>>([
+    down,
+    sealed,
+    { isStalled: true },
+    { servingProblem: 'WHY' },
+    { liveness: 'unknown' },
+    { replicates: undefined },
+  ])('refuses five voters if one is %j, unless --only names it', (state) => {
+    const cluster = new Fake('abcde').set('d', state);
+    for (const only of [undefined, 'b']) expect(cluster.plan(only).refusal?.message).toMatch(/^d is not in service/);
+    expect(cluster.plan('bd')).toMatchObject({ steps: [{ id: 'd' }, { id: 'b' }], refusal: undefined });
+    expect(cluster.set('e', down).plan('de').refusal).toBeDefined();
+  });
 
   test('judges every member before the first restart', () => {
     expect(new Fake().set('a', { restartProblem: 'WHY' }).plan().refusal?.message).toContain('WHY');
@@ -283,5 +308,113 @@ describe('the run', () => {
     const cluster = new Fake();
     cluster.leadership.transfer = async () => ({ from: 'a', to: 'b', elapsedMs: 0, unchanged: false });
     expect(await cluster.run([], 'a')).toMatchObject({ begun: '', failure: 'the leadership keeps returning to a' });
+  });
+});
+
+describe('versions', () => {
+  const rulesOf = {
+    etcd: etcdUpgrades,
+    vault: vaultUpgrades('Vault'),
+    nomad: agentUpgrades({ name: 'Nomad', lastMinorOf1: 11 }),
+    consul: consulUpgrades,
+  };
+  const running = (product: keyof typeof rulesOf, version: string) =>
+    Object.assign(new Fake('abc', { version }), { upgrades: rulesOf[product] });
+  const gets = (cluster: Fake, name: string, version: string): [string, () => unknown] => [
+    `restart ${name}`,
+    () => cluster.set(name, { ...restarted, version }),
+  ];
+  const then = (text: string): [string, () => unknown] => [text, () => {}];
+
+  test.each<[keyof typeof rulesOf, string, string, string?]>([
+    ['etcd', '3.6.4', '3.7.5', '3.6.11 or later'],
+    ['etcd', '3.6.11', '3.7.0-rc.0'],
+    ['etcd', '3.6.4', '3.6.11'],
+    ['etcd', '3.5.16', '3.6.5', '3.5.32 or later'],
+    ['etcd', '3.5.32', '3.7.5', 'one minor version'],
+    ['etcd', '3.4.23', '3.5.16'],
+    ['etcd', '3.7.5', '3.6.11'],
+    ['vault', '1.13.0', '2.0.1'],
+    ['vault', '2.0.1', '1.21.4', 'only together with a backup'],
+    ['nomad', '1.9.7', '1.11.3'],
+    ['nomad', '1.8.4', '1.11.3', 'at most 2 releases'],
+    ['nomad', '1.10.5', '2.0.0'],
+    ['nomad', '1.10.5', '2.1.0', 'at most 2 releases'],
+    ['nomad', '2.0.7', '2.0.6', 'no rolling downgrade'],
+    ['consul', '1.12.9', '1.15.0', 'at most 2 releases'],
+    ['consul', '1.15.9+ent', '1.18.2+ent'],
+    ['consul', '1.15.9', '1.18.2', 'at most 2 releases'],
+    ['consul', '1.22.7', '2.1.0'],
+    ['consul', '1.22.7', '1.22.6'],
+    ['consul', '1.22.7', '1.21.7', 'no rolling downgrade'],
+  ])('%s from %s to %s: %s', (product, from, to, reason) => {
+    const cluster = running(product, from);
+    const before = cluster.seen;
+    const upgraded = cluster.set('b', { version: to }).seen;
+    const facts = judgeStep('b', before, upgraded, { cluster })?.facts;
+    expect(facts).toEqual(reason && [expect.stringContaining(reason)]);
+    // The remedy is to put the old version back, so that must pass.
+    expect(judgeStep('b', upgraded, before, { cluster })).toBeUndefined();
+  });
+
+  test('a forbidden step stops the run at once, and no later run spreads it unless the risk is accepted', async () => {
+    const cluster = running('etcd', '3.6.4');
+    const lagging = () => cluster.set('b', { ...restarted, version: '3.7.5', replicates: false });
+    const failure = 'b now runs 3.7.5, which must not follow 3.6.4';
+    expect(await cluster.run([['restart b', lagging]])).toMatchObject({ begun: 'b', failure });
+    cluster.set('b', { version: '3.7.5' });
+    for (const only of [undefined, 'c', 'bca'])
+      expect(cluster.plan(only).refusal?.hint).toContain('--accept-risk version');
+    expect(cluster.plan('b').refusal).toBeUndefined();
+    cluster.acceptsVersion = true;
+    expect(await cluster.run([gets(cluster, 'c', '3.7.5')], 'c')).toMatchObject({ failure: undefined });
+  });
+
+  test('members that refuse each other stop the run, even if the risk is accepted', async () => {
+    const cluster = Object.assign(new Fake('abc', { version: '0.2.0' }), { acceptsVersion: true });
+    cluster.upgrades = { conflictIn: (seen) => (isUpgrading(seen) ? { reason: 'WHY', hint: 'HOW' } : undefined) };
+    expect(await cluster.run([gets(cluster, 'b', '0.3.0')])).toMatchObject({ begun: 'b', failure: 'b now runs 0.3.0' });
+  });
+
+  test('every old member must be fit for the new version', async () => {
+    const cluster = running('etcd', '3.6.11').set('a', { version: '3.6.4' });
+    const { failure } = await cluster.run([gets(cluster, 'b', '3.7.5')]);
+    expect(failure).toContain('must not follow 3.6.4');
+  });
+
+  test.each([true, false])('the last member ends the way back, and is confirmed: %s', async (confirms) => {
+    const cluster = Object.assign(running('etcd', '3.6.11'), { confirms });
+    const result = await cluster.run([
+      gets(cluster, 'b', '3.7.5'),
+      then('3.6.11 -> 3.7.5'),
+      then('warning: the upgrade of a to 3.7.5 ends the way back to 3.6.11'),
+      gets(cluster, 'c', '3.7.5'),
+      then('asks for a'),
+      ...(confirms ? [then('a has handed over'), gets(cluster, 'a', '3.7.5')] : []),
+    ]);
+    expect(result).toMatchObject(confirms ? { remaining: '' } : { remaining: 'a', failure: 'not confirmed' });
+    expect(cluster.plan('a').noRollback === undefined).toBe(confirms);
+  });
+
+  test('a patch ends no way back on etcd', async () => {
+    const cluster = Object.assign(running('etcd', '3.6.4'), { confirms: false });
+    const result = await cluster.run([...'bca'].map((name) => gets(cluster, name, '3.6.11')));
+    expect(result).toMatchObject({ begun: 'bca', failure: undefined });
+  });
+
+  test.each([
+    ['2.0.0', 'a has handed over'],
+    ['2.0.1', 'a leads, and stops without a hand-over'],
+  ])('the active server of Vault 2.0.0, after the standbys got %s: %s', async (version, line) => {
+    const cluster = running('vault', '2.0.0');
+    cluster.leadership.isFixed = (_, seen) => isUpgrading(seen);
+    const [a, b, c] = [...'abc'].map((name) => gets(cluster, name, version));
+    expect(await cluster.run([b!, c!, then(line), a!])).toMatchObject({ failure: undefined });
+  });
+
+  test('Vault never fails over to an older version', () => {
+    const cluster = running('vault', '2.0.0').set('a', { version: '2.0.1' });
+    expect(cluster.plan('a').refusal?.facts).toEqual([expect.stringContaining('must not fail over')]);
+    expect(cluster.plan().refusal).toBeUndefined();
   });
 });

@@ -1,7 +1,8 @@
 /** A command that stops members holds a claim, which ends by itself if its holder dies. */
 
 import type { ChildProcess } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { CLAIM_SECONDS_MAX, takeClaim } from '../../src/clusters/claim.js';
@@ -34,23 +35,27 @@ export function story(startSubject: () => Promise<Subject & { readonly maintain?
     }
 
     // The command restarts nothing, so its run waits and keeps the claim.
-    const restart = (file: string) => [
-      'cluster',
-      'restart',
-      '--exec',
-      `touch ${file} # {id}`,
-      '--accept-risk',
-      'outage',
-      '--yes',
+    const restart = (file: string, more = '') => [
+      ...['cluster', 'restart', '--exec', `touch ${file}${more} # {id}`],
+      ...['--accept-risk', 'outage', '--yes'],
     ];
-    const holder = start(restart('first'));
+    const interrupted = start(restart('zeroth'));
+    await waitUntil(() => existsSync(join(home, 'zeroth')));
+    interrupted.kill('SIGINT');
+    expect(await ending(interrupted)).toMatchObject({ signal: 'SIGINT' });
+
+    // Ctrl-C has released the claim, so this run begins. Its command runs until the test ends it.
+    const holder = start(restart('first', '; while [ -e first ]; do sleep 0.1; done'));
     await waitUntil(() => existsSync(join(home, 'first')));
     for (const args of [restart('second'), ...(maintain ? [maintain] : [])]) {
       expect(await ending(start(args)), args.join(' ')).toMatchObject({ exitCode: 10 });
     }
     expect(existsSync(join(home, 'second'))).toBe(false);
 
-    holder.kill('SIGKILL');
+    // Its command still runs, so it leaves the claim to expire, as a killed run does.
+    holder.kill('SIGINT');
+    await once(holder, 'exit');
+    rmSync(join(home, 'first'));
     const isFree = () =>
       take(clusters[0]!).then(
         (claim) => claim[Symbol.asyncDispose]().then(() => true),

@@ -14,6 +14,7 @@ import type { Cluster, LookOptions, Target } from '../model.js';
 import { consulClaims } from './claims.js';
 import { consulMembership } from './membership.js';
 import { consul } from './product.js';
+import { consulUpgrades } from './upgrades.js';
 
 const dialect: Dialect = {
   self: (json) => ({
@@ -34,6 +35,7 @@ const dialect: Dialect = {
   },
   // The answer is empty, so the token needs no right.
   verifiedRead: 'catalog/node/-?consistent',
+  forwardedRead: 'catalog/node/-?leader',
   tlsByte: 3,
 };
 
@@ -65,6 +67,7 @@ export function openCluster(target: Target): Cluster {
     membership: consulMembership(api, handover),
     snapshots: agentSnapshots(api, observe, { path: '/v1/snapshot', needs: 'acl = "write"' }),
     claims: consulClaims(api),
+    upgrades: consulUpgrades,
     space: 'automatic',
     [Symbol.dispose]() {},
   };

@@ -23,6 +23,7 @@ import { etcdSnapshots } from './snapshots.js';
 import { EtcdSpace } from './space.js';
 import { stateHashesOf } from './state-hashes.js';
 import { transferLeader } from './transfer.js';
+import { etcdUpgrades } from './upgrades.js';
 
 /** An etcd cluster. It connects on the first call. */
 export function openCluster(options: EtcdOptions, site: Site = {}): Cluster {
@@ -51,6 +52,7 @@ export function openCluster(options: EtcdOptions, site: Site = {}): Cluster {
     membership: etcdMembership(connection, observe),
     keys: new EtcdKeys(forKeys),
     claims: etcdClaims(forClaims),
+    upgrades: etcdUpgrades,
     snapshots: etcdSnapshots(connection),
     recovery: {
       planRestore: async (...request) => (await recovery()).planRestore(...request),

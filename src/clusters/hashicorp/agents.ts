@@ -7,8 +7,9 @@ import { seemsDown } from '../../rpc/status-error.js';
 import type { LookOptions } from '../model.js';
 import { timed } from '../probing/timed.js';
 import type { Api } from './api.js';
-import { entriesOf, gossipOf, outsiders, raftAddressOf } from './gossip.js';
+import { buildOf, entriesOf, gossipOf, outsiders, raftAddressOf } from './gossip.js';
 import { testProgress } from './progress.js';
+import { problemText, servingFindings, testServing } from './serving.js';
 import { withStartTimes } from './start-times.js';
 import {
   heardAgain,
@@ -31,6 +32,7 @@ import {
   ownConfiguration,
   ownWordOf,
   relayedConfiguration,
+  resetTerms,
 } from './witnesses.js';
 
 /** Autopilot asks each server every 2 s, and waits up to 1 s for those that are silent. */
@@ -62,9 +64,14 @@ export async function surveyAgents(api: Api, dialect: Dialect, options: LookOpti
   // The status 429 means that a server is not healthy, unless it comes from a rate limit.
   const readHealth = () =>
     fromLeader('operator/autopilot/health', { accepts: [429], expects: (json) => listAt(json, 'Servers').length > 0 });
-  const [ports, members, health, settingsRead, verifiedRead] = await Promise.all([
+  const leading = witnessOf(claimed?.id);
+  const following = witnesses.filter(
+    (one) => peers.some(({ id }) => id === one.id) && (one === leading || ownWordOf(one, claimed, leading)?.follows),
+  );
+  const pool = { get, dialect, scope, peers, leader: claimed?.id, via: leading?.contact.url ?? via };
+  const [ports, { members, problems }, health, settingsRead, verifiedRead] = await Promise.all([
     probing,
-    orError(get(via, 'agent/members', needs.gossip)),
+    testServing({ ...pool, witnesses: leaderUrl === undefined ? [] : following }),
     readHealth(),
     timed(() => fromLeader('operator/autopilot/configuration')),
     timed(() => (dialect.verifiedRead === undefined ? undefined : fromLeader(dialect.verifiedRead))),
@@ -86,7 +93,6 @@ export async function surveyAgents(api: Api, dialect: Dialect, options: LookOpti
   );
   // Autopilot keeps one voter in each redundancy zone.
   const hasZones = textAt(settings, 'RedundancyZoneTag') !== undefined || flagAt(settings, 'EnableRedundancyZones');
-  const leading = witnessOf(claimed?.id);
   const removed = witnesses.filter(({ id }) => !peers.some((peer) => peer.id === id));
   const servers = [...peers, ...removed.map(({ id }): Peer => ({ id, name: id, role: 'none' }))].map((peer): Server => {
     const { id } = peer;
@@ -94,10 +100,13 @@ export async function surveyAgents(api: Api, dialect: Dialect, options: LookOpti
     const empty = emptyOf(id);
     const isGivenUp = rumour?.status !== undefined && rumour.status !== 'alive';
     const ownAddress = raftAddressOf(witness?.member);
+    const problem = problems.get(id);
     return {
       ...peer,
       name: rumour?.name ?? dialect.shortName(textAt(judged, 'Name') ?? peer.name, scope),
-      version: rumour?.version ?? textAt(judged, 'Version'),
+      // Gossip may still have the version from before a restart.
+      version: buildOf(witness?.member) ?? rumour?.version ?? textAt(judged, 'Version'),
+      servingProblem: problem && `it ${problemText(problem)}`,
       own: witness
         ? ownWordOf(witness, claimed, leading)
         : empty && { url: empty.url, certificates: empty.certificates, state: uninitialized, follows: false },
@@ -140,6 +149,8 @@ export async function surveyAgents(api: Api, dialect: Dialect, options: LookOpti
         gossip,
         witnesses.filter(isLeader).map(({ id }) => id),
       ),
+      ...servingFindings(servers, problems, claimed?.id),
+      ...(claimed ? resetTerms(witnesses, servers) : []),
       ...unjoined.map(({ url }) => notJoined(url, peerAt(url, peers))),
     ],
     notChecked,

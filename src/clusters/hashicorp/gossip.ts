@@ -26,7 +26,7 @@ export function gossipOf(entries: readonly unknown[], dialect: GossipDialect, sc
     id: textAt(entry, 'Tags', 'id') ?? '',
     name: dialect.shortName(textAt(entry, 'Name') ?? '', scope) || undefined,
     status: statuses[countAt(entry, 'Status') ?? -1] ?? textAt(entry, 'Status'),
-    version: textAt(entry, 'Tags', 'build')?.replace(/:.*/s, ''),
+    version: buildOf(entry),
     expect: countAt(entry, 'Tags', 'expect'),
     bootstraps: textAt(entry, 'Tags', 'bootstrap') !== undefined,
     isNonVoter: (textAt(entry, 'Tags', 'nonvoter') ?? textAt(entry, 'Tags', 'read_replica')) !== undefined,
@@ -34,6 +34,9 @@ export function gossipOf(entries: readonly unknown[], dialect: GossipDialect, sc
   }));
   return new Map(rumours.map((rumour) => [rumour.id, rumour]));
 }
+
+/** The version that a server announces in gossip. Consul appends its commit. */
+export const buildOf = (entry: unknown) => textAt(entry, 'Tags', 'build')?.replace(/:.*/s, '');
 
 /** The Raft address that a server announces in gossip. */
 export function raftAddressOf(entry: unknown): string | undefined {

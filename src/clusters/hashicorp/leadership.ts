@@ -51,7 +51,7 @@ export async function moveLeadership(
 
 function chooseSuccessor(others: readonly Member[], wanted: MemberId | undefined, maxLag: number): Member {
   const hint = 'raftctl status';
-  const able = others.filter(({ role, replicates, isStalled }) => role === 'voter' && replicates && !isStalled);
+  const able = others.filter((one) => one.role === 'voter' && one.replicates && !one.isStalled && !one.servingProblem);
   const lagOf = ({ lag }: Member) => lag ?? maxLag;
   const successor =
     wanted === undefined ? able.sort((a, b) => lagOf(a) - lagOf(b))[0] : others.find(({ id }) => id === wanted);
@@ -64,6 +64,10 @@ function chooseSuccessor(others: readonly Member[], wanted: MemberId | undefined
   if (role !== 'voter')
     throw new RaftctlError('E_TARGET_LEARNER', `${name} is not a voter, so it cannot lead`, { hint });
   if (successor.isStalled) throw new RaftctlError('E_TARGET_LAG', `${name} does not store new entries`, { hint });
+  if (successor.servingProblem)
+    throw new RaftctlError('E_REFUSED', `${name} must not lead: ${successor.servingProblem}`, {
+      hint: 'raftctl doctor',
+    });
   if (!able.includes(successor)) {
     const facts = error ? [error.message] : [];
     throw new RaftctlError('E_REFUSED', `${name} is not known to follow the leader`, { facts, hint });

@@ -158,6 +158,8 @@ function memberOf(server: Server, leader: Server | undefined, survey: Survey): M
     mayHang: !own && silence?.error.code === 'E_CONN_TIMEOUT' && (address === undefined || port?.state === 'open'),
     replicates: replicates(),
     isStalled: server.isStalled,
+    servingProblem: server.servingProblem,
+    notReady: server.servingProblem,
     startedMs: server.startedMs,
     state: own?.state,
     term: own?.term,

@@ -88,6 +88,10 @@ function explain(thrown: unknown, { product }: Api, leaderlessHint: string, hasQ
       },
     );
   }
+  if (thrown instanceof RaftctlError && /failed to open snapshot.*no such file/.test(thrown.message))
+    throw thrown.with({
+      hint: 'the server has discarded its new snapshot, as after raft.db was deleted: raftctl doctor',
+    });
   if (!(thrown instanceof RaftctlError && thrown.code === 'E_NO_LEADER')) throw thrown;
   throw thrown.with({ hint: leaderlessHint });
 }

@@ -58,6 +58,7 @@ export interface Server extends Peer {
   /** The Raft address that it has by its own word, if the configuration lists another one. */
   readonly movedTo?: string | undefined;
   readonly staysLearner?: boolean | undefined;
+  readonly servingProblem?: string | undefined;
   readonly restartProblem?: string | undefined;
   readonly version?: string | undefined;
   readonly startedMs?: number | undefined;

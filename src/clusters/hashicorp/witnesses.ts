@@ -2,6 +2,7 @@
 
 import { optional, orError, RaftctlError } from '../../base/errors.js';
 import { countAt, fieldAt, flagAt, listAt, serversMax, textAt } from '../../base/json-fields.js';
+import type { Finding } from '../../model/observation.js';
 import type { Call, Contact } from './api.js';
 import { type GossipDialect, raftAddressOf } from './gossip.js';
 import type { Peer, Server } from './survey.js';
@@ -14,6 +15,8 @@ export interface Dialect extends GossipDialect {
   readonly needs: Readonly<Record<'self' | 'gossip' | 'configuration' | 'autopilot', string>>;
   /** A read that the leader answers only after a majority has confirmed it. */
   readonly verifiedRead?: string;
+  /** A read that a follower forwards to the leader, and that needs no right. */
+  readonly forwardedRead: string;
   /** The byte that makes a Raft port switch to TLS. */
   readonly tlsByte: number;
 }
@@ -37,7 +40,7 @@ export type Get = (
   url: string,
   path: string,
   needs: string,
-  more?: Pick<Call, 'accepts' | 'expects'>,
+  more?: Pick<Call, 'accepts' | 'expects' | 'timeoutMs'>,
 ) => Promise<unknown>;
 
 /** A figure that is missing would read as a server without a leader or a log. A client agent has none of them. */
@@ -147,5 +150,35 @@ export function ownWordOf(witness: Witness, claimed: Peer | undefined, leading: 
     applied: countAt(raft, 'applied_index'),
     lastEntry: term === undefined || index === undefined ? undefined : { term, index },
     dataDir,
+  };
+}
+
+/**
+ * A server takes the snapshot with the highest term for its newest one. If the terms have begun again at 1, it deletes
+ * its new snapshots, and loads the old one at its next start. A single server that has lost its term learns it again.
+ */
+export function* resetTerms(witnesses: readonly Witness[], servers: readonly Server[]): Generator<Finding> {
+  const term = Math.max(...witnesses.map((witness) => termOf(witness) ?? 0));
+  const ahead = witnesses.flatMap(({ id, raft }) => {
+    const ofSnapshot = countAt(raft, 'last_snapshot_term') ?? 0;
+    return ofSnapshot > term ? { id, ofSnapshot, name: servers.find((one) => one.id === id)?.name ?? id } : [];
+  });
+  if (ahead.length === 0) return;
+  const highest = Math.max(...ahead.map(({ ofSnapshot }) => ofSnapshot));
+  yield {
+    id: 'term-reset',
+    code: 'W_TERM_RESET',
+    severity: 'acts-now',
+    what: 'the term has gone back, as after raft.db was deleted: new snapshots are discarded, and a restart can lose writes',
+    evidence: ahead.map(
+      ({ name, ofSnapshot }) => `${name} has a snapshot of term ${ofSnapshot}, and the term is ${term}`,
+    ),
+    next: [
+      `on every server, while it runs: move the folders of raft/snapshots whose first number is above ${term} elsewhere`,
+      'then make each write a new snapshot: raftctl snapshot save FILE --stale -e ITS_ADDRESS',
+      `or move the leadership until the term is above ${highest}: each election raises it by one`,
+    ],
+    nodes: ahead.map(({ id }) => id),
+    checks: { storage: 'fail' },
   };
 }

@@ -6,8 +6,10 @@ import { type Handover, moveLeadership } from '../hashicorp/leadership.js';
 import { hashicorpMeter } from '../hashicorp/meter.js';
 import { observationOf } from '../hashicorp/observe.js';
 import { agentSnapshots } from '../hashicorp/snapshots.js';
+import { agentUpgrades } from '../hashicorp/upgrades.js';
 import type { Dialect } from '../hashicorp/witnesses.js';
 import type { Cluster, LookOptions, Target } from '../model.js';
+import { nomadClaims } from './claims.js';
 import { nomadMembership } from './membership.js';
 import { nomad } from './product.js';
 
@@ -34,6 +36,7 @@ const dialect: Dialect = {
     configuration: management,
     autopilot: 'operator { policy = "read" }',
   },
+  forwardedRead: 'status/leader',
   tlsByte: 4,
 };
 
@@ -63,6 +66,8 @@ export function openCluster(target: Target): Cluster {
       path: '/v1/operator/snapshot',
       needs: 'operator { capabilities = ["snapshot-save"] }',
     }),
+    claims: nomadClaims(api),
+    upgrades: agentUpgrades({ name: nomad.name, lastMinorOf1: 11 }),
     space: 'automatic',
     [Symbol.dispose]() {},
   };

@@ -30,6 +30,13 @@ export function openCluster(nodes: Client): Cluster {
     keys: ownKeys(nodes),
     snapshots: ownSnapshots(nodes),
     claims: ownClaims(nodes.context),
+    upgrades: {
+      // Releases with the same data format may be mixed, in either order.
+      conflictIn({ findings }) {
+        const found = findings.find(({ id }) => id === 'other-format');
+        return found && { reason: found.what, hint: found.next?.join('; ') ?? 'raftctl doctor' };
+      },
+    },
     stateHashes: stateHashesOf(nodes),
     space: 'automatic',
     [Symbol.dispose]: () => {},

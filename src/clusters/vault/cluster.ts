@@ -13,6 +13,7 @@ import { vault } from './product.js';
 import { recoverySteps } from './recovery.js';
 import { vaultSnapshots } from './snapshots.js';
 import { listPeers, type Memory, surveyVault } from './survey.js';
+import { isUpgrading, vaultUpgrades } from './upgrades.js';
 
 const adviceFor = ({ tool }: Product): Advice => ({
   ...agentAdvice,
@@ -22,7 +23,10 @@ const adviceFor = ({ tool }: Product): Advice => ({
     return member.address ? steps : [...steps, 'it may be running sealed: name its HTTP address with -e'];
   },
   grow: () => ['start one more server whose retry_join names the others, and unseal it'],
-  handOver: () => 'raftctl leader step-down',
+  handOver: (_, seen) =>
+    isUpgrading(seen)
+      ? 'during an upgrade, only stop it with SIGTERM, and do not step down'
+      : 'raftctl leader step-down',
   recover(seen) {
     const sealed = seen.members.flatMap(({ state, address }) => (state === 'sealed' && address) || []);
     if (sealed.length > 0) return unsealFirst(tool, sealed);
@@ -55,9 +59,10 @@ export function openCluster(target: Target, product = vault): Cluster {
         return sinceMs > 0 ? Math.max(0, Date.now() - sinceMs) : undefined;
       },
     }),
-    leadership: { stepDown: () => moveLeadership(handover) },
+    leadership: { stepDown: () => moveLeadership(handover), isFixed: (_, seen) => isUpgrading(seen) },
     membership: vaultMembership(api, handover),
     snapshots: vaultSnapshots(api),
+    upgrades: vaultUpgrades(product.name),
     space: 'automatic',
     [Symbol.dispose]() {},
   };

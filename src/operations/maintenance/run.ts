@@ -3,11 +3,11 @@
 import { RaftctlError } from '../../base/errors.js';
 import { memberWord } from '../../base/member-id.js';
 import { formatBytes } from '../../base/words.js';
-import type { Claim } from '../../clusters/claim.js';
 import type { Cluster } from '../../clusters/model.js';
 import { defragmentationPays, freeBytesOf, type Space } from '../../clusters/upkeep.js';
 import type { MemberId, Observation } from '../../model/observation.js';
 import { escapeControl } from '../../output/style.js';
+import type { RunClaim } from '../claiming.js';
 import { lacksRoom, type MaintenancePlan, type Step } from './plan.js';
 import { skipText, stepText } from './text.js';
 
@@ -15,7 +15,7 @@ import { skipText, stepText } from './text.js';
 interface Run {
   readonly cluster: Pick<Cluster, 'observe' | 'leadership'>;
   readonly space: Omit<Space, 'inspect' | 'hasHistoryBefore'>;
-  readonly claim: Pick<Claim, 'confirm'>;
+  readonly claim: Pick<RunClaim, 'confirm' | 'cover'>;
   /** Clear NOSPACE even if a quota is not known. */
   readonly force?: boolean | undefined;
   readonly timeoutMs: number;
@@ -56,7 +56,7 @@ export async function runMaintenance(work: Work, run: Run) {
         step = { ...step, onlyIfItPays: false, handsOver: seen.leader?.id === id && serving.length > 1 };
       }
       tell(stepText(step));
-      await runStep(step, seen, work, run);
+      await run.claim.cover(() => runStep(step, seen, work, run));
       taken.push(step);
       await allServe();
     } catch (thrown) {

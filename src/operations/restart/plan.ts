@@ -11,12 +11,13 @@ import { escapeControl } from '../../output/style.js';
 import { fitMessage } from '../../output/table.js';
 import { hasStopped, isRefusal, isSealed, memberIn, tellsStart } from './evidence.js';
 import type { Step } from './exec.js';
+import { afterUpgradeOf, judgeTurn, rollbackWarning, type VersionRules } from './versions.js';
 
 /** The value of `--accept-risk` for a cluster that needs each of its voters. */
 export const OUTAGE = 'outage';
 
 /** The cluster, and the operator's demands. */
-export interface Rules {
+export interface Rules extends VersionRules {
   readonly cluster: Cluster;
   readonly requireTolerance: number;
   readonly acceptsOutage: boolean;
@@ -24,9 +25,10 @@ export interface Rules {
   readonly mayRepair: boolean;
 }
 
-/** Whether a member runs, and stores the leader's entries. */
+/** Whether a member runs, stores the leader's entries, and serves clients. */
 export function serves(member: Member | undefined): boolean {
-  return member?.liveness === 'live' && member.replicates === true && !member.isStalled && !isRefusal(member.error);
+  if (member?.liveness !== 'live' || member.replicates !== true) return false;
+  return !member.isStalled && member.servingProblem === undefined && !isRefusal(member.error);
 }
 
 /** A member that does not serve comes first, and the leader last. The others keep their order. */
@@ -46,7 +48,9 @@ function causesOutage(seen: Observation, id: MemberId): boolean {
 /** Whether the leadership must move before this member stops. */
 export function handsOver(seen: Observation, id: MemberId, { leadership }: Cluster): boolean {
   const leader = leaderOf(seen);
-  return leader?.id === id && !causesOutage(seen, id) && leadership !== undefined && !leadership.isFixed?.(leader);
+  return (
+    leader?.id === id && !causesOutage(seen, id) && leadership !== undefined && !leadership.isFixed?.(leader, seen)
+  );
 }
 
 /** The reason why a member does not serve. */
@@ -82,9 +86,17 @@ export function planRestart(unordered: readonly Step[], seen: Observation, rules
   const steps = inOrder(unordered, seen).map((step) => ({
     ...step,
     handsOver: handsOver(seen, step.id, rules.cluster),
+    version: memberIn(seen, step.id)?.version || null,
   }));
   const chosen = steps.flatMap(({ id }) => memberIn(seen, id) ?? []);
-  return { steps, warnings: [...warningsOf(chosen, seen, rules)], refusal: refusalOf(chosen, seen, rules) };
+  const ids = chosen.map(({ id }) => id);
+  const forbidden = ids.map((id, at) => judgeTurn(id, afterUpgradeOf(ids.slice(0, at), seen), rules)).find(Boolean);
+  return {
+    steps,
+    warnings: [...warningsOf(chosen, seen, rules)],
+    noRollback: forbidden ? undefined : rollbackWarning(ids, seen, rules),
+    refusal: refusalOf(chosen, seen, rules) ?? forbidden,
+  };
 }
 
 function* warningsOf(chosen: readonly Member[], seen: Observation, { cluster }: Rules): Iterable<string> {
@@ -127,12 +139,16 @@ function refusalOf(chosen: readonly Member[], seen: Observation, rules: Rules): 
 }
 
 /** The steps and the warnings. */
-export function restartText({ steps, warnings }: ReturnType<typeof planRestart>): string {
+export function restartText({ steps, warnings, noRollback }: ReturnType<typeof planRestart>): string {
   const width = Math.max(...steps.map(({ name }) => name.length));
+  const versions = steps.map(({ version }) => version ?? '?');
+  const versionWidth = Math.max(...versions.map(({ length }) => length));
   const lines = steps.flatMap(({ name, command, handsOver }, at) => [
     ...(handsOver ? [`     ${name} hands over the leadership`] : []),
-    `${String(at + 1).padStart(3)}  ${name.padEnd(width)}  ${command}`,
+    `${String(at + 1).padStart(3)}  ${name.padEnd(width)}  ${versions[at]!.padEnd(versionWidth)}  ${command}`,
   ]);
-  const notes = warnings.map((warning) => fitMessage(`warning: ${escapeControl(warning)}`, 9));
+  const notes = [...warnings, ...(noRollback ? [noRollback] : [])].map((warning) =>
+    fitMessage(`warning: ${escapeControl(warning)}`, 9),
+  );
   return [...lines.map(escapeControl), ...notes].join('\n');
 }

@@ -8,14 +8,15 @@ import { normalizeAddress } from '../../base/address.js';
 import { orError, RaftctlError } from '../../base/errors.js';
 import { memberName } from '../../base/member-id.js';
 import { formatDuration } from '../../base/words.js';
-import type { Claim } from '../../clusters/claim.js';
 import { assess } from '../../diagnosis/assess.js';
 import { answers, membersOf, ofOneCluster } from '../../diagnosis/members.js';
 import type { Member, MemberId, Observation } from '../../model/observation.js';
+import type { RunClaim } from '../claiming.js';
 import { caughtUp } from '../waiting/conditions.js';
 import { hasRestarted, hasStopped, isRefusal, type Look, memberIn, tellsStart } from './evidence.js';
 import { runInShell, type Step } from './exec.js';
 import { handsOver, inOrder, obstacleTo, type Rules, serves, troubleOf } from './plan.js';
+import { judgeStep, judgeTurn, rollbackWarning, versionChange } from './versions.js';
 
 const pollMs = 250;
 const stayUpPollMs = 1000;
@@ -29,20 +30,31 @@ interface Options extends Rules {
   readonly timeoutMs: number;
   /** How long each member must stay up after its restart. A bad setting may end it only after some time. */
   readonly stayUpMs: number;
-  readonly claim: Pick<Claim, 'confirm'>;
+  readonly claim: Pick<RunClaim, 'confirm' | 'cover'>;
   /** The addresses that the operator has given, in canonical form. */
   readonly endpoints: readonly string[];
   readonly log: (line: string) => void;
+  /** Gets the warning that a later step ends the way back to the old version, as soon as that is known. */
+  readonly warn: (message: string) => void;
+  /** Is called just before that step. It throws to stop the run. */
+  readonly confirmLast: (name: string, warning: string) => Promise<void>;
 }
 
 /** A member that is back. `proven`: by its start time. */
-type Restarted = Pick<Step, 'id' | 'name'> & { readonly proven: boolean; readonly ms: number };
+interface Restarted extends Pick<Step, 'id' | 'name'> {
+  readonly proven: boolean;
+  readonly ms: number;
+  readonly versionBefore: string | null;
+  readonly versionAfter: string | null;
+}
 
 export class RestartRun {
   readonly restarted: Restarted[] = [];
   /** The steps that are not done. The one that has begun is the first. */
   remaining: readonly Step[];
   hasRunCommand = false;
+  /** Set if the product's rules for versions have stopped the run. The same command must not continue it then. */
+  forbidden: RaftctlError | undefined;
   readonly #options: Options;
   /** The members at the start. Each must be back in its role before the next one stops. */
   readonly #members: readonly Member[];
@@ -64,9 +76,15 @@ export class RestartRun {
       this.#options.log(`step ${this.restarted.length + 1} of ${length}: restart ${step.name}: ${step.command}`);
       const { look, proven } = await this.#restart(step, before);
       const ms = Math.round(look.endedMs - before.endedMs);
-      this.#options.log(`  ${step.name} is back after ${formatDuration(ms)}`);
+      const versionAt = ({ seen }: Look) => memberIn(seen, step.id)?.version || null;
+      const [versionBefore, versionAfter] = [versionAt(before), versionAt(look)];
+      const change = versionChange(versionBefore, versionAfter);
+      this.#options.log(`  ${step.name} is back after ${formatDuration(ms)}: ${change}`);
+      const later = inOrder(this.remaining.slice(1), look.seen).map(({ id }) => id);
+      const warning = rollbackWarning(later, look.seen, this.#options);
+      if (warning !== undefined) this.#options.warn(warning);
       last = await this.#seeStayUp(step, look);
-      this.restarted.push({ id: step.id, name: step.name, proven, ms });
+      this.restarted.push({ id: step.id, name: step.name, proven, ms, versionBefore, versionAfter });
       this.remaining = this.remaining.slice(1);
     }
   }
@@ -74,7 +92,8 @@ export class RestartRun {
   /** Waits until the next member may stop, and does not lead. @param last the look that ended the step before */
   async #prepare(last: Look | undefined): Promise<Look> {
     const { cluster, log } = this.#options;
-    const wait = this.#waiting();
+    let wait = this.#waiting();
+    let confirmed: MemberId | undefined;
     for (let handOvers = 0; ;) {
       await this.#options.claim.confirm();
       const look = await this.#look();
@@ -89,7 +108,17 @@ export class RestartRun {
       const obstacle = obstacleTo(id, look.seen, { ...this.#options, ...(last && { mayRepair: false }) });
       if (obstacle !== undefined) {
         await wait(obstacle);
+        continue;
+      }
+      this.#obey(judgeTurn(id, look.seen, this.#options));
+      const warning = confirmed === id ? undefined : rollbackWarning([id], look.seen, this.#options);
+      if (warning !== undefined) {
+        await this.#options.confirmLast(name, warning);
+        // The answer may have taken long, so all is checked again.
+        [confirmed, wait] = [id, this.#waiting()];
       } else if (!handsOver(look.seen, id, cluster)) {
+        if (look.seen.leader?.id === id && this.#members.length > 1)
+          log(`${name} leads, and stops without a hand-over`);
         this.remaining = steps;
         return look;
       } else {
@@ -123,6 +152,9 @@ export class RestartRun {
       const member = memberIn(look.seen, id);
       const assessment = assess(look.seen, cluster.advice);
       const isNew = hasRestarted(id, before, look, stopped.has(id));
+      // A member with a forbidden version may never catch up.
+      if (member !== undefined && answers(member) && (isNew ?? stopped.has(id)))
+        this.#obey(judgeStep(id, before.seen, look.seen, this.#options));
       if (member === undefined || !answers(member)) {
         await wait(`${name} is not back: ${troubleOf(id, assessment)}`);
       } else if (!(isNew ?? stopped.has(id))) {
@@ -173,7 +205,7 @@ export class RestartRun {
     const stopped = this.#stoppedIn(before, before);
     const ended = new AbortController();
     this.hasRunCommand = true;
-    const running = runInShell(command).finally(() => ended.abort());
+    const running = this.#options.claim.cover(() => runInShell(command)).finally(() => ended.abort());
     while (!ended.signal.aborted) {
       for (const one of this.#stoppedIn(await this.#look(), before)) stopped.add(one);
       const isUnseen = !stopped.has(id) && !tellsStart(memberIn(before.seen, id));
@@ -182,6 +214,11 @@ export class RestartRun {
     const failure = await running;
     if (failure !== undefined) throw stop(`the command for ${name} ${failure}`);
     return stopped;
+  }
+
+  #obey(forbidden: RaftctlError | undefined): void {
+    this.forbidden = forbidden;
+    if (forbidden) throw forbidden;
   }
 
   /** A member that stops out of turn shows a wrong command, or a setting that makes it crash. */

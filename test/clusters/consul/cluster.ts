@@ -32,6 +32,7 @@ export class ConsulServers extends Servers {
       ports: { ...api, server: ports.raft, serf_lan: ports.gossip, serf_wan: -1, dns: -1, grpc: -1 },
       retry_join: this.members.map((other) => `${host}:${other.ports.gossip}`),
       retry_interval: '1s',
+      encrypt: this.gossipKeys.get(name),
       performance: { raft_multiplier: 1 },
       autopilot: { cleanup_dead_servers: removesDead, server_stabilization_time: '1s', last_contact_threshold: '2s' },
       ...(tls && { ca_file: 'ca.crt', cert_file: 'server.crt', key_file: 'server.key', verify_outgoing: true }),

@@ -58,6 +58,8 @@ export abstract class Servers {
   readonly home = this.#folder.path;
   /** The product's variables for all commands. They name only the first server: see `endpoints`. */
   readonly env: Record<string, string> = {};
+  /** The gossip key that a server gets at its next start. The others have none. */
+  readonly gossipKeys = new Map<string, string>();
   /** A token with all rights. */
   token: string | undefined;
 

@@ -1,4 +1,6 @@
 /** Steps that the tests of Vault, Nomad and Consul share. */
+import { randomBytes } from 'node:crypto';
+import { globSync, rmSync } from 'node:fs';
 import { expect } from 'vitest';
 import type { DoctorData } from '../../../src/diagnosis/assess.js';
 import type { StatusData } from '../../../src/diagnosis/status-data.js';
@@ -87,6 +89,53 @@ export async function stalledVoterDoesNotCount(servers: Servers): Promise<void> 
   await servers.kill(sound);
   await expectExit(6, 'status');
   await Promise.all([broken, sound].map((name) => servers.restart(name)));
+  await untilHealthy(servers);
+}
+
+/**
+ * A server with a gossip key that the others lack follows in Raft, and answers each client with an error.
+ * @param withoutGossip a token that may not read gossip
+ */
+export async function wrongGossipKeyIsFound(servers: Servers, withoutGossip?: string): Promise<void> {
+  const [lonely = '', sound = ''] = await servers.followers();
+  servers.gossipKeys.set(lonely, randomBytes(32).toString('base64'));
+  await servers.kill(lonely);
+  // With a shorter log, it cannot win an election at its start.
+  await servers.write(await servers.leader());
+  await servers.start(lonely);
+  // No server hangs here, so no verdict should depend on the speed of this machine.
+  const patiently = <Data>(...args: string[]) =>
+    run<Data>(servers, servers.endpoints, ...args, '--dial-timeout', '30s');
+  const found = await poll(async () => {
+    const { json } = await patiently<DoctorData>('doctor');
+    return json.data?.findings.find(({ id }) => id === 'not-serving');
+  });
+  expect(found.what).toMatch(new RegExp(`^${lonely} is cut off from the gossip`));
+  await expect(servers.write(lonely)).rejects.toThrow(/leader/);
+  const commands = [
+    ['cluster', 'health'],
+    ['leader', 'transfer', lonely, '--yes'],
+    ['cluster', 'restart', '--exec', ': {name}', '--only', sound, '--dry-run'],
+  ];
+  const results = await Promise.all(commands.map((args) => patiently(...args)));
+  const errors = JSON.stringify(results.map(({ json }) => json.errors));
+  expect(
+    results.map(({ exitCode }) => exitCode),
+    errors,
+  ).toEqual([5, 9, 9]);
+  expect(results[1]?.json.errors[0]?.message).toContain('must not lead');
+
+  if (withoutGossip !== undefined) {
+    const args = ['doctor', '--json', '-e', servers.endpoints];
+    const { json } = await servers.raftctl<DoctorData>(args, { [servers.variables.token]: withoutGossip });
+    const what = expect.stringContaining(`${lonely} cannot forward calls`);
+    expect(json.data?.findings).toContainEqual(expect.objectContaining({ what }));
+  }
+
+  servers.gossipKeys.delete(lonely);
+  await servers.kill(lonely);
+  for (const file of globSync(`${servers.member(lonely).dataDir}/**/*.keyring`)) rmSync(file);
+  await servers.restart(lonely);
   await untilHealthy(servers);
 }
 

@@ -38,6 +38,7 @@ export class NomadServers extends Servers {
         enabled: true,
         bootstrap_expect: members,
         num_schedulers: 1,
+        encrypt: this.gossipKeys.get(name),
         server_join: { retry_join: this.members.map((other) => `${host}:${other.ports.gossip}`), retry_interval: '1s' },
       },
       ...(tls && { tls: { http: true, rpc: true, ...files } }),

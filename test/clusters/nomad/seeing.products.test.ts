@@ -8,6 +8,7 @@ import {
   raftPortsShowCertificates,
   stalledVoterDoesNotCount,
   untilHealthy,
+  wrongGossipKeyIsFound,
 } from '../hashicorp/stories.js';
 import { type NomadServers, startNomad } from './cluster.js';
 
@@ -59,6 +60,8 @@ describeWith('nomad', 'a Nomad cluster', () => {
   test('the certificates of the Raft ports are read', () => raftPortsShowCertificates(nomad));
   test('frozen followers prove no quorum', () => frozenFollowersProveNothing(nomad));
   test('a voter that cannot write does not count', () => stalledVoterDoesNotCount(nomad));
+  test('a server with a wrong gossip key is found', async () =>
+    wrongGossipKeyIsFound(nomad, await nomad.tokenWith('agent { policy = "read" }')));
   test('one endpoint is enough', () => oneEndpointIsEnough(nomad));
   test('the peers.json of doctor recovers a lost quorum', () => peersFileRecovers(nomad));
 });
