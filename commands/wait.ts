@@ -7,7 +7,7 @@ import { fitSentence, usualWidth } from '../src/output/table.js';
 export default class Wait extends FollowingCommand<typeof Wait> {
   static override summary = 'wait for a condition: leader, healthy, …';
   static override description =
-    'Conditions: leader, healthy, tolerance=N, config=stable, change=ID, version=X, node=ID:ready, node=ID:caught-up, node=ID:reachable, index>=N and index>=N@all. Exits with 0 when all are met at the same time, and with 8 on timeout. Exits with 5 if a condition can no longer be met, such as change=ID for an aborted change.';
+    'Conditions: leader, healthy, tolerance=N, voters=N, config=stable, change=ID, version=X, node=ID:ready, node=ID:caught-up, node=ID:reachable, index>=N and index>=N@all. Exits with 0 when all are met at the same time, and with 8 on timeout. Exits with 5 if a condition can no longer be met, such as change=ID for an aborted change.';
   static override examples = [
     'raftctl wait leader --timeout 30s',
     'raftctl wait node=4:caught-up healthy --timeout 5m',

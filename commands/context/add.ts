@@ -14,9 +14,9 @@ const { endpoints, kind, cacert, cert, key, 'tls-server-name': serverName, insec
 export default class ContextAdd extends ContextCommand<typeof ContextAdd> {
   static override summary = 'save a cluster and your credentials under a name';
   static override description = [
-    'Saves the flags that you give, and the variables that are set: RAFTCTL_*, or those of etcd, Vault, OpenBao, Nomad or Consul. It checks the files, asks no cluster, and does not change the current context.',
+    'Saves the flags that you give, and the variables that are set: RAFTCTL_*, or those of etcd, Vault, OpenBao, Nomad or Consul. It checks the files, and does not change the current context.',
     'A context holds only the path of a secret, so VAULT_TOKEN needs --token-file. Flags override variables. With -e, the variables of a product count only if they name one of the endpoints, since they may be for another cluster.',
-    '--from reads the manifest of kubeadm, or server/db/etcd/config of k3s or RKE2. The file of contexts and its fields: raftctl help config-file.',
+    '--from reads the manifest of kubeadm, or server/db/etcd/config of k3s or RKE2. Without -e, it asks that member for the others, and saves all. The file of contexts and its fields: raftctl help config-file.',
   ].join('\n\n');
   static override examples = [
     'raftctl context add test -e 10.0.0.1:7400,10.0.0.2:7400',
@@ -50,10 +50,16 @@ export default class ContextAdd extends ContextCommand<typeof ContextAdd> {
       throw usageError('a name has up to 63 letters, digits and the signs . _ @ -, and begins with a letter or digit');
     const warn = (code: WarningCode, message: string) => this.caution({ code, message });
     const { contexts: known } = await this.known();
-    const { fields, source } = await newContext({ name, typed, argv, env: process.env, known, warn });
-    const context = toContext(name, fields, file, (_, why) => {
-      throw usageError(why);
-    });
+    const { fields, source, ownUrls } = await newContext({ name, typed, argv, env: process.env, known, warn });
+    const checked = () =>
+      toContext(name, fields, file, (_, why) => {
+        throw usageError(why);
+      });
+    if (ownUrls !== undefined) {
+      const { otherMembers } = await import('../../src/cli/context/other-members.js');
+      fields.endpoints = [...new Set([...(fields.endpoints ?? []), ...(await otherMembers(checked(), ownUrls, warn))])];
+    }
+    const context = checked();
     const { result: action, written } = await editConfig(file, async (config) => {
       const old = (await this.known()).contexts.find((one) => one.name === name);
       if (JSON.stringify(old) === JSON.stringify(context)) return 'unchanged';

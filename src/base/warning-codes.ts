@@ -130,6 +130,7 @@ const contexts = {
   W_IGNORED: 'a variable has no effect, or was not saved',
   W_NAMESPACE: 'the namespace variable does not apply to Raft',
   W_NO_CONTEXT: 'the current context does not exist, or was just removed',
+  W_ONE_ENDPOINT: 'a context has only the member on this host, because that did not name the others',
   W_OPEN_KEY: 'other users can read a key or token file',
   W_OTHER_CONTEXT: 'the removed name now means a context in another file',
   W_OVERRIDDEN: "a variable or this folder's file overrides the context",

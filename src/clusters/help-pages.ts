@@ -49,17 +49,20 @@ Leases, users and roles remain the job of etcdctl.
 Under Kubernetes: raftctl help kubernetes
 The variables: raftctl help products`;
 
-const kubernetes = `The etcd of a Kubernetes control plane. On a host of kubeadm, as root:
+const kubernetes = `The etcd of kubeadm, k3s or RKE2. As root on a control-plane host, commands
+find it without flags. To change something, save it as a context first:
 
-  pki=/etc/kubernetes/pki/etcd
-  export ETCDCTL_ENDPOINTS=https://127.0.0.1:2379 ETCDCTL_CACERT=$pki/ca.crt
-  export ETCDCTL_CERT=$pki/healthcheck-client.crt
-  export ETCDCTL_KEY=$pki/healthcheck-client.key
+  raftctl context add prod --from /etc/kubernetes/manifests/etcd.yaml
+  raftctl context use prod
+
+For k3s and RKE2, the file is /var/lib/rancher/NAME/server/db/etcd/config.
 
 Is it healthy?         raftctl doctor
 What fills it?         raftctl kv usage
 Defragment it:         raftctl cluster maintain
 Back it up:            raftctl snapshot save --dir backups --keep 7
+Get objects back:      raftctl kv list --manifest --snapshot FILE
+Restore all of it:     raftctl snapshot restore plan FILE
 Expiring certificates: raftctl certs check
 
 Change objects with kubectl, never with kv put or kv delete.

@@ -55,6 +55,8 @@ export interface ManualPlan {
   /** The risks that this plan has needed. */
   readonly acceptedRisks: readonly { readonly id: string; readonly facts: readonly string[] }[];
   readonly steps: readonly ManualStep[];
+  /** After a recovery: the old number of voters, and the commands and `#` comments that return to it. */
+  readonly regrowth?: { readonly voters: number; readonly lines: readonly string[] };
 }
 
 export interface PlanSource {

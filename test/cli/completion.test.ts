@@ -60,7 +60,7 @@ test.each([
   ['help snapshot restore ', 'apply plan'],
   ['auth can-i kv p', 'put'],
   ['history --type leader,c', 'leader,config… leader,change…'],
-  ['wait ', 'leader healthy tolerance=… config=stable change=… version=… node=… index>=…'],
+  ['wait ', 'leader healthy tolerance=… voters=… config=stable change=… version=… node=… index>=…'],
   ['wait node=1:r', 'node=1:ready node=1:reachable'],
   ['node reset --accept-risk ', 'still-member…'],
   ['node unfence --accept-risk ', 'unidentified-node…'],

@@ -186,13 +186,13 @@ test('the restore plan of a static pod brings Kubernetes back to the backup', as
   ).data;
   expect(plan.encryptionKeys).toEqual(['aescbc:first', 'aesgcm:first', 'secretbox:first']);
   // The test is the kubelet, and the host is its only machine.
-  const standIns = 'scp() { :; }; crictl() { :; }; systemctl() { :; }';
+  const standIns = 'scp() { cp "$1" "${2#*:}"; }; crictl() { :; }; systemctl() { :; }';
   for (const { commands } of plan.steps.flatMap(({ machines }: { machines: unknown[] }) => machines)) {
     const script = commands.join(' && ').replaceAll(/(?<= |=)\/(etc|var)\//g, `${host.root}/$1/`);
-    if (script.includes('crictl'))
+    if (script.includes('crictl ps'))
       for (const program of ['kube-controller-manager', 'kube-apiserver', 'etcd']) await host.stop(program);
     await host.sh(`${standIns}; touch etc/kubernetes/manifests/kube-apiserver.yaml; ${script}`);
-    if (script.includes('stopped/etcd.yaml')) host.startEtcd();
+    if (script.includes(`mv ${host.root}/etc/kubernetes/stopped/etcd.yaml`)) host.startEtcd();
   }
   await encryptWith('aescbc');
   expect(

@@ -5,7 +5,7 @@ import { configFiles, type KnownContexts, listContexts } from '../../clusters/ch
 import { currentFolder, exportedNames, overridingVariable } from '../../clusters/choosing/resolve.js';
 import { BaseCommand } from '../command/base-command.js';
 
-/** Base class of the commands that show and change the configuration file. They ask no cluster. */
+/** Base class of the commands that show and change the configuration file. */
 export abstract class ContextCommand<C extends typeof Command> extends BaseCommand<C> {
   protected get files() {
     return configFiles(process.env, currentFolder());

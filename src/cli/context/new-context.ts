@@ -40,7 +40,11 @@ interface Request {
   warn(code: WarningCode, message: string): void;
 }
 
-type Exported = ExportedSettings & { readonly kind: string | undefined };
+type Exported = ExportedSettings & {
+  readonly kind: string | undefined;
+  /** Set if the endpoint is one member from a file: all client URLs of that member. */
+  readonly ownUrls?: readonly string[];
+};
 
 const fileSettings = ['cacert', 'caFolder', 'cert', 'key', 'token-file', 'password-file'] as const;
 const nouns = { 'token-file': 'token', 'password-file': 'password', cacert: 'certificate' };
@@ -58,6 +62,7 @@ export async function newContext(request: Request) {
     settings: exported,
     contents,
     leftOut,
+    ownUrls,
   } = typed.from === undefined ? await exportedFor(typed, env) : await hostedIn(typed.from, typed, env);
   refuseContents(contents, request);
   const settings = await withCheckedFiles({ ...exported, ...withoutBlanks(typed) }, warn);
@@ -85,13 +90,13 @@ export async function newContext(request: Request) {
     auth: withoutBlanks(auth),
     protected: typed.protected ? 'true' : undefined,
   });
-  return { fields, source };
+  return { fields, source, ownUrls };
 }
 
 /** The settings of a member name the cluster, so no variable counts. */
 async function hostedIn(file: string, { endpoints }: Typed, env: NodeJS.ProcessEnv): Promise<Exported> {
-  const { kind, urls, credentials, distribution, dataDir } = await readHosted(file, env);
-  const place = endpoints === undefined ? { urls, source: file } : { urls: endpoints, source: '--endpoints' };
+  const { kind, urls, ownUrls, credentials, distribution, dataDir } = await readHosted(file, env);
+  const place = endpoints === undefined ? { urls, ownUrls, source: file } : { urls: endpoints, source: '--endpoints' };
   return { kind, ...place, settings: { ...credentials, distribution, dataDir }, contents: [], leftOut: [] };
 }
 

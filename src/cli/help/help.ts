@@ -30,8 +30,11 @@ For scripts:       raftctl help scripting`;
 const procedures: Readonly<Record<string, string>> = {
   recover: `Only if the lost nodes will never come back: this can lose acknowledged writes.
 Nodes that are only cut off keep working: check from their side first.
-Otherwise start enough of them for a majority. Here nodes 1 and 2 have survived.
+Otherwise start enough of them for a majority.
 
+On etcd, this prints the steps: raftctl recover plan --lost NAME,NAME
+On Vault, Nomad and Consul, this does: raftctl doctor
+On raftctl's own nodes, if nodes 1 and 2 have survived:
 1. Stop every surviving node. On each, with its own directory and file:
      raftctl recover collect --data-dir data/1 --out n1.json
 2. Copy these files to one machine, and make one plan:
@@ -43,10 +46,12 @@ Otherwise start enough of them for a majority. Here nodes 1 and 2 have survived.
 4. Start the survivors as usual, then:
      raftctl recover verify rec.json
 
-No survivor? raftctl snapshot restore -h    On etcd: raftctl recover plan --help`,
-  'snapshot:restore': `The result is a new cluster, so the original may keep running. It does not have
-the writes that were made after the snapshot.
+No survivor? raftctl snapshot restore -h`,
+  'snapshot:restore': `The result does not have the writes that were made after the snapshot.
 
+On etcd, this prints the steps: raftctl snapshot restore plan FILE --kind etcd
+On Vault, Nomad and Consul, use the snapshot restore of their own tool.
+On raftctl's own nodes it makes a new cluster, so the original may keep running:
 1. Make one plan, with a --peer for each new voter:
      raftctl snapshot restore plan prod.snap --out restore.json \\
        --peer 1=10.0.9.1:7400 --peer 2=10.0.9.2:7400 --peer 3=10.0.9.3:7400

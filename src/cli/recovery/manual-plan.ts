@@ -47,7 +47,7 @@ async function mayBeForeign(path: string, identity: AgeIdentity | undefined): Pr
 }
 
 export async function manualPlanText(title: string, plan: ManualPlan, style: Style, options: TableOptions) {
-  const { sources, oldMembers, mayBeLost, notes, steps } = plan;
+  const { sources, oldMembers, mayBeLost, notes, steps, regrowth } = plan;
   const width = options.width ?? usualWidth;
   const list = (heading: string, lines: readonly string[]) =>
     [style.bold(heading), ...lines.map((line) => fitSentence(`  - ${escapeControl(line)}`, width, '    '))].join('\n');
@@ -74,6 +74,7 @@ export async function manualPlanText(title: string, plan: ManualPlan, style: Sty
     list('May be lost', mayBeLost),
     list('Notes', notes),
     ...steps.map((step, at) => stepText(step, at + 1, width, style)),
+    ...(regrowth ? [regrowthText(regrowth, style)] : []),
     'Nothing was changed. Finish each step on all its machines before the next.',
   ].join('\n\n');
 }
@@ -86,6 +87,11 @@ function stepText({ title, machines }: ManualStep, number: number, width: number
     return `  # ${member === null ? 'here' : `on ${escapeControl(shellWord(member))}`}\n${lines.join(' &&\n')}`;
   });
   return [style.bold(`${number}. ${title}`), ...blocks].join('\n');
+}
+
+function regrowthText({ voters, lines }: NonNullable<ManualPlan['regrowth']>, style: Style): string {
+  const heading = style.bold(`Then return to ${voters} voters, when you have the machines`);
+  return [heading, ...lines.map((line) => `  ${escapeControl(line)}`)].join('\n');
 }
 
 /** Gives each flag with a `=` in a long command its own line. Quoted text stays whole. */

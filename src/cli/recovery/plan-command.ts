@@ -110,7 +110,8 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
       ...step,
       machines: machines.map(({ member, commands }) => ({ member, commands: commands.map(connected) })),
     }));
-    const data = { ...plan, steps };
+    const regrowth = plan.regrowth && { ...plan.regrowth, lines: plan.regrowth.lines.map(connected) };
+    const data = { ...plan, steps, ...(regrowth && { regrowth }) };
     const text = await manualPlanText(title, data, this.style, this.tableOptions);
     return {
       data,

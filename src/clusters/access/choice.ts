@@ -50,6 +50,8 @@ export interface Site {
 export interface HostedCluster extends Site {
   readonly file: string;
   readonly urls: readonly string[];
+  /** All client URLs of that member. */
+  readonly ownUrls: readonly string[];
   readonly credentials: Credentials;
 }
 

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import { findMember, memberWord } from '../../base/member-id.js';
 import { isNodeName } from '../../base/node-names.js';
-import { formatDuration } from '../../base/words.js';
+import { counted, formatDuration } from '../../base/words.js';
 import { phaseNames, resultNames } from '../../client/wire-names.js';
 import type { Cluster } from '../../clusters/model.js';
 import { type Assessment, assess, degrades } from '../../diagnosis/assess.js';
@@ -102,6 +102,7 @@ const grammar: Readonly<Record<string, [RegExp, (...parameters: string[]) => Che
   leader: [/^leader$/, () => hasLeader],
   healthy: [/^healthy$/, () => isHealthy],
   'tolerance=N': [/^tolerance=(\d+)$/, (failures) => tolerates(Number(failures))],
+  'voters=N': [/^voters=(\d+)$/, (count) => hasVoters(Number(count))],
   'config=stable': [/^config=stable$/, () => isStable],
   'change=ID': [/^change=(\S+)$/, changeDone],
   'version=X': [/^version=(\S+)$/, runsVersion],
@@ -158,6 +159,15 @@ function tolerates(failures: number): Check {
       withoutLeader(cluster) ??
       (hasStopped ? { met: false, detail: 'writes have stopped' } : { met: quorum.tolerates >= failures, detail })
     );
+  };
+}
+
+function hasVoters(count: number): Check {
+  return (cluster) => {
+    if (cluster.seen.isPartial) return unknownMembers;
+    const voters = cluster.members.filter(({ role }) => role === 'voter');
+    const detail = `${counted(voters.length, 'voter')}: ${namesOf(voters, cluster.seen)}`;
+    return withoutLeader(cluster) ?? { met: voters.length === count, detail };
   };
 }
 

@@ -9,6 +9,10 @@ import { type EtcdCluster, startEtcd } from './cluster.js';
 /** A path that the commands must quote. `run` replaces it with the directory of each member. */
 const dataDir = "/it's a/dir";
 
+/** All members have one address, so each gets every copy. */
+const standIns = `systemctl() { :; }; mkdir -p on-infra{1,2,3}
+  scp() { for machine in on-*; do cp "$1" "$machine/\${2#*:}"; done; }`;
+
 /** Types the printed commands. Each machine is a folder with a link to its data directory; systemd is the test. */
 async function run(etcd: EtcdCluster, text: string): Promise<void> {
   const starts: Promise<void>[] = [];
@@ -20,7 +24,7 @@ async function run(etcd: EtcdCluster, text: string): Promise<void> {
       const own =
         member === undefined ? block : block.replaceAll(String.raw`/it'\''s a/dir`, etcd.member(member).dataDir);
       expect(
-        await etcd.shell(`scp() { cp "$1" "copies/\${2#*:}"; }; mkdir -p copies\n${member ? 'cd copies\n' : ''}${own}`),
+        await etcd.shell(`${standIns}\n${member ? `cd on-${member}\n` : ''}${own}`),
       ).toMatchObject({ exitCode: 0 });
     }
   }
@@ -80,8 +84,10 @@ describeWith('etcd', 'plans for etcd', () => {
     expect((await etcd.raftctl([...args, 'unused.db'])).stderr).toContain('the data of infra1 was not compared');
     expect(JSON.parse((await etcd.raftctl([...args, 'infra1', '--json'])).stdout).changed).toBe(false);
     const { stdout } = await etcd.raftctl([...args, 'infra1']);
-    expect(stdout).toMatch(/[12] later entr(?:y|ies) in the log of infra1/);
+    // The last write was acknowledged, and the log has not marked it as committed.
+    expect(stdout).toContain('base64 -d');
+    expect(stdout).not.toContain('later entr');
     await run(etcd, stdout);
-    expect(await etcd.etcdctl(['get', 'colour', '--print-value-only'])).toBe('green\n');
+    expect(await etcd.etcdctl(['get', 'colour', '--print-value-only'])).toBe('red\n');
   });
 });

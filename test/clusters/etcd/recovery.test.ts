@@ -1,10 +1,11 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, renameSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { manualPlanText } from '../../../src/cli/recovery/manual-plan.js';
+import { readControlPlane } from '../../../src/clusters/etcd/control-plane.js';
 import { distributionNamed } from '../../../src/clusters/etcd/distributions.js';
 import { parsePeers, recoveryPlan, restorePlan } from '../../../src/clusters/etcd/recovery/plans.js';
 import { newestFirst, type Source } from '../../../src/clusters/etcd/recovery/sources.js';
@@ -103,13 +104,41 @@ describe('a recovery of etcd', () => {
   });
 
   test('keeps the committed entries of a log, and counts those that the chosen data lacks', () => {
-    const log = { memberId: 'a1', clusterId: 'c', commit: 19, lastIndex: 20 };
+    const log = { memberId: 'a1', clusterId: 'c', commit: 19, lastIndex: 20, lastTerm: 2 };
     const sources = [live(2, 7), file('dir', 5, { type: 'directory', memberId: 'a1', log })];
     const kept = recover(sources);
     expect([chosen(kept), kept.mayBeLost[1]]).toEqual(['dir', '1 later entry in the log of dir']);
-    expect(kept.steps[1]?.title).toMatch(/^Apply the committed entries/);
+    expect(kept.steps[2]?.title).toMatch(/^Apply the log of dir/);
     const { mayBeLost } = recover(sources, five(), { base: 'm2' });
-    expect(mayBeLost[1]).toBe('3 later entries in the log of dir, 2 of them committed; to keep those, add --base dir');
+    expect(mayBeLost[1]).toBe('3 later entries in the log of dir, 2 of them committed; to keep them, add --base dir');
+  });
+
+  test('keeps the uncommitted entries of the latest log, unless another source has committed others', () => {
+    const commitMark = { file: 'last.wal', sha256: 'cd', offset: 8, record: Buffer.of(1) };
+    const copy = (n: number, commit: number, lastIndex: number, lastTerm: number) => {
+      const log = { memberId: `a${n}`, clusterId: 'c', commit, lastIndex, lastTerm };
+      const marked = { ...log, ...(lastIndex > commit && { commitMark }) };
+      return file(`dir${n}`, commit - 10, { type: 'directory', memberId: `a${n}`, log: marked });
+    };
+    const longer = recover([copy(1, 16, 16, 2), copy(2, 15, 20, 2)]);
+    expect([chosen(longer), longer.mayBeLost]).toEqual(['dir2', [expect.stringContaining('after index 20')]]);
+    expect(chosen(recover([copy(1, 15, 17, 3), copy(2, 15, 20, 2)]))).toBe('dir1');
+    const deposed = recover([copy(1, 16, 16, 3), copy(2, 15, 20, 2)]);
+    expect([chosen(deposed), deposed.mayBeLost[1]]).toEqual(['dir1', expect.stringMatching(/^4 later entries/)]);
+  });
+
+  test('says how to keep the log of a member on another machine', () => {
+    expect(recover(both).mayBeLost[1]).toMatch(/m2 has stored but not applied; to keep them, plan on its machine/);
+  });
+
+  test.each([
+    [undefined, 'raftctl member add m5=https://10.0.0.5:2380 --voter'],
+    ['kubeadm', 'kubeadm join'],
+    ['k3s', '"server:" and "token:"'],
+  ])('under %s ends with the way back to the old voters', (name, wanted) => {
+    const { regrowth } = recover(both.map((one) => ({ ...one, distribution: distributionNamed(name) })));
+    expect(regrowth?.lines.join('\n')).toContain(wanted);
+    expect(regrowth?.lines.at(-1)).toContain('voters=5');
   });
 });
 
@@ -157,7 +186,7 @@ describe('a restore of etcd', () => {
     const dataDir = join(folder.path, "etcd's");
     const base = file('a.db', 5);
     const plan = restorePlan({ sources: [base], old: [], endpoints: [] }, base, five(), { ...options(), dataDir });
-    const check = () => spawnSync('sh', ['-c', plan.steps[2]!.machines[0]!.commands[0]!], { encoding: 'utf8' });
+    const check = () => spawnSync('sh', ['-c', plan.steps[0]!.machines[1]!.commands.at(-1)!], { encoding: 'utf8' });
     expect(check()).toMatchObject({ status: 0, stdout: '', stderr: '' });
     mkdirSync(join(dataDir, 'default', 'member'), { recursive: true });
     expect(check()).toMatchObject({ status: 1, stdout: expect.stringContaining(`etcd may use ${dataDir}/default:`) });
@@ -191,14 +220,16 @@ describe("etcd's log", () => {
     return Buffer.concat([length, bytes, Buffer.alloc(padding)]);
   };
   const entry = (term: bigint, index: bigint) => record(2, numbers(0n, term, index));
+  const name = '0000000000000001-0000000000000008.wal';
   const ids = record(1, numbers(2n ** 64n - 1n, 12n));
   const log = Buffer.concat([ids, entry(1n, 8n), entry(1n, 9n), record(3, numbers(1n, 0n, 7n)), entry(2n, 8n)]);
 
+  // These records have no checksums, so none gives a commit mark.
   test('ends with its last whole entry, which may replace later ones', () => {
-    const end = { memberId: 'ffffffffffffffff', clusterId: 'c', commit: 7, lastIndex: 8 };
-    expect(logEndOf(Buffer.concat([log, Buffer.alloc(64)]), 8)).toEqual(end);
-    expect(logEndOf(log.subarray(0, -10), 8)).toEqual({ ...end, lastIndex: 9 });
-    expect(logEndOf(ids, 8)).toMatchObject({ lastIndex: 7 });
+    const end = { memberId: 'ffffffffffffffff', clusterId: 'c', commit: 7, lastIndex: 8, lastTerm: 2 };
+    expect(logEndOf(Buffer.concat([log, Buffer.alloc(64)]), name)).toEqual(end);
+    expect(logEndOf(log.subarray(0, -10), name)).toEqual({ ...end, lastIndex: 9, lastTerm: 1 });
+    expect(logEndOf(ids, name)).toMatchObject({ lastIndex: 7 });
   });
 
   test('is read up to any damage', async () => {
@@ -206,7 +237,7 @@ describe("etcd's log", () => {
       fc.property(fc.nat(log.length - ids.length), fc.uint8Array({ maxLength: 16 }), (at, bytes) => {
         const damaged = Buffer.from(log);
         Buffer.from(bytes).copy(damaged, ids.length + at);
-        expect(logEndOf(damaged, 8)).toBeDefined();
+        expect(logEndOf(damaged, name)).toBeDefined();
       }),
       { numRuns: 500 },
     );
@@ -230,9 +261,70 @@ describe('a plan under Kubernetes', () => {
     ).toMatchFileSnapshot(`plans/${name}.txt`);
   });
 
-  test('gives a database its hash, because k3s restores none without', () => {
-    expect(commands(planOf('k3s', { type: 'database' })).join('\n')).toMatch(
-      /sha256sum -c\n.*openssl dgst.*\n.*>>restore.*\n.*cluster-reset/,
+  test.each(['3.4.0', '3.6.0'])('gives a database of %s its hash, because k3s restores none without', (version) => {
+    expect(commands(planOf('k3s', { type: 'database', version })).join('\n')).toMatch(
+      /sha256sum -c\n.*openssl dgst[^\n]*sent.db\)\nnull: scp \S+sent.db .*cluster-reset/s,
     );
   });
+
+  test('of k3s moves no folder that is not its own', () => {
+    const base = file('old.db', 6, { distribution: distributionNamed('k3s') });
+    const planFor = (dataDir: string) =>
+      restorePlan({ sources: [base], old: [], endpoints: [] }, base, five(), { ...options(), dataDir });
+    expect(() => planFor('/var/lib/etcd')).toThrow('not a data directory');
+    expect(commands(planFor('/data/server/db/etcd/')).join('\n')).toMatch(/--cluster-reset.* --data-dir=\/data$/m);
+  });
+
+  const url = 'https://10.0.0.1:6443';
+  test.each<[string, boolean, Record<string, string>]>([
+    ['no settings', false, {}],
+    ['those of a founder', false, { 'config.yaml': `cluster-init: true\ntoken: t\n# server: ${url}` }],
+    ['both in config.yaml', true, { 'config.yaml': `token: "t"\nserver: '${url}'` }],
+    ['no token', false, { 'config.yaml': `server: ${url}\nagent-token: t\ntoken: "" # none` }],
+    ['a later, empty address', false, { 'config.yaml': `token: t\nserver: ${url}`, 'config.yaml.d/a.yml': `server: '' # ${url}` }],
+    ['a drop-in that is not read', false, { 'config.yaml': 'token: t', 'config.yaml.d/a.yaml.old': `server: ${url}` }],
+    ["Rancher's JSON", true, { 'config.yaml.d/50.yaml': JSON.stringify({ server: url, token: 't' }, null, 2) }],
+    ["the installer's variables", true, { env: `K3S_TOKEN='t'\nK3S_URL='${url}'` }],
+    ["the installer's flags", true, { env: "K3S_TOKEN='t'", flags: `--server ${url}` }],
+    ['short flags', true, { flags: `-s=${url} --token-file /t` }],
+    ['the URL of something else', false, { flags: `-t t --kube-apiserver-arg=oidc-issuer-url=${url}` }],
+  ])('lets a server of k3s with %s join: %s', (_, mayJoin, files) => {
+    const root = folderWith(files);
+    const systemctl = `systemctl() { case $5 in
+      EnvironmentFiles) echo '${root}/env (ignore_errors=yes)' ;;
+      ExecStart) echo '{ path=/bin/k3s ; argv[]=/bin/k3s server ${files['flags'] ?? ''} ; pid=0 }' ;; esac; }`;
+    const [guard = ''] = planOf('k3s').steps.find(({ title }) => title.includes('join'))!.machines[0]!.commands;
+    const { status, stderr } = spawnSync('sh', ['-c', `${systemctl}\n${guard.replaceAll('/etc/rancher/k3s', root)}`]);
+    expect([status, `${stderr}`]).toEqual(mayJoin ? [0, ''] : [1, expect.stringContaining(`"server: ${url}"`)]);
+  });
+
+  test.each([
+    [['--data-dir=/var/lib/etcd'], '/srv/data'],
+    [['--data-dir', '/var/lib/etcd/new/'], '/srv/data/new'],
+    [['--data-dir=/var/lib/etcd-2'], '/srv/lib/part/etcd-2'],
+  ])('finds %s of a pod on the host', async (flags, dataDir) => {
+    const volumeMounts = [
+      { name: 'lib', mountPath: '/var/lib', subPath: 'part' },
+      { name: 'data', mountPath: '/var/lib/etcd/' },
+      { name: 'pki', mountPath: '/pki' },
+    ];
+    const args = [...flags, '--trusted-ca-file=/pki/ca.crt', '--listen-client-urls=https://h:1'];
+    const volumes = volumeMounts.map(({ name }) => ({ name, hostPath: { path: `/srv/${name}` } }));
+    const spec = { containers: [{ name: 'etcd', command: ['etcd'], args, volumeMounts }], volumes };
+    const root = folderWith({ 'etcd.yaml': JSON.stringify({ kind: 'Pod', spec }) });
+    expect(await readControlPlane(join(root, 'etcd.yaml'), '/host')).toMatchObject({
+      dataDir,
+      credentials: { cacert: '/host/srv/pki/ca.crt', key: '/host/srv/pki/healthcheck-client.key' },
+    });
+  });
 });
+
+function folderWith(files: Readonly<Record<string, string>>): string {
+  const { path, remove } = temporaryFolder();
+  onTestFinished(remove);
+  for (const [name, contents] of Object.entries(files)) {
+    mkdirSync(dirname(join(path, name)), { recursive: true });
+    writeFileSync(join(path, name), contents);
+  }
+  return path;
+}

@@ -16,9 +16,10 @@ import {
   Risk,
 } from '../../recovery.js';
 import { isMemberName } from './old-members.js';
+import type { Decision } from './procedure.js';
 import type { Source } from './sources.js';
-import { committedIn, covers, needsReplay } from './sources.js';
-import { type Decision, stepsOf } from './steps.js';
+import { committedIn, covers, keptIn, latestLogFirst, needsReplay } from './sources.js';
+import { stepsOf } from './steps.js';
 
 type Presence = Pick<OldMember, 'name' | 'state' | 'evidence'>;
 
@@ -53,7 +54,7 @@ export function restorePlan(
   };
   // A file without members is an export of raftctl's own nodes, and that move loses nothing.
   const keepsRevisions = base.members.length === 0;
-  const decision = { base, sources: found.sources, members, others: [], hasOldData: false, keepsRevisions };
+  const decision = { base, sources: found.sources, members, others: [], missing: [], hasOldData: false, keepsRevisions };
   const mayBeLost = [`all that was written after ${endOf(base)}`, ...knownLosses(base, found.sources)];
   return finish(found, decision, [running, unreachable(found)], mayBeLost, options);
 }
@@ -67,7 +68,7 @@ export function recoveryPlan(found: Found, request: RecoveryRequest, options: Pl
   const usable = sources.filter(({ problem }) => problem === null);
   const base =
     request.base === undefined
-      ? (usable.find((one) => needsReplay(one) && usable.every((other) => covers(one, other))) ?? usable[0])
+      ? (latestLogFirst(usable).find((one) => needsReplay(one) && usable.every((other) => covers(one, other))) ?? usable[0])
       : usable.find(({ name, memberId }) => [name, memberId].includes(request.base));
   if (base === undefined) {
     const facts = sources.map(({ name, problem }) => `${name}: ${problem ?? 'can be used'}`);
@@ -88,14 +89,17 @@ export function recoveryPlan(found: Found, request: RecoveryRequest, options: Pl
   };
   const others = survivors.filter((member) => !members.includes(member)).map(({ name }) => name);
   const mayBeLost = [
-    `writes after ${endOf(base)}: the lost members may have acknowledged some that no survivor has applied`,
+    `writes after ${endOf(base)}: the lost members may have acknowledged some that the chosen data lacks`,
     ...knownLosses(base, sources),
+    ...unreadLogs(sources),
   ];
-  const decision = { base, sources, members, others, hasOldData: true, keepsRevisions: false };
+  const voters = old.filter(({ role }) => role !== 'learner');
+  const missing = voters.filter((one) => !members.includes(one)).slice(0, Math.max(0, voters.length - members.length));
+  const decision = { base, sources, members, others, missing, hasOldData: true, keepsRevisions: false };
   return finish(found, decision, [running, unreachable(found), notLatest], mayBeLost, options);
 }
 
-const endOf = (base: Source) => (needsReplay(base) ? `index ${committedIn(base)}` : `revision ${base.revision}`);
+const endOf = (base: Source) => (needsReplay(base) ? `index ${keptIn(base)}` : `revision ${base.revision}`);
 
 const copyHint = 'stop each survivor that sends no snapshot, copy its data directory here, and name that copy';
 
@@ -115,7 +119,7 @@ function finish(
   const members = decision.members.map(({ name, peerAddresses }) => ({ name, peerAddresses }));
   const dropped = old.filter((member) => !members.some((one) => sharesAddress(one, member))).map(({ name }) => name);
   const { encryptionKeys = [] } = decision.base;
-  const { steps, notes } = stepsOf(decision, options);
+  const { notes, ...steps } = stepsOf(decision, options);
   return {
     sources: sources.map((source) => {
       const { name, type, revision, index, problem } = source;
@@ -135,7 +139,7 @@ function finish(
           ]),
     ],
     acceptedRisks: raised.map(({ id, facts }) => ({ id, facts })),
-    steps,
+    ...steps,
   };
 }
 
@@ -226,18 +230,26 @@ function unseenSurvivors(survivors: readonly OldMember[], sources: readonly Sour
 
 /** The entries of a log that the plan does not keep. */
 function knownLosses(base: Source, sources: readonly Source[]): string[] {
-  const kept = Math.max(base.index ?? 0, committedIn(base));
+  const kept = Math.max(base.index ?? 0, keptIn(base));
   const inLogs = sources.flatMap((source) => {
     const { name, type, log } = source;
-    if (type === 'member' || type === 'snapshot') return [];
+    if (type === 'snapshot' || (type === 'member' && log === undefined)) return [];
     if (log === undefined) return `the last writes of ${name}: its log was not read, and may be ahead of it`;
     if (log.lastIndex <= kept) return [];
     const committed = Math.max(0, committedIn(source) - kept);
-    const remedy = `, ${committed} of them committed; to keep those, add --base ${shellWord(name)}`;
+    const remedy = keptIn(source) > kept ? `; to keep them, add --base ${shellWord(name)}` : '';
     const entries = counted(log.lastIndex - kept, 'later entry', 'later entries');
-    return `${entries} in the log of ${name}${committed > 0 ? remedy : ''}`;
+    return `${entries} in the log of ${name}${committed > 0 ? `, ${committed} of them committed` : ''}${remedy}`;
   });
   return [...newerSources(base, sources), ...inLogs];
+}
+
+/** A member's snapshot has only the entries that it has applied. */
+function unreadLogs(sources: readonly Source[]): string[] {
+  const isUnread = ({ type, memberId }: Source) =>
+    type === 'member' && !sources.some((one) => one.memberId === memberId && one.log !== undefined);
+  const remedy = 'to keep them, plan on its machine, or name a copy of its data directory from after its stop';
+  return sources.filter(isUnread).map(({ name }) => `entries that ${name} has stored but not applied; ${remedy}`);
 }
 
 /** Parses `NAME=URL`. A name that is given twice has several URLs. @throws RaftctlError E_USAGE */

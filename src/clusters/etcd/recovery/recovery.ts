@@ -4,6 +4,8 @@
  *     recovery.ts ─► sources.ts ─► wal.ts     reads the members and the files
  *          ├───────► old-members.ts           probes the old members
  *          └───────► plans.ts ─► steps.ts     chooses and checks, and writes the commands
+ *                                  ├─► plain-data.ts, bump.ts              prepare the data
+ *                                  └─► by-etcdutl.ts, by-service.ts        fit the host; see procedure.ts
  */
 
 import { isAbsolute } from 'node:path';
@@ -12,11 +14,12 @@ import { memberName } from '../../../base/member-id.js';
 import type { Site } from '../../access/choice.js';
 import type { PlanOptions, Recovery } from '../../recovery.js';
 import type { EtcdConnection } from '../connection.js';
+import { dataDirOf, distributionNamed } from '../distributions.js';
 import type { PeerPorts } from '../peer-ports.js';
 import type { Survey } from '../survey.js';
 import { probeEndpoints, probeMembers } from './old-members.js';
 import { parsePeers, recoveryPlan, restorePlan, sharesAddress, unknownRoles } from './plans.js';
-import { memberSources, newestFirst, readSource, type Source } from './sources.js';
+import { memberSources, newestFirst, readSource, type Source, withLocalLog } from './sources.js';
 
 export function etcdRecovery(connection: EtcdConnection, ports: PeerPorts, site: Site): Recovery {
   const onSite = (options: PlanOptions) => ({
@@ -69,7 +72,10 @@ export function etcdRecovery(connection: EtcdConnection, ports: PeerPorts, site:
     async planRecovery(request, options) {
       const { files, survey, endpoints, live } = await gather(request.files, options);
       if (survey !== undefined) refuseLeader(survey);
-      const sources = newestFirst([...files, ...live]);
+      const { dataDir, distribution } = onSite(options);
+      const withLog = (member: Source) =>
+        withLocalLog(member, dataDir ?? dataDirOf(distributionNamed(distribution) ?? member.distribution));
+      const sources = newestFirst([...files, ...(await Promise.all(live.map(withLog)))]);
       const old = await probeMembers(sources[0]?.members ?? [], survey, ports);
       return recoveryPlan({ sources, old, endpoints }, request, onSite(options));
     },

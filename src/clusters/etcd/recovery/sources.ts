@@ -32,6 +32,8 @@ export interface Source extends Omit<PlanSource, 'isChosen'> {
   readonly encryptionKeys?: readonly string[];
   /** Undefined for a member. */
   readonly file?: StoredFile | undefined;
+  /** Its data directory on this machine, and the log there. */
+  readonly directory?: string | undefined;
   readonly log?: LogEnd | undefined;
   /** The types of its alarms. */
   readonly alarms: readonly string[];
@@ -88,6 +90,7 @@ export async function readSource(
     distribution: signs.distribution,
     encryptionKeys: signs.needed.labels(),
     file: { path, sha256, packing: input.packing, identity: input.identity?.path },
+    directory: isDirectory ? name : undefined,
     log,
     alarms: [...contents.alarms],
     mayLackNames: contents.mayHaveOldRecords,
@@ -100,9 +103,23 @@ export function committedIn({ log }: Source): number {
   return log === undefined ? 0 : Math.min(log.commit, log.lastIndex);
 }
 
-/** etcd writes its database up to 100 ms after its log, so a crash can leave committed entries in the log alone. */
+/** The index up to which a replay applies its log. 0 without a log. */
+export function keptIn(source: Source): number {
+  return source.log?.commitMark ? source.log.lastIndex : committedIn(source);
+}
+
+/** Whether its log has entries that its database lacks. etcd writes that only after the commit, and up to 100 ms later. */
 export function needsReplay(source: Source): boolean {
-  return committedIn(source) > (source.index ?? 0);
+  return keptIn(source) > (source.index ?? 0);
+}
+
+/** Adds the log of a running member, if it has its data in this folder of this machine. No call of etcd shows a log. */
+export async function withLocalLog(member: Source, directory: string): Promise<Source> {
+  // Without pre-votes, each election changes the log, and the plan would be outdated at once.
+  if (member.version?.startsWith('3.4.')) return member;
+  const log = await readLogEnd(join(directory, 'member', 'wal'));
+  const isOwn = log !== undefined && log.memberId === member.memberId && log.clusterId === member.clusterId;
+  return isOwn ? { ...member, directory, log } : member;
 }
 
 /** The members that answer. A snapshot of one has all that it has applied. */
@@ -139,7 +156,16 @@ function listedMembers({ members }: Survey): SnapshotMember[] {
 
 /** Whether the log of one source has all that another one has applied or committed. */
 export function covers(source: Source, other: Source): boolean {
-  return other.index !== null && committedIn(source) >= Math.max(other.index, committedIn(other));
+  const [own, theirs] = [source.log, other.log];
+  // Entries of one term come from one leader, so the longer log contains the shorter one. Paper §5.3.
+  const hasSameLeader = own !== undefined && own.lastTerm > 0 && own.lastTerm === theirs?.lastTerm;
+  const certain = hasSameLeader ? keptIn(source) : committedIn(source);
+  return other.index !== null && certain >= Math.max(other.index, committedIn(other));
+}
+
+/** The log that Raft would elect comes first. Paper §5.4.1. */
+export function latestLogFirst(sources: readonly Source[]): Source[] {
+  return sources.toSorted((a, b) => (b.log?.lastTerm ?? 0) - (a.log?.lastTerm ?? 0) || keptIn(b) - keptIn(a));
 }
 
 /** The revision decides. The index then finds changes of leases and users, but etcd 3.4 does not always store it. */
