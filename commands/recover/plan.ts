@@ -30,7 +30,7 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   static override description = [
     'Reads the files from recover collect, and shows which log is kept, which entries become committed, what may be lost, and the new voters. Make one plan, and apply that same plan everywhere.',
     'Every node must be collected or in --lost. Exits with 9 if a leader or a lost node may be running, because the result would be two clusters. It also exits with 9 if the survivors can elect a leader without a recovery.',
-    'On etcd it only prints the commands for each machine. It compares the members that answer with the snapshots and copied data directories that you name. It exits with 9 if a lost member runs, or if the state of any member is unknown.',
+    'On etcd it only prints the commands for each machine. It compares the members that answer with the snapshots and copied data directories that you name. On a survivor’s machine it also keeps the entries that only its log has. It exits with 9 if a lost member runs, or if the state of any member is unknown.',
   ].join('\n\n');
   static override examples = [
     'raftctl recover plan n1.json n2.json --lost 3,4,5 --dry-run',

@@ -1,5 +1,6 @@
 /** A plan fits its host, proves its end, and leaves nothing behind. The judge is the printed plan, typed literally. */
-import { expect, test } from 'vitest';
+import { spawnSync } from 'node:child_process';
+import { beforeEach, expect, test } from 'vitest';
 import { distributionNamed } from '../../src/clusters/etcd/distributions.js';
 import { describeWith } from '../clusters/describe-with.js';
 import { waitUntil } from '../wait-until.js';
@@ -20,7 +21,9 @@ const revisionOf = async (machine: Machine): Promise<number> =>
 async function backUpAndGoOn(here: Machine): Promise<number> {
   await waitUntil(() => here.etcdctl('put /registry/colour green').catch(() => false));
   await here.etcdctl('put /registry/pods/finished x');
-  await here.sh(`age-keygen -o key && raftctl snapshot save backup -e ${here.clientUrl} --recipient $(age-keygen -y key)`);
+  await here.sh(
+    `age-keygen -o key && raftctl snapshot save backup -e ${here.clientUrl} --recipient $(age-keygen -y key)`,
+  );
   for (const colour of ['blue', 'black', 'white', 'grey', 'red']) await here.etcdctl(`put /registry/colour ${colour}`);
   return revisionOf(here);
 }
@@ -55,6 +58,8 @@ spec:
 `;
 
 describeWith('etcd', 'a printed plan', () => {
+  beforeEach(({ skip }) => skip(spawnSync('etcd', ['--version']).stdout.includes(' 3.4.'), 'etcd 3.4 has no etcdutl'));
+
   test.each([
     ['k3s', 'k3s', 6443],
     ['rke2', 'rke2-server', 9345],
@@ -109,7 +114,9 @@ describeWith('etcd', 'a printed plan', () => {
     await here.sh(distributionNamed('kubeadm')!.restart);
     expect(here.read('log')).toContain('received signal; shutting down');
     expect(await here.sh('raftctl member list')).toContain('m2');
-    expect((await here.run(`raftctl context add late --from ${MANIFEST}`)).stderr).toContain('only the member on this host');
+    expect((await here.run(`raftctl context add late --from ${MANIFEST}`)).stderr).toContain(
+      'only the member on this host',
+    );
   });
 
   test('of a recovery keeps the log of a running survivor, and returns to the old voters', async () => {

@@ -146,7 +146,11 @@ async function ask(context: Context, question: Question, timing: Timing) {
 }
 
 /** A connector that no variable affects. */
-export function connectorOf(context: Context, timing: Timing, warn: (code: WarningCode, message: string) => void): Connector {
+export function connectorOf(
+  context: Context,
+  timing: Timing,
+  warn: (code: WarningCode, message: string) => void,
+): Connector {
   const { timeout, 'dial-timeout': dialTimeout, 'no-discover': noDiscover } = timing;
   return new Connector({
     only: context,

@@ -41,7 +41,8 @@ export const OF_SYSTEM = '--label=io.kubernetes.pod.namespace=kube-system';
 const stopContainer = (crictl: string) =>
   `${crictl} ps -q ${OF_SYSTEM} --name=^etcd$ | xargs ${crictl} stop --timeout 30`;
 
-const deleting = (nodes: readonly string[]) => `kubectl delete node --ignore-not-found ${nodes.map(shellWord).join(' ')}`;
+const deleting = (nodes: readonly string[]) =>
+  `kubectl delete node --ignore-not-found ${nodes.map(shellWord).join(' ')}`;
 
 const kubeadm: Distribution = {
   name: 'kubeadm',
@@ -88,7 +89,10 @@ const rke2Crictl = '/var/lib/rancher/rke2/bin/crictl -c /var/lib/rancher/rke2/ag
 /** RKE2 comes before kubeadm, because it has static pods too. They outlive its service. */
 export const distributions: readonly Distribution[] = [
   ofRancher({ program: 'k3s', unit: 'k3s', joinPort: 6443, stop: [] }, 'systemctl restart k3s'),
-  ofRancher({ program: 'rke2', unit: 'rke2-server', joinPort: 9345, stop: ['rke2-killall.sh'] }, stopContainer(rke2Crictl)),
+  ofRancher(
+    { program: 'rke2', unit: 'rke2-server', joinPort: 9345, stop: ['rke2-killall.sh'] },
+    stopContainer(rke2Crictl),
+  ),
   kubeadm,
 ];
 

@@ -23,9 +23,9 @@ async function run(etcd: EtcdCluster, text: string): Promise<void> {
       await Promise.all(starts);
       const own =
         member === undefined ? block : block.replaceAll(String.raw`/it'\''s a/dir`, etcd.member(member).dataDir);
-      expect(
-        await etcd.shell(`${standIns}\n${member ? `cd on-${member}\n` : ''}${own}`),
-      ).toMatchObject({ exitCode: 0 });
+      expect(await etcd.shell(`${standIns}\n${member ? `cd on-${member}\n` : ''}${own}`)).toMatchObject({
+        exitCode: 0,
+      });
     }
   }
   expect(starts).not.toEqual([]);

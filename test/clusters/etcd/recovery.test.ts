@@ -281,7 +281,11 @@ describe('a plan under Kubernetes', () => {
     ['those of a founder', false, { 'config.yaml': `cluster-init: true\ntoken: t\n# server: ${url}` }],
     ['both in config.yaml', true, { 'config.yaml': `token: "t"\nserver: '${url}'` }],
     ['no token', false, { 'config.yaml': `server: ${url}\nagent-token: t\ntoken: "" # none` }],
-    ['a later, empty address', false, { 'config.yaml': `token: t\nserver: ${url}`, 'config.yaml.d/a.yml': `server: '' # ${url}` }],
+    [
+      'a later, empty address',
+      false,
+      { 'config.yaml': `token: t\nserver: ${url}`, 'config.yaml.d/a.yml': `server: '' # ${url}` },
+    ],
     ['a drop-in that is not read', false, { 'config.yaml': 'token: t', 'config.yaml.d/a.yaml.old': `server: ${url}` }],
     ["Rancher's JSON", true, { 'config.yaml.d/50.yaml': JSON.stringify({ server: url, token: 't' }, null, 2) }],
     ["the installer's variables", true, { env: `K3S_TOKEN='t'\nK3S_URL='${url}'` }],

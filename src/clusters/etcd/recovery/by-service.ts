@@ -39,7 +39,10 @@ export function byService(
   return {
     checks: [
       `type ${[program, ...stop].join(' ')}`,
-      required(`[ -d ${shellWord(dataDir)} ]`, `no ${dataDir}: plan again with --data-dir, or create it on a new machine`),
+      required(
+        `[ -d ${shellWord(dataDir)} ]`,
+        `no ${dataDir}: plan again with --data-dir, or create it on a new machine`,
+      ),
     ],
     prepare: { programs, commands },
     receivers: [first],

@@ -54,7 +54,15 @@ export function restorePlan(
   };
   // A file without members is an export of raftctl's own nodes, and that move loses nothing.
   const keepsRevisions = base.members.length === 0;
-  const decision = { base, sources: found.sources, members, others: [], missing: [], hasOldData: false, keepsRevisions };
+  const decision = {
+    base,
+    sources: found.sources,
+    members,
+    others: [],
+    missing: [],
+    hasOldData: false,
+    keepsRevisions,
+  };
   const mayBeLost = [`all that was written after ${endOf(base)}`, ...knownLosses(base, found.sources)];
   return finish(found, decision, [running, unreachable(found)], mayBeLost, options);
 }
@@ -68,7 +76,8 @@ export function recoveryPlan(found: Found, request: RecoveryRequest, options: Pl
   const usable = sources.filter(({ problem }) => problem === null);
   const base =
     request.base === undefined
-      ? (latestLogFirst(usable).find((one) => needsReplay(one) && usable.every((other) => covers(one, other))) ?? usable[0])
+      ? (latestLogFirst(usable).find((one) => needsReplay(one) && usable.every((other) => covers(one, other))) ??
+        usable[0])
       : usable.find(({ name, memberId }) => [name, memberId].includes(request.base));
   if (base === undefined) {
     const facts = sources.map(({ name, problem }) => `${name}: ${problem ?? 'can be used'}`);

@@ -64,7 +64,8 @@ export function logEndOf(file: Buffer, name: string): LogEnd | undefined {
     // An entry replaces all that have its index or a later one.
     if (type === RecordType.entry) last = { term: field(2), index: field(3) };
     // So does a snapshot from a later leader.
-    if (type === RecordType.snapshot && field(2) > last.term && last.term > 0n) last = { term: field(2), index: field(1) };
+    if (type === RecordType.snapshot && field(2) > last.term && last.term > 0n)
+      last = { term: field(2), index: field(1) };
     if (type === RecordType.hardState) state = { term: field(1), vote: field(2), commit: field(3) };
   }
   if (ids === undefined) return undefined;
