@@ -186,7 +186,7 @@ test('the restore plan of a static pod brings Kubernetes back to the backup', as
   ).data;
   expect(plan.encryptionKeys).toEqual(['aescbc:first', 'aesgcm:first', 'secretbox:first']);
   // The test is the kubelet, and the host is its only machine.
-  const standIns = 'scp() { cp "$1" "${2#*:}"; }; crictl() { :; }; systemctl() { :; }';
+  const standIns = `scp() { cp "$1" "\${2#*:}"; }; crictl() { :; }; systemctl() { :; }`;
   for (const { commands } of plan.steps.flatMap(({ machines }: { machines: unknown[] }) => machines)) {
     const script = commands.join(' && ').replaceAll(/(?<= |=)\/(etc|var)\//g, `${host.root}/$1/`);
     if (script.includes('crictl ps'))
