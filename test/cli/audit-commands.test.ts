@@ -124,7 +124,9 @@ test('history has commands and elections in one list', async () => {
 
 test('a call without a recorded end is not shown as failed', () => {
   const event = toEventData(toEvent(record(15, 'ops', 'snapshot save', 'node 1', 'begun', '')));
-  expect(timelineText([event], { headers: false, width: undefined })).toContain('snapshot save: node 1: begun, no end recorded');
+  expect(timelineText([event], { headers: false, width: undefined })).toContain(
+    'snapshot save: node 1: begun, no end recorded',
+  );
 });
 
 test('the timeline fits 80 columns, and keeps a claimed name with its mark', () => {

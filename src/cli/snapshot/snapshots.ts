@@ -21,10 +21,7 @@ export abstract class SnapshotsCommand<C extends typeof Command> extends Cluster
   static override kind = 'SnapshotList';
 
   /** Asks the given nodes in parallel, or all nodes if none is given. One failure does not hide the other results. */
-  protected async onEachNode(
-    given: readonly number[],
-    ask: (client: Client, id: number) => Promise<SnapshotInfo[]>,
-  ) {
+  protected async onEachNode(given: readonly number[], ask: (client: Client, id: number) => Promise<SnapshotInfo[]>) {
     const client = await orError(this.nodes({}, given.length > 0));
     // If no node answers, each given one is listed as failed.
     if (client instanceof RaftctlError && (given.length === 0 || client.code === 'E_USAGE')) throw client;
