@@ -1,6 +1,7 @@
 /** A slow member logs thousands of warnings. Those that follow each other become one burst. */
 import { formatLatency } from '../base/units.js';
 import { counted } from '../base/words.js';
+import { detached, type Moment } from './evidence.js';
 import type { Slowness } from './facts.js';
 
 /** A longer time without a warning ends a burst. */
@@ -28,13 +29,9 @@ class Tally {
   }
 }
 
-/** A part of a string keeps the whole string in memory, and a line is a part of a large chunk. */
-export function detached(text: string): string {
-  return Buffer.from(text).toString();
-}
-
 export class Burst {
-  toMs: number;
+  last: Moment;
+  error = '';
   count = 0;
   worstMs = 0;
   readonly callers = new Tally();
@@ -42,13 +39,14 @@ export class Burst {
 
   constructor(
     readonly of: Slowness['of'],
-    readonly fromMs: number,
+    readonly first: Moment,
   ) {
-    this.toMs = fromMs;
+    this.last = first;
   }
 
-  add({ ms, caller, key }: Slowness, atMs: number): void {
-    this.toMs = Math.max(this.toMs, atMs);
+  add({ ms, caller, key, error = '' }: Slowness, at: Moment): void {
+    if (at.atMs >= this.last.atMs) this.last = at;
+    if (this.count === 0) this.error = detached(error);
     this.count++;
     this.worstMs = Math.max(this.worstMs, ms);
     if (caller) this.callers.add(caller, ms);
@@ -57,6 +55,7 @@ export class Burst {
 
   /** `logged 3 slow flushes, of up to 1.1s`. */
   text(): string {
+    if (this.of === 'space') return `logged ${counted(this.count, 'failure')} for lack of space: ${this.error}`;
     const [one, many] = nouns[this.of];
     const lists = Object.entries({ callers: this.callers.worst(), keys: this.prefixes.worst() })
       .filter(([, names]) => names.length > 0)

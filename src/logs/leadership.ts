@@ -1,145 +1,110 @@
-/**
- * Who led, and when there was no leader. One member without a leader may only be cut off. So the cluster counts as
- * leaderless once a majority has no leader or is away, and that time begins with the first line that shows the loss.
- */
-import { majority } from '../base/majority.js';
-import type { Absence } from './presence.js';
-import type { Mark, Recording } from './recorder.js';
+/** The elections, and the times in which each member knew no leader. */
+import { joined, lastBegun, type Moment, type Span } from './evidence.js';
+import type { IsRemoved } from './membership.js';
+import { type Mark, type Recording, type Run, subjectOf, writerOf } from './recording.js';
 
-/** The members notice the loss of a leader within this time of each other. Vault's timeouts are the longest. */
-const noticeMs = 15_000;
-/** A member that is back needs at most this long to find the leader. */
-const returnMs = 3000;
-/** The first leader of a new cluster has at most this term. */
-const firstTermMax = 3;
+/** The members log one election within this time of each other. */
+const sameMs = 2000;
+/** A follower that has never found a leader times out within this time. Vault's timeouts are the longest. */
+const timeoutMsMax = 20_000;
+/** A candidate repeats its line within this time. */
+const repeatMsMax = 60_000;
 
-export interface Election {
-  readonly atMs: number;
+export interface Election extends Moment {
   readonly member: string;
   readonly term: number | undefined;
+  /** The leader before it, if the logs show that no other came between. */
   readonly previous: string | undefined;
+  readonly run: Run;
+  /** The line is the winner's, so its time is exact. Other members may learn of a leader much later. */
+  readonly isOwn: boolean;
 }
 
-/** `toMs` is infinite if the logs end first. */
-export interface Gap {
-  readonly fromMs: number;
-  readonly toMs: number;
+/** For each member, the times that its own log covers without a missing line. */
+export function coverageOf({ runs, nameOf }: Recording): Map<string, Span[]> {
+  const own = Map.groupBy(
+    runs.filter(({ isWitness }) => !isWitness),
+    ({ word }) => nameOf(word),
+  );
+  const spanOf = ({ first, last }: Run) => ({ from: first, to: last, hasEnd: false });
+  return new Map(own.entries().map(([member, its]) => [member, joined(its.map(spanOf))]));
 }
 
-type Step = Mark | { readonly type: 'away' | 'back'; readonly atMs: number; readonly absence: Absence };
+export const covers = (spans: readonly Span[] | undefined, fromMs: number, toMs = fromMs) =>
+  (lastBegun(spans ?? [], fromMs)?.to.atMs ?? -1) >= toMs;
 
-export function leadershipIn({ marks, runs, nameOf }: Recording, absences: readonly Absence[]) {
+/** @returns the elections, and all lines that show a leader: those too that only confirm the last one */
+export function electionsIn(logs: Recording) {
+  const coverage = coverageOf(logs);
+  const wins = new Set(
+    logs.marks.flatMap((mark) => (mark.type === 'leader' && !mark.peer ? `${writerOf(logs, mark)} ${mark.term}` : [])),
+  );
   const elections: Election[] = [];
-  const gaps: Gap[] = [];
-  const logged = new Set(runs.flatMap(({ word, isWitness }) => (isWitness ? [] : nameOf(word))));
-  const voters = firstVoters(marks, logged, nameOf);
-  const [lacking, away] = [new Set<string>(), new Set<Absence>()];
-  /** The lines that show a loss, since the last election. */
-  let losses: { readonly atMs: number; readonly of: string }[] = [];
-  let sinceMs: number | undefined;
-  /** Since when no leader can be left, because it or a majority has ended. */
-  let certainMs: number | undefined;
-  let hasLeaderEnded = false;
-  let term = 0;
-  const returnedMs = new Map<string, number>();
-  const isAway = (name: string | undefined) => [...away].some(({ member }) => member === name);
-
-  const isLeaderless = () => {
-    const out = lacking.union(new Set([...away].map(({ member }) => member)));
-    return out.intersection(voters).size >= majority(voters.size || 1) || (lacking.size > 0 && logged.isSubsetOf(out));
-  };
-  const firstLossMs = () => losses.find(({ atMs }) => atMs >= (sinceMs ?? Infinity) - noticeMs)?.atMs;
-  // If all members were down, the first line that shows the loss comes only after their start.
-  const startOfGap = (majorityMs: number) => {
-    const lossMs = firstLossMs() ?? Infinity;
-    return lossMs <= (certainMs ?? Infinity) + noticeMs && lossMs < Infinity ? lossMs : (certainMs ?? majorityMs);
-  };
-  const steps: Step[] = [
-    ...absences.flatMap((absence) => [
-      { type: 'away' as const, atMs: absence.fromMs, absence },
-      ...(absence.toMs === Infinity ? [] : [{ type: 'back' as const, atMs: absence.toMs, absence }]),
-    ]),
-    ...marks,
-  ].sort((a, b) => a.atMs - b.atMs);
-
-  for (const step of steps) {
-    const { atMs } = step;
-    const leader = elections.at(-1)?.member;
-    const writer = 'run' in step ? nameOf(step.run.word) : step.absence.member;
-    switch (step.type) {
-      case 'away':
-        away.add(step.absence);
-        hasLeaderEnded ||= writer === leader && step.absence.cause !== 'unreachable';
-        // A leader that is told to stop still leads while it hands over.
-        if (writer === leader && step.absence.cause !== 'stop') losses.push({ atMs, of: writer });
-        break;
-      case 'back':
-        away.delete(step.absence);
-        if (step.absence.cause === 'unreachable') returnedMs.set(writer, atMs);
-        break;
-      case 'start':
-        lacking.delete(writer);
-        break;
-      case 'member':
-        voters[step.change === 'added' || step.change === 'promoted' ? 'add' : 'delete'](nameOf(step.peer));
-        break;
-      case 'steps-down':
-      case 'no-leader':
-        if (step.type === 'steps-down' && writer !== leader) break;
-        // A member that was paused or cut off misses a leader that the others still have.
-        if (writer !== leader && (isAway(writer) || atMs - (returnedMs.get(writer) ?? 0) < returnMs)) break;
-        lacking.add(writer);
-        losses.push({ atMs, of: writer });
-        break;
-      case 'outage':
-        losses.push({ atMs, of: writer });
-        sinceMs ??= atMs;
-        continue;
-      case 'leader': {
-        const member = step.peer === undefined ? writer : nameOf(step.peer);
-        // After a restore the terms begin anew. `watch` also tells when the same leader has its quorum back.
-        const isNew =
-          step.term === undefined || term === 0
-            ? member !== leader || sinceMs !== undefined
-            : step.term > term || (step.term < term && sinceMs !== undefined && atMs - sinceMs > noticeMs);
-        lacking.delete(writer);
-        if (!isNew) {
-          losses = losses.filter(({ of }) => of !== writer);
-          if (!isLeaderless()) [sinceMs, certainMs] = [undefined, undefined];
-          continue;
-        }
-        const isFirstEver =
-          leader === undefined && (step.term ?? 0) <= firstTermMax && runs.every(({ hasStart }) => hasStart);
-        if (sinceMs !== undefined && !isFirstEver) gaps.push({ fromMs: startOfGap(sinceMs), toMs: atMs });
-        elections.push({ atMs, member, term: step.term, previous: leader });
-        [sinceMs, losses, term] = [undefined, [], step.term ?? term];
-        [certainMs, hasLeaderEnded] = [undefined, false];
-        lacking.clear();
-        continue;
-      }
-      default:
-        continue;
-    }
-    if (sinceMs === undefined) losses = losses.filter((loss) => loss.atMs >= atMs - noticeMs);
-    if (isLeaderless()) sinceMs ??= atMs;
-    else if (certainMs === undefined && firstLossMs() === undefined && !isAway(leader)) sinceMs = undefined;
-    const ended = [...away].filter(({ member, cause }) => cause !== 'unreachable' && voters.has(member));
-    if (sinceMs !== undefined && (hasLeaderEnded || ended.length >= majority(voters.size))) certainMs ??= atMs;
+  const signs: Moment[] = [];
+  let followed: { readonly member: string; readonly atMs: number } | undefined;
+  let hasOutage = false;
+  for (const mark of logs.marks) {
+    if (mark.type === 'followed') followed = { member: subjectOf(logs, mark), atMs: mark.atMs };
+    hasOutage ||= mark.type === 'outage';
+    if (mark.type !== 'leader') continue;
+    const { atMs, source, term, run } = mark;
+    const [member, isOwn, last] = [subjectOf(logs, mark), mark.peer === undefined, elections.at(-1)];
+    const isRecent = last !== undefined && atMs - last.atMs < sameMs;
+    // The winner is the best witness.
+    if (!isOwn && (term === undefined ? covers(coverage.get(member), atMs) : wins.has(`${member} ${term}`))) continue;
+    const isSameTerm = term !== undefined && term === last?.term;
+    let isNew: boolean;
+    if (last === undefined) isNew = true;
+    else if (isOwn) isNew = !(member === last.member && (isSameTerm || atMs === last.atMs));
+    else if (term === undefined || last.term === undefined)
+      isNew = hasOutage || (member !== last.member && (!isRecent || logs.areDistinct(member, last.member)));
+    // After a restore the terms begin anew.
+    else isNew = term > last.term || (term < last.term && (hasOutage || (run.hasStart && run.first.atMs > last.atMs)));
+    hasOutage = false;
+    if (isNew || !mark.isHearsay || !isRecent) signs.push(mark);
+    if (!isNew) continue;
+    const isNext = term !== undefined && term - 1 === last?.term;
+    const seen = followed !== undefined && followed.atMs > (last?.atMs ?? 0) + sameMs && !isNext ? followed : last;
+    // The winner would have logged a leader in between, unless its own lines are missing.
+    const isDirect = isNext || ((isOwn || run.isWitness) && seen !== undefined && run.first.atMs <= seen.atMs);
+    const isTold = seen !== undefined && isDirect && (seen.member === member || logs.areDistinct(member, seen.member));
+    elections.push({ atMs, source, member, term, run, isOwn, previous: isTold ? seen.member : undefined });
   }
-  // Without a line that shows a loss, the members may only have been stopped after the logs were taken.
-  if (sinceMs !== undefined && firstLossMs() !== undefined) gaps.push({ fromMs: startOfGap(sinceMs), toMs: Infinity });
-  return { elections, gaps };
+  return { elections, signs };
 }
 
-/** The members that the logs mention, except those that are added later. */
-function firstVoters(marks: readonly Mark[], logged: ReadonlySet<string>, nameOf: Recording['nameOf']): Set<string> {
-  const voters = new Set(logged);
-  const firstChanges = new Map<string, string>();
-  for (const mark of marks) {
-    if (!('peer' in mark) || mark.peer === undefined) continue;
-    voters.add(nameOf(mark.peer));
-    if (mark.type === 'member') firstChanges.getOrInsert(nameOf(mark.peer), mark.change);
+/** A time in which one member knew no leader. */
+export interface Lack extends Span {
+  readonly member: string;
+  /** The member had only started, and had not yet looked for a leader. */
+  readonly isStart: boolean;
+}
+
+export function lacksIn(logs: Recording, isRemoved: IsRemoved): Lack[] {
+  const lacks: Lack[] = [];
+  for (const [run, marks] of Map.groupBy(logs.marks, (mark) => mark.run)) {
+    const member = logs.nameOf(run.word);
+    let open: { readonly from: Mark; last: Mark } | undefined;
+    let steppedDown: Mark | undefined;
+    const close = (end?: Mark) => {
+      if (open !== undefined && !isRemoved(member, open.from.atMs)) {
+        const { from, last } = open;
+        lacks.push({ member, from, to: end ?? last, hasEnd: end !== undefined, isStart: from.type === 'start' });
+      }
+      [open, steppedDown] = [undefined, undefined];
+    };
+    for (const mark of marks) {
+      if (mark.type === 'start') open = { from: mark, last: mark };
+      else if (mark.type === 'followed' || mark.type === 'stop' || mark.type === 'crash') close();
+      else if (mark.type === 'leader' || mark.type === 'steps-down') close(mark);
+      if (mark.type === 'steps-down') steppedDown = mark;
+      if (mark.type !== 'no-leader') continue;
+      if (open?.from.type === 'start') close(mark);
+      if (open !== undefined && mark.atMs - open.last.atMs > repeatMsMax) close();
+      const isStill = mark.isStill && mark.atMs - (steppedDown?.atMs ?? 0) <= timeoutMsMax;
+      open = { from: open?.from ?? (isStill ? steppedDown! : mark), last: mark };
+    }
+    close();
   }
-  for (const [member, change] of firstChanges) if (change !== 'removed' && change !== 'demoted') voters.delete(member);
-  return voters;
+  return lacks;
 }

@@ -1,144 +1,164 @@
 /** When each member was down or unreachable. A killed process logs nothing, so its peers tell the time of a crash. */
-import type { Recording, Run } from './recorder.js';
+import { firstWithin, joined, lastBegun, later, lengthMs, type Moment, type Span } from './evidence.js';
+import { LOSS_MS_MIN, type Loss, RETURN_MS, SLACK_MS } from './losses.js';
+import { safeText } from './problems.js';
+import { type Mark, type Recording, type Run, subjectOf } from './recording.js';
 
-/** A loss that is logged repeatedly has ended if no line repeats it for this long. */
-const repeatMsMax = 40_000;
-/** Shorter losses are new connections. */
-const lossMsMin = 1000;
-/** The clocks of two machines may differ by this, and peers need a moment to find a member that is back. */
-const slackMs = 3000;
+/** A shutdown takes at most this long. */
+const shutdownMs = 30_000;
 
-/** `toMs` is infinite if the logs do not show the end. */
-export interface Absence {
+export interface Absence extends Span {
   readonly member: string;
-  readonly cause: 'stop' | 'crash' | 'unreachable';
+  /** `down`: its process has ended, and the line that says how may be in a file that was not given. */
+  readonly cause: 'stop' | 'crash' | 'down' | 'unreachable';
   readonly text: string;
-  readonly fromMs: number;
-  readonly toMs: number;
+  readonly endedBy?: Loss['endedBy'] | 'unseal';
+  /** The absence began at some time after `from`. */
+  readonly isVague?: boolean;
+  readonly error?: string | undefined;
+  /** The part of it in which the member surely took no part in Raft. */
+  readonly gone?: Span | undefined;
 }
 
-interface Loss {
-  readonly member: string;
-  readonly reporters: Set<string>;
-  readonly fromMs: number;
-  toMs: number;
-  lastMs: number;
-  isRepeated: boolean;
+/** The lines of one process. A rotation may split its shutdown. */
+interface Life {
+  readonly runs: Run[];
+  readonly marks: Mark[];
 }
 
-export function absencesIn(logs: Recording): Absence[] {
-  const losses = Map.groupBy(credible(lossesIn(logs)), ({ member }) => member);
+export function absencesIn(logs: Recording, allLosses: readonly Loss[]): Absence[] {
+  const losses = Map.groupBy(allLosses, ({ member }) => member);
   const runs = Map.groupBy(
-    logs.runs
-      .filter(({ isWitness }) => !isWitness)
-      .sort((a, b) => a.firstMs - b.firstMs || Number(b.hasStart) - Number(a.hasStart)),
+    logs.runs.filter(({ isWitness }) => !isWitness),
     ({ word }) => logs.nameOf(word),
   );
-  const turns = Map.groupBy(
-    logs.marks.filter(({ type }) => ['stop', 'crash', 'ready'].includes(type)),
-    ({ run }) => run,
+  const marks = Map.groupBy(logs.marks, ({ run }) => run);
+  const signsOfLife = Map.groupBy(
+    logs.marks.filter(({ type }) => type === 'found' || type === 'leader' || type === 'followed'),
+    (mark) => subjectOf(logs, mark),
   );
-  const readyMs = (run: Run, afterMs: number) =>
-    turns.get(run)?.find(({ type, atMs }) => type === 'ready' && atMs >= afterMs)?.atMs;
   return [...new Set([...runs.keys(), ...losses.keys()])].flatMap((member) => {
     const [own, lost] = [runs.get(member) ?? [], losses.get(member) ?? []];
-    const downs = own.flatMap((run, at) => {
-      const next = own[at + 1];
-      const back = {
-        toMs: next?.firstMs ?? Infinity,
-        servesMs: (next && readyMs(next, 0)) ?? next?.firstMs ?? Infinity,
-      };
-      const told = (turns.get(run) ?? []).flatMap((mark) => {
-        if (mark.type !== 'stop' && mark.type !== 'crash') return [];
-        // A sealed Vault comes back without a start.
-        const unsealedMs = readyMs(run, mark.atMs);
-        const end = unsealedMs === undefined ? back : { toMs: unsealedMs, servesMs: unsealedMs };
-        return { member, cause: mark.type, text: mark.text, fromMs: mark.atMs, ...end };
-      });
-      // Two copies of one log overlap.
-      if (run.hasEnd || !next?.hasStart || next.firstMs < run.lastMs) return told;
-      const noticed = lost.find(({ fromMs }) => fromMs >= run.lastMs - lossMsMin && fromMs < next.firstMs);
-      const text = `ended without a shutdown${noticed ? '' : ', at some time after this last line'}`;
-      return [...told, { member, cause: 'crash' as const, text, fromMs: noticed?.fromMs ?? run.lastMs, ...back }];
-    });
-    const isExplained = ({ fromMs }: Loss) =>
-      downs.some((down) => fromMs >= down.fromMs - slackMs && fromMs <= down.servesMs + slackMs);
-    const unreachable = lost
-      .filter((loss) => loss.toMs - loss.fromMs >= lossMsMin && !isExplained(loss))
-      .map(({ fromMs, toMs, reporters }): Absence => {
-        const hasEnded = toMs === Infinity && own.length > 0 && own.every(({ lastMs }) => lastMs <= fromMs + lossMsMin);
-        const by = reporters.size > 0 ? ` from ${[...reporters].sort().join(', ')}` : '';
-        return {
-          member,
-          cause: 'unreachable',
-          text: `became unreachable${by}${hasEnded ? ', and its log ends' : ''}`,
-          fromMs,
-          toMs,
-        };
-      });
-    return [...downs.map(({ servesMs: _, ...down }) => down), ...unreachable];
+    const lives = livesOf(own, marks);
+    const downs = lives.flatMap((life, at) =>
+      downsOf(member, life, lives[at + 1], lost, signsOfLife.get(member) ?? []),
+    );
+    // Its peers miss it until it serves again.
+    const starts = lives.flatMap(({ runs: [run], marks: told }, at): Span[] =>
+      at > 0 && run?.hasStart
+        ? [{ from: run.first, to: told.find(({ type }) => type === 'ready') ?? run.first, hasEnd: true }]
+        : [],
+    );
+    const explained = joined([...downs.filter(({ isVague }) => !isVague), ...starts]);
+    const isExplained = ({ from }: Loss) =>
+      from.atMs <= (lastBegun(explained, from.atMs + SLACK_MS)?.to.atMs ?? 0) + SLACK_MS;
+    const logged = joined(own.map(({ first, last }) => ({ from: first, to: last, hasEnd: false })));
+    const unreachable = lost.filter((loss) => lengthMs(loss) >= LOSS_MS_MIN && !isExplained(loss));
+    return [...downs, ...unreachable.map((loss) => unreachableBy(loss, logged))];
   });
 }
 
-function lossesIn({ marks, nameOf }: Recording): Loss[] {
-  const losses: Loss[] = [];
-  const open = new Map<string, Loss>();
-  const removed = new Set<string>();
-  const close = (member: string, atMs: number) => {
-    const loss = open.get(member);
-    if (loss !== undefined) loss.toMs = loss.isRepeated && atMs - loss.lastMs > repeatMsMax ? loss.lastMs : atMs;
-    open.delete(member);
-  };
-  for (const mark of marks) {
-    const { atMs, run } = mark;
-    const writer = nameOf(run.word);
-    if (mark.type === 'start' || (mark.type === 'leader' && !run.isWitness)) close(writer, atMs);
-    if (mark.type !== 'lost' && mark.type !== 'found' && mark.type !== 'member') continue;
-    const member = nameOf(mark.peer);
-    const last = open.get(member);
-    if (mark.type === 'member') removed[mark.change === 'removed' ? 'add' : 'delete'](member);
-    if (mark.type === 'found' || removed.has(member) || (last?.isRepeated && atMs - last.lastMs > repeatMsMax))
-      close(member, atMs);
-    if (mark.type !== 'lost' || removed.has(member)) continue;
-    const loss = open.getOrInsertComputed(member, () => {
-      losses.push({
-        member,
-        reporters: new Set(),
-        fromMs: atMs,
-        toMs: Infinity,
-        lastMs: atMs,
-        isRepeated: mark.isRepeated === true,
-      });
-      return losses.at(-1)!;
-    });
-    loss.lastMs = atMs;
-    if (!run.isWitness) loss.reporters.add(writer);
+const isEnd = (mark: Mark): mark is Mark & { type: 'stop' | 'crash' } => mark.type === 'stop' || mark.type === 'crash';
+
+function livesOf(runs: readonly Run[], marksOf: ReadonlyMap<Run, Mark[]>): Life[] {
+  const lives: Life[] = [];
+  for (const run of runs) {
+    const [last, marks] = [lives.at(-1), marksOf.get(run) ?? []];
+    if (
+      last === undefined ||
+      !endsShutdown(run, last) ||
+      marks.some(({ type }) => type === 'ready' || type === 'found')
+    ) {
+      lives.push({ runs: [run], marks: [...marks] });
+      continue;
+    }
+    last.runs.push(run);
+    for (const mark of marks) if (mark.type !== 'stop') last.marks.push(mark);
   }
-  const endMs = marks.at(-1)?.atMs ?? 0;
-  for (const [member, { isRepeated, lastMs }] of open)
-    if (isRepeated && endMs - lastMs > repeatMsMax) close(member, endMs);
-  return losses;
+  return lives;
 }
 
-/** A member that is paused or cut off blames all others. Its word does not count if they had lost it first, or are more. */
-function credible(losses: readonly Loss[]): Loss[] {
-  const recent = new Map<string, Loss>();
-  const soon = Map.groupBy(losses, ({ member, fromMs }) => `${member} ${Math.floor(fromMs / slackMs)}`);
-  return losses.filter((loss) => {
-    recent.set(loss.member, loss);
-    const slot = Math.floor(loss.fromMs / slackMs);
-    const isDoubtful = (reporter: string) =>
-      [
-        recent.get(reporter),
-        ...(soon.get(`${reporter} ${slot}`) ?? []),
-        ...(soon.get(`${reporter} ${slot + 1}`) ?? []),
-      ].some(
-        (own) =>
-          own !== undefined &&
-          own.toMs + lossMsMin >= loss.fromMs &&
-          own.reporters.has(loss.member) &&
-          (own.reporters.size > loss.reporters.size || own.fromMs < loss.fromMs - lossMsMin),
-      );
-    return loss.reporters.size === 0 || ![...loss.reporters].every(isDoubtful);
-  });
+function endsShutdown({ hasStart, first, last }: Run, life: Life): boolean {
+  const turn = life.marks.findLast((mark) => isEnd(mark) || mark.type === 'ready');
+  const isAdjacent = Math.abs(first.atMs - life.runs.at(-1)!.last.atMs) < LOSS_MS_MIN;
+  return !hasStart && isAdjacent && turn !== undefined && isEnd(turn) && last.atMs - turn.atMs < shutdownMs / 3;
 }
+
+function downsOf(
+  member: string,
+  life: Life,
+  next: Life | undefined,
+  lost: readonly Loss[],
+  signs: readonly Mark[],
+): Absence[] {
+  const [run, nextRun] = [life.runs.at(-1)!, next?.runs[0]];
+  // Two copies of one log overlap.
+  const start = nextRun?.hasStart && nextRun.first.atMs >= run.last.atMs ? nextRun.first : undefined;
+  const isChained = nextRun?.previous === run;
+  const turns = life.marks.filter((mark) => isEnd(mark) || mark.type === 'ready');
+  const told = turns.flatMap((mark, at): Absence[] => {
+    if (!isEnd(mark)) return [];
+    const absence = { member, cause: mark.type, text: mark.text, from: mark };
+    // A leader that is told to stop still leads while it hands over.
+    const isGradual = mark.type === 'stop' && !mark.isSeal;
+    const until = (end: Pick<Absence, 'to' | 'hasEnd' | 'endedBy'>): Absence[] => [
+      { ...absence, ...end, gone: { ...end, from: isGradual && run.last.atMs <= end.to.atMs ? run.last : mark } },
+    ];
+    const following = turns[at + 1];
+    // A sealed Vault comes back without a start.
+    if (following?.type === 'ready') return until({ to: following, hasEnd: true, endedBy: 'unseal' });
+    // Between two files, a whole process may be missing. Its peers would have seen it.
+    if (start && (isChained || !firstWithin(signs, run.last.atMs + SLACK_MS, start.atMs)))
+      return until({ to: start, hasEnd: true, endedBy: 'start' });
+    const loss = lastBegun(lost, run.last.atMs + SLACK_MS);
+    const isSame = loss !== undefined && loss.to.atMs >= later(mark, run.last).atMs;
+    return until(
+      isSame
+        ? { to: loss.to, hasEnd: loss.hasEnd, endedBy: loss.endedBy }
+        : { to: later(mark, run.last), hasEnd: false },
+    );
+  });
+  const lastTurn = turns.at(-1);
+  if (start === undefined || (lastTurn !== undefined && isEnd(lastTurn))) return told;
+  // A rotation has split the first lines of one process.
+  if (!isChained && start.atMs - run.last.atMs < LOSS_MS_MIN) return told;
+
+  // A file that begins with the last lines of a shutdown does not show the shutdown.
+  const hasWorked =
+    run.hasStart || life.marks.some(({ type, atMs }) => type !== 'lost' && atMs < run.last.atMs - SLACK_MS);
+  const isCrash = isChained && (hasWorked || run.last.atMs - run.first.atMs > shutdownMs);
+  const loss = lastBegun(lost, start.atMs - 1);
+  const isNoticed =
+    loss !== undefined &&
+    loss.from.atMs >= run.last.atMs - LOSS_MS_MIN &&
+    loss.to.atMs >= start.atMs - (loss.hasEnd ? SLACK_MS : RETURN_MS);
+  const span = { from: isNoticed ? loss.from : run.last, to: start, hasEnd: true };
+  const isPrompt = loss?.isPrompt === true || span.from.atMs - run.last.atMs <= SLACK_MS;
+  const what = isCrash ? 'ended without a shutdown' : 'went down, for a reason that these logs do not show';
+  const when = isNoticed
+    ? { text: isPrompt ? what : `${what}, at some time before this`, gone: span }
+    : { text: `${what}, at some time after this last line`, isVague: true };
+  return [...told, { member, cause: isCrash ? 'crash' : 'down', endedBy: 'start', ...span, ...when }];
+}
+
+/** @param logged the times that the member's own log covers */
+function unreachableBy(
+  { member, from, to, hasEnd, endedBy, reporters, refused, error }: Loss,
+  logged: readonly Span[],
+): Absence {
+  const by = reporters.size > 0 ? ` from ${[...reporters].sort().join(', ')}` : '';
+  const hasEnded = !hasEnd && Math.abs((logged.at(-1)?.to.atMs ?? 0) - from.atMs) <= LOSS_MS_MIN;
+  // A firewall refuses connections too. Then the member goes on logging.
+  const isAlive = (atMs: number) => (lastBegun(logged, atMs)?.to.atMs ?? 0) > atMs + SLACK_MS;
+  const near = (line: Moment, end: Moment) => (Math.abs(line.atMs - end.atMs) <= RETURN_MS / 2 ? end : line);
+  const gone =
+    refused && !isAlive(refused.from.atMs)
+      ? { from: near(refused.from, from), to: near(refused.to, to), hasEnd: hasEnd && near(refused.to, to) === to }
+      : undefined;
+  const text = `became unreachable${by}${hasEnded ? ', and its log ends' : ''}`;
+  return { member, cause: 'unreachable', text, from, to, hasEnd, endedBy, gone, error: error && shortened(error) };
+}
+
+/** The common errors of a connection need no addresses. */
+const shortened = (error: string) =>
+  /connection refused|connection reset|no route to host|i\/o timeout|EOF/.exec(error)?.[0] ?? safeText(error);

@@ -1,79 +1,35 @@
 /** Sorts the facts of lines by the process that wrote them, and keeps those that mark an event. */
 import { usageError } from '../base/errors.js';
-import { BURST_GAP_MS, Burst, detached } from './bursts.js';
+import { BURST_GAP_MS, Burst } from './bursts.js';
+import { byTime, detached, later, type Moment, type Period, type Source } from './evidence.js';
 import type { Entry, Fact, Happening, Identity, Slowness } from './facts.js';
+import { FailedStarts, precedesItsLog, toldAt } from './failed-starts.js';
 import { Names, ranks } from './names.js';
+import { isRefusal } from './problems.js';
+import type { Mark, Recording, Run } from './recording.js';
 import type { Line } from './wrappers.js';
+import { continueReplays, dropPreamble, isStart, JUMP_MS, nameUnidentified, PREAMBLE, type Writer } from './writers.js';
 
 /** The limit of marks, runs, bursts and names together. */
 export const ITEMS_MAX = 200_000;
-/** If the time goes back further, another log has been appended. */
-const jumpMs = 30_000;
-/** A line that only repeats the state of its member is kept this often. */
+/** Of the lines that repeat a state, the first and the last one in this time are kept. */
 const repeatMs = 10_000;
 /** Events this close to the period are kept, because they tell who led and who was down at its start. */
 const marginMs = 3_600_000;
-/** The lines of a process before that of its start take at most this long, and have no longer pause than the second. */
-const preamble = { ms: 5000, pauseMs: 1000 };
 const toldByMembers = ['leader', 'outage', 'lost', 'found', 'member', 'alarm'];
-const textCharsMax = 300;
-
-export interface Period {
-  readonly fromMs: number;
-  readonly toMs: number;
-}
-
-/** The lines of one process that follow each other in one file. */
-export interface Run {
-  /** Stands for its member in `Names`. */
-  readonly word: string;
-  readonly firstMs: number;
-  lastMs: number;
-  /** It begins with the start of the process. */
-  readonly hasStart: boolean;
-  /** It has ended with a line that says so. */
-  hasEnd: boolean;
-  /** It is a record of `watch`, and not the log of a member. */
-  readonly isWitness: boolean;
-}
-
-export type Mark = Happening & { readonly atMs: number; readonly run: Run };
-
-export interface Recording {
-  /** Oldest first. */
-  readonly marks: readonly Mark[];
-  readonly runs: readonly Run[];
-  readonly bursts: readonly { readonly run: Run; readonly burst: Burst }[];
-  nameOf(word: string): string;
-}
-
-/** A run, with what is needed to read its next line. */
-interface Writer {
-  readonly run: Run;
-  readonly previous: Writer | undefined;
-  /** The last line that is surely its own. The first lines of the next process come before the line of its start. */
-  ownMs: number | undefined;
-  /** Its last mark is its start. */
-  isStarting: boolean;
-  id?: string;
-  isIdentified: boolean;
-  hasName: boolean;
-  isReplaying: boolean;
-  readonly bursts: Map<string, Burst>;
-  /** When each repeated state was last kept. */
-  readonly keptMs: Map<string, number>;
-}
+const replayed = ['member', 'alarm', 'compaction'];
+const textCharsMax = 600;
 
 export class Recorder {
   #marks: Mark[] = [];
   #bursts: { run: Run; burst: Burst }[] = [];
   readonly #writers: Writer[] = [];
-  /** Runs that are only the first lines of the next one. */
-  readonly #preambles = new Set<Run>();
   readonly #names = new Names();
+  readonly #voters = new Set<string>();
   #file = '';
   /** The writers of this file: by host and process, by host alone, and by their id. */
   readonly #current = new Map<string, Writer>();
+  readonly #failedStarts = new FailedStarts();
 
   constructor(private readonly period: Period) {}
 
@@ -82,141 +38,209 @@ export class Recorder {
     this.#current.clear();
   }
 
-  record(line: Line, { facts, earlier, isWitness = false }: Entry, lineMs: number, isCoarse: boolean): void {
-    const writer = this.#writerOf(line, facts, lineMs, isWitness);
-    const { run } = writer;
-    // A line with whole seconds was written after the line before it.
-    const atMs = isCoarse && run.lastMs < lineMs + 1000 ? Math.max(lineMs, run.lastMs) : lineMs;
-    if (atMs - run.lastMs >= preamble.pauseMs) writer.ownMs = run.lastMs;
-    run.lastMs = Math.max(run.lastMs, atMs);
-    for (const fact of earlier?.facts ?? []) this.#take(writer, fact, atMs - (earlier?.ms ?? 0));
-    for (const fact of facts) this.#take(writer, fact, atMs);
-    if (facts.length > 0) this.#limit();
+  /** @returns the reason of a failed start, if the file has no line with a time */
+  endFile(): string | undefined {
+    let untimed: string | undefined;
+    for (const [host, failure] of this.#failedStarts.takeAll()) {
+      const { atMs, source } = failure;
+      const writer =
+        this.#current.get(host) ?? (atMs ? this.#writerOf({ text: '', host }, [], { atMs, source }, false) : undefined);
+      if (writer === undefined) untimed ??= failure.text;
+      else this.#marks.push({ ...toldAt(failure, writer.run.last.atMs, 'after'), run: writer.run });
+    }
+    return this.#current.size === 0 ? untimed : undefined;
   }
 
-  /** Ends the last process of a host. @returns false if there is none */
-  crash({ host = '' }: Line, text: string, atMs: number | undefined): boolean {
+  record(line: Line, { facts, earlier, isWitness = false, isCoarse }: Entry, written: Moment): Run {
+    const failures = this.#failedStarts.take(line.host ?? '');
+    const own = failures.find((failure) => precedesItsLog(failure, written.source));
+    const writer = this.#writerOf(line, own ? [{ type: 'start' }] : facts, written, isWitness);
+    writer.failure ??= own;
+    const { run } = writer;
+    // A line with whole seconds was written after the line before it.
+    const isRounded = isCoarse && run.last.atMs > written.atMs && run.last.atMs < written.atMs + 1000;
+    const at = isRounded ? { ...written, atMs: run.last.atMs } : written;
+    for (const failure of failures)
+      if (failure !== own) this.#marks.push({ ...toldAt(failure, at.atMs, 'before'), run });
+    if (at.atMs - run.last.atMs >= PREAMBLE.pauseMs) writer.own = run.last;
+    run.last = later(at, run.last);
+    for (const fact of earlier?.facts ?? []) this.#take(writer, fact, { ...at, atMs: at.atMs - (earlier?.ms ?? 0) });
+    for (const fact of facts) this.#take(writer, fact, at);
+    if (facts.length > 0) this.#limit();
+    return run;
+  }
+
+  /** Takes a line in no product's format that tells the end of a process. @returns false if there is no such process */
+  end(line: Line, fact: Happening, source: Source, atMs: number | undefined): boolean {
+    const { host = '' } = line;
     const writer = this.#current.get(host);
-    if (writer !== undefined) this.#take(writer, { type: 'crash', text }, Math.max(atMs ?? 0, writer.run.lastMs));
-    return writer !== undefined;
+    if (fact.type === 'failed-start') this.#failedStarts.add(host, { text: fact.text, source, atMs });
+    else if (writer !== undefined)
+      this.#take(writer, fact, { atMs: Math.max(atMs ?? 0, writer.run.last.atMs), source });
+    this.#limit();
+    return writer !== undefined || fact.type === 'failed-start';
   }
 
   result(): Recording {
-    // A process that has not told its id is the one before it in the same file.
-    for (const { run, previous, isIdentified } of this.#writers) {
-      if (previous !== undefined && !(isIdentified && previous.isIdentified))
-        this.#names.link(previous.run.word, run.word);
+    const writers = this.#writers
+      .filter(({ isLeftOut }) => !isLeftOut)
+      .sort(({ run: a }, { run: b }) => byTime(a.first, b.first) || Number(b.hasStart) - Number(a.hasStart));
+    nameUnidentified(this.#names, writers);
+    for (const writer of writers) {
+      const { failure, run } = writer;
+      if (failure)
+        this.#mark(
+          writer,
+          { type: 'crash', text: `failed to start: ${failure.text}` },
+          { ...run.last, source: failure.source },
+        );
     }
     const nameOf = this.#names.resolver();
-    const runs = this.#writers.flatMap(({ run }) => (this.#preambles.has(run) ? [] : run));
+    continueReplays(writers);
+    const sortsOf = this.#names.sorts(nameOf);
+    const byRun = new Map(writers.map((writer) => [writer.run, writer]));
     // The members know their elections and losses more exactly than `watch` does.
-    const hasMembers = runs.some(({ isWitness }) => !isWitness);
-    const marks = this.#marks
-      .filter(({ run, type }) => !(hasMembers && run.isWitness && toldByMembers.includes(type)))
-      .sort((a, b) => a.atMs - b.atMs || nameOf(a.run.word).localeCompare(nameOf(b.run.word)));
-    return { marks, runs, bursts: this.#bursts, nameOf };
+    const hasMembers = writers.some(({ run, isIdentified }) => !run.isWitness && isIdentified);
+    const counts = ({ run, type, atMs }: Mark) =>
+      byRun.has(run) &&
+      !(hasMembers && run.isWitness && toldByMembers.includes(type)) &&
+      !(replayed.includes(type) && atMs <= (byRun.get(run)?.replayedUntil?.atMs ?? 0));
+    return {
+      marks: this.#marks
+        .filter(counts)
+        .sort((a, b) => byTime(a, b) || nameOf(a.run.word).localeCompare(nameOf(b.run.word))),
+      runs: [...byRun.keys()],
+      bursts: this.#bursts.filter(({ run }) => byRun.has(run)),
+      listedVoters: new Set(this.#voters.values().map(nameOf)),
+      nameOf,
+      isIdentified: (name) => sortsOf(name).size > 0,
+      areDistinct: (name, other) => name !== other && !sortsOf(name).isDisjointFrom(sortsOf(other)),
+    };
   }
 
-  #writerOf({ host = '', pid }: Line, facts: readonly Fact[], atMs: number, isWitness: boolean): Writer {
+  #writerOf({ host = '', pid }: Line, facts: readonly Fact[], at: Moment, isWitness: boolean): Writer {
     const stream = pid === undefined ? host : `${host} ${pid}`;
     const last = this.#current.get(stream);
     const id = facts[0]?.type === 'self' ? facts[0].id : undefined;
-    const hasStart = facts[0]?.type === 'start' && !(facts[0].isLate && last?.isStarting);
+    const hasStart = isStart(facts[0], last, at);
     const isOther = id !== undefined && (last?.id ?? id) !== id;
     let writer = isOther ? this.#current.get(`#${id}`) : last;
-    const hasJumped = writer !== undefined && atMs < writer.run.lastMs - jumpMs;
+    const hasJumped = writer !== undefined && at.atMs < writer.run.last.atMs - JUMP_MS;
     if (writer === undefined || hasStart || hasJumped) {
-      const run = { word: `#${this.#writers.length}`, firstMs: atMs, lastMs: atMs, hasStart, hasEnd: false, isWitness };
-      const previous = hasJumped ? undefined : writer;
-      if (hasStart && last !== undefined) this.#dropPreamble(last, atMs);
+      if (hasStart && last !== undefined) dropPreamble(last, at.atMs);
+      let previous = hasJumped || isOther ? undefined : (writer ?? this.#current.get(host));
+      while (previous?.isLeftOut) previous = previous.previous;
+      const word = `#${this.#writers.length}`;
       writer = {
-        run,
+        run: { word, first: at, last: at, hasStart, previous: previous?.run, isWitness },
         previous,
-        ownMs: undefined,
-        isStarting: false,
-        isIdentified: false,
-        hasName: false,
-        isReplaying: false,
+        origin: { name: detached(host || this.#file), rank: host ? ranks.host : ranks.file },
         bursts: new Map(),
-        keptMs: new Map(),
+        repeats: new Map(),
       };
       this.#writers.push(writer);
-      this.#names.label(run.word, detached(host || this.#file), host ? ranks.host : ranks.file);
       this.#limit();
     }
     if (writer !== last) for (const key of [stream, host]) this.#current.set(detached(key), writer);
     return writer;
   }
 
-  #dropPreamble(writer: Writer, startMs: number): void {
-    const { run, ownMs } = writer;
-    if (startMs < run.lastMs - jumpMs || startMs - run.lastMs >= preamble.pauseMs) return;
-    if (startMs - (ownMs ?? run.firstMs) > preamble.ms && ownMs === undefined) run.lastMs = startMs - preamble.ms;
-    else if (ownMs === undefined) this.#preambles.add(run);
-    else run.lastMs = ownMs;
-  }
-
-  #take(writer: Writer, fact: Fact, atMs: number): void {
-    if (!isIdentity(fact)) writer.ownMs = writer.run.lastMs;
+  #take(writer: Writer, fact: Fact, at: Moment): void {
+    if (!isIdentity(fact)) writer.own = writer.run.last;
     if (isIdentity(fact)) this.#identify(writer, fact);
-    else if (fact.type === 'slow') this.#burstOf(writer, fact, atMs).add(fact, atMs);
-    else this.#mark(writer, fact, atMs);
+    else if (fact.type === 'slow') this.#burstOf(writer, fact, at).add(fact, at);
+    else this.#mark(writer, fact, at);
   }
 
-  #burstOf({ run, bursts }: Writer, { of }: Slowness, atMs: number): Burst {
+  #burstOf({ run, bursts }: Writer, { of }: Slowness, at: Moment): Burst {
     const last = bursts.get(of);
-    if (last !== undefined && atMs - last.toMs <= BURST_GAP_MS) return last;
-    const burst = new Burst(of, atMs);
+    if (last !== undefined && at.atMs - last.last.atMs <= BURST_GAP_MS) return last;
+    const burst = new Burst(of, at);
     bursts.set(of, burst);
     this.#bursts.push({ run, burst });
     return burst;
   }
 
   /** Leaves out what the writer only repeats. */
-  #mark(writer: Writer, fact: Happening, atMs: number): void {
-    const { run, keptMs } = writer;
-    if (fact.type === 'start' && writer.isStarting) return;
-    writer.isStarting = fact.type === 'start';
+  #mark(writer: Writer, fact: Happening, at: Moment): void {
+    const { run, repeats, start, end } = writer;
+    if (fact.type === 'start' && start !== undefined) {
+      if (fact.version) Object.assign(start, { version: copied(fact).version, source: at.source });
+      return;
+    }
     // A process that shuts down loses all its peers.
-    if (fact.type === 'lost' && run.hasEnd) return;
-    switch (fact.type) {
+    if (fact.type === 'lost' && end !== undefined) return;
+    if (replayed.includes(fact.type) && writer.isReplaying && (fact.type !== 'member' || fact.peer !== undefined))
+      return;
+    // A file that begins with several changes at once begins within a replay.
+    if (fact.type === 'member' && !run.hasStart && at.atMs - run.first.atMs < PREAMBLE.pauseMs) {
+      if (writer.hasEarlyChange && fact.peer !== undefined) writer.replayedUntil = at;
+      writer.hasEarlyChange = true;
+    }
+    if (fact.type === 'no-leader') writer.candidateTerm = fact.term ?? writer.candidateTerm;
+    const state = stateOf(fact);
+    const repeat = state === undefined ? undefined : repeats.get(state);
+    const isRepeated = repeat !== undefined && at.atMs - repeat.keptMs < repeatMs;
+    if (isRepeated && repeat.last !== undefined) {
+      Object.assign(repeat.last, at);
+      return;
+    }
+    const mark: Mark = { ...copied(fact), ...at, run };
+    if (isRepeated) repeat.last = mark;
+    else if (state !== undefined) repeats.set(detached(state), { keptMs: at.atMs });
+    if (mark.type !== 'recovery') writer.start = mark.type === 'start' ? mark : undefined;
+    switch (mark.type) {
       case 'start':
       case 'ready':
-        writer.isReplaying = fact.type === 'start' && fact.replaysLog === true;
-        run.hasEnd = false;
+        // The file begins after the start. A sealed Vault has a text, and replays nothing.
+        if (mark.type === 'ready' && !run.hasStart && mark.text === undefined) writer.replayedUntil = at;
+        writer.isReplaying = mark.type === 'start' && mark.replaysLog === true;
+        writer.isReady = mark.type === 'ready';
+        writer.end = undefined;
         break;
       case 'stop':
       case 'crash':
-        if (run.hasEnd) return;
-        run.hasEnd = true;
+        if (end === undefined) writer.end = mark;
+        else if (end.type === 'stop' && end.isVague && !(mark.type === 'stop' && mark.isVague))
+          Object.assign(end, { isVague: false }, mark);
+        if (end !== undefined) return;
         break;
-      case 'member':
-      case 'alarm':
-      case 'compaction':
-        if (writer.isReplaying) return;
-        break;
-      case 'no-leader':
-      case 'lost': {
-        const state = fact.type === 'lost' ? detached(fact.peer) : '';
-        if (atMs - (keptMs.get(state) ?? 0) < repeatMs) return;
-        keptMs.set(state, atMs);
-        break;
-      }
       case 'leader':
+        this.#noteLeader(writer, mark);
+        repeats.clear();
+        break;
+      case 'followed':
       case 'steps-down':
-        keptMs.delete('');
+        repeats.delete('');
         break;
       case 'found':
-        keptMs.delete(fact.peer);
+        for (const isRefused of [true, false]) repeats.delete(`${isRefused} ${mark.peer}`);
     }
-    this.#marks.push({ ...copied(fact), atMs, run });
+    this.#marks.push(mark);
+  }
+
+  #noteLeader(writer: Writer, mark: Mark & { type: 'leader' }): void {
+    if (mark.peer === undefined) {
+      // Older versions of HashiCorp's Raft log only the term of the candidate.
+      Object.assign(mark, { term: mark.term ?? writer.candidateTerm });
+      writer.wonMs = mark.atMs;
+    } else if (mark.isHearsay && !writer.hasName && mark.atMs - (writer.wonMs ?? 0) < PREAMBLE.pauseMs) {
+      // A new leader of Consul announces its own name.
+      this.#name(writer, mark.peer);
+    }
+    writer.candidateTerm = undefined;
   }
 
   #identify(writer: Writer, told: Identity): void {
     const { word } = writer.run;
     if (told.type === 'self' && writer.id !== undefined) return;
     const fact = copied(told);
-    if (fact.type === 'address') {
+    if (fact.type === 'temporary') {
+      // With its start in the file, only that line decides.
+      writer.isLeftOut ||= writer.start !== undefined || !writer.run.hasStart;
+    } else if (fact.type === 'voter') {
+      this.#voters.add(fact.peer);
+    } else if (fact.type === 'address') {
       this.#names.locate(fact.peer, fact.address);
     } else if (fact.type === 'self') {
       this.#current.set(`#${fact.id}`, Object.assign(writer, { id: fact.id, isIdentified: true }));
@@ -227,27 +251,38 @@ export class Recorder {
     } else if (!fact.isFirst) {
       this.#names.label(fact.peer ?? word, fact.name, ranks.name);
     } else if (writer.run.hasStart && !writer.hasName) {
-      Object.assign(writer, { hasName: true, isIdentified: true });
-      this.#names.link(fact.name, word);
-      this.#names.label(word, fact.name, ranks.name);
+      this.#name(writer, fact.name);
     }
   }
 
+  #name(writer: Writer, name: string): void {
+    Object.assign(writer, { hasName: true, isIdentified: true });
+    this.#names.link(name, writer.run.word);
+    this.#names.label(writer.run.word, name, ranks.name);
+  }
+
   #limit(): void {
-    const size = () => this.#marks.length + this.#bursts.length + this.#writers.length + this.#names.size;
+    const size = () =>
+      this.#marks.length + this.#bursts.length + this.#writers.length + this.#names.size + this.#voters.size;
     if (size() <= ITEMS_MAX) return;
     const isNear = (fromMs: number, toMs = fromMs) =>
       toMs >= this.period.fromMs - marginMs && fromMs <= this.period.toMs + marginMs;
     this.#marks = this.#marks.filter(({ atMs }) => isNear(atMs));
-    this.#bursts = this.#bursts.filter(({ burst }) => isNear(burst.fromMs, burst.toMs));
+    this.#bursts = this.#bursts.filter(({ burst }) => isNear(burst.first.atMs, burst.last.atMs));
     if (size() > 0.9 * ITEMS_MAX) {
       throw usageError(`the logs have over ${ITEMS_MAX} events`, 'choose a shorter time with --since and --until');
     }
   }
 }
 
+/** A key for the facts that a product repeats while a state lasts. */
+function stateOf(fact: Happening): string | undefined {
+  if (fact.type === 'no-leader') return '';
+  return fact.type === 'lost' && fact.isRepeated ? `${isRefusal(fact.error)} ${fact.peer}` : undefined;
+}
+
 function isIdentity(fact: Fact): fact is Identity {
-  return ['self', 'alias', 'name', 'address'].includes(fact.type);
+  return ['self', 'alias', 'name', 'address', 'voter', 'temporary'].includes(fact.type);
 }
 
 /** The fact with short texts of its own. */

@@ -1,5 +1,5 @@
-import { readdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, readdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import History from '../../commands/history.js';
 import { onTerminal } from '../end-to-end/terminal.js';
@@ -33,11 +33,21 @@ test('a pipe gets one line for each event, and --since and --until choose them',
   expect(stdout).toMatch(/^\S+ \S+Z {2}defrag {2}infra\d was defragmented, in \S+$/m);
   expect(stdout).not.toContain('crash');
   const { kind, data } = JSON.parse((await history('--logs', ...logs, ...period, '--json')).stdout);
-  expect([kind, data.summary.withoutLeaderMs, data.events.length]).toEqual([
+  expect([kind, data.summary.withoutLeaderMs, data.events.length + data.otherWarnings.length]).toEqual([
     'LogHistory',
     0,
     stdout.trimEnd().split('\n').length,
   ]);
+});
+
+test('a folder is read, a foreign file in it is named, and -o wide names the lines', async () => {
+  const foreign = fileWith('hello\n');
+  cpSync(folder, join(dirname(foreign), 'members'), { recursive: true, filter: (path) => !path.endsWith('.txt') });
+  const { stdout, stderr, exitCode } = await history('--logs', dirname(foreign), '-o', 'wide');
+  expect([exitCode, stderr]).toEqual([0, expect.stringContaining(`skipped ${foreign}: it is in no known format`)]);
+  const rows = stdout.split('\n').filter((row) => /^(?:\d{4}-|FIRST|NO LEADER)/.test(row));
+  expect(rows.length).toBeGreaterThan(20);
+  expect(rows.filter((row) => !/ \[\S+infra\d\.log\.gz:\d+/.test(row))).toEqual([]);
 });
 
 test('text from a log stays text', async () => {

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { memberOfFile } from '../../src/logs/read.js';
+import { membersOfFiles } from '../../src/logs/read.js';
 import { ITEMS_MAX } from '../../src/logs/recorder.js';
 import { expectNight, type LogHistory } from '../on-call/night.js';
 import { type Files, historyOf, nights, recorded } from './recorded.js';
@@ -34,6 +34,11 @@ const wrappers: Record<string, Wrapper> = {
     `${nanos(time)} stderr P ${line.slice(0, 30)}\n${nanos(time)} stderr F ${line.slice(30)}`,
   Docker: (line, time) => JSON.stringify({ log: `${line}\n`, stream: 'stderr', time: nanos(time) }),
   'an editor of Windows': (line) => `${line}\r`,
+  'a terminal that pads each line': (line) => `${line}   `,
+  'docker compose logs, in colour': (line, _, host) => `\u001b[36m${host}  | \u001b[0m${line}`,
+  'syslog without process ids': (line, time, host) => `${time.toISOString()} ${host} k3s: ${line}`,
+  'journalctl in French': (line, time, host) =>
+    `janv. ${time.toISOString().replace(/.*-(\d\d)T(.{8}).*/, '$1 $2')} ${host} server[70]: ${line}`,
 };
 
 describe.each(nights)('the night of %s', (night) => {
@@ -73,6 +78,20 @@ describe.each(nights)('the night of %s', (night) => {
       },
     );
     await fc.assert(property, { numRuns: 8 });
+  });
+
+  test('is the same with CR line ends, and with the newest line first', async () => {
+    const wanted = story(await historyOf(files));
+    expect(
+      story(
+        await historyOf(
+          mapFiles(files, (lines) => [lines.join('\r')]),
+          {},
+          999,
+        ),
+      ),
+    ).toEqual(wanted);
+    expect(story(await historyOf(mapFiles(files, (lines) => lines.toReversed())))).toEqual(wanted);
   });
 
   test('is the same if each log was rotated', async () => {
@@ -147,7 +166,11 @@ test('a member that is cut off for an hour is not a time without a leader', asyn
       zap(3500, 'c became pre-candidate at term 5'),
     ],
   });
-  expect(details(history)).toEqual(['a leads, term 5', 'c became unreachable from a', 'b took over from a, term 6']);
+  expect(details(history)).toEqual([
+    'a leads, term 5',
+    'c became unreachable from a; last missed 59m00s later',
+    'b took over from a, term 6',
+  ]);
 });
 
 test('a cluster whose members were all stopped had no leader until the next election', async () => {
@@ -178,7 +201,7 @@ test.each([
   ['v2/vault.log', ['v1/vault.log'], 'v2'],
   ['logs/v2.log.1', ['logs/v2.log'], 'v2'],
 ])('a member without a name is named after its file %s', (path, others, name) => {
-  expect(memberOfFile(path, [path, ...others])).toBe(name);
+  expect(membersOfFiles([path, ...others])(path)).toBe(name);
 });
 
 test('slow requests are one row, with the worst callers and prefixes, and without values', async () => {

@@ -32,7 +32,7 @@ const linesByType = new Map<string, Patterns>([
 ]);
 
 function entryOf(time: string, type: string, text: string, term?: number): Entry {
-  const known = factsBy(linesByType.get(type) ?? [], text);
+  const known = factsBy(linesByType.get(type) ?? [], text) ?? [];
   const facts = known.map((fact) => (fact.type === 'leader' && term ? { ...fact, term } : fact));
   // Our nodes record a loss afterwards, with its duration.
   const [, duration] = /(?:unreachable|was silent|was no leader) for (\w[\w.]*)/.exec(text) ?? [];
@@ -41,7 +41,14 @@ function entryOf(time: string, type: string, text: string, term?: number): Entry
       ? undefined
       : { ms: durationMs(duration), facts: type === 'leader' ? [{ type: 'outage' } as const] : facts };
   const other: Fact = { type: type === 'alarm' ? type : 'other', text, isShared: true };
-  return { product: undefined, isWitness: true, time, facts: facts.length === 0 ? [other] : facts, earlier };
+  return {
+    product: undefined,
+    isWitness: true,
+    isKnown: true,
+    time,
+    facts: facts.length === 0 ? [other] : facts,
+    earlier,
+  };
 }
 
 export function readWatchText(line: string): Entry | undefined {

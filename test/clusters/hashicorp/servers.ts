@@ -26,6 +26,8 @@ export interface ServerOptions {
   readonly acl?: boolean;
   /** Autopilot removes dead servers, as it does by default in Nomad and Consul. Default: false. */
   readonly removesDead?: boolean;
+  /** More settings for each configuration file. */
+  readonly settings?: object;
 }
 
 export interface Server {
@@ -128,7 +130,7 @@ export abstract class Servers {
     const server = this.member(name);
     const { args, config } = this.configure(server);
     mkdirSync(server.dataDir, { recursive: true });
-    writeFileSync(`${server.dataDir}.json`, JSON.stringify(config));
+    writeFileSync(`${server.dataDir}.json`, JSON.stringify({ ...config, ...this.options.settings }));
     const log = openSync(`${server.dataDir}.log`, 'w');
     const child = this.#spawn(this.program, [...args, `${server.dataDir}.json`], {}, log);
     closeSync(log);
