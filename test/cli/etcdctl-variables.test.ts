@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import dns from 'node:dns/promises';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { createSecureServer, createServer, type Http2ServerRequest, type Http2ServerResponse } from 'node:http2';
 import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import { join, relative } from 'node:path';
@@ -12,8 +12,9 @@ import { chooseCluster } from '../../src/clusters/choosing/resolve.js';
 import { newToken } from '../../src/credentials/index.js';
 import { MemberListResponse, StatusResponse } from '../../src/gen/etcdserverpb/etcd.js';
 import { afterThisTest } from '../clean-up.js';
-import { TestAuthority } from '../daemon/test-certificates.js';
+import { TestAuthority, testClusterId } from '../daemon/test-certificates.js';
 import { temporaryFolder } from '../harness/binary.js';
+import { InProcessCluster } from '../harness/in-process-cluster.js';
 import { runCommand } from './run-command.js';
 
 const authority = new TestAuthority();
@@ -218,4 +219,17 @@ test('https:// is never dialled in plain text', async () => {
   expect(() => createClient({ endpoints: [url], insecure: true })).toThrow('says TLS');
   const tlsHandshake = 22;
   expect([...firstBytes]).toEqual([tlsHandshake]);
+});
+
+test('our own nodes are not taken for etcd if only their client refuses the key of etcdctl', async () => {
+  const running = new InProcessCluster();
+  afterThisTest(() => running.close());
+  const { address } = await running.startNode(1, { tls: authority.issueNode(newFolder(), 1) });
+  const admin = { kind: 'client', clusterId: testClusterId, role: 'admin', name: 'a' } as const;
+  const { ca, cert, key } = authority.issue(newFolder(), admin);
+  chmodSync(key, 0o644);
+  const variables = { ETCDCTL_CACERT: ca, ETCDCTL_CERT: cert, ETCDCTL_KEY: key };
+  const { exitCode, stderr } = await listMembers(variables, '-e', `https://${address}`, '--dial-timeout', '1m');
+  expect(stderr).toContain(`error: ${key} is open to other users`);
+  expect(exitCode).toBe(2);
 });

@@ -89,8 +89,8 @@ async function withEtcdctlFiles(access: Access): Promise<ChosenCluster | undefin
   // Unusable files must not stop a command for another cluster that has credentials of its own.
   if (Object.values(chosen.credentials).some(Boolean))
     return (await target().then(isEtcd, () => false)) ? { ...withFiles, kind: 'etcd' } : undefined;
-  const options = await target();
-  return chosen.kind !== undefined && (await isRaftctl(options)) ? { ...withFiles, kind: 'raftctl' } : withFiles;
+  // The probe would take the nodes for etcd if their own client refused these files, as it does an open key.
+  return (await isRaftctl(await target())) ? { ...withFiles, kind: 'raftctl' } : withFiles;
 }
 
 async function passwordOf(login: { readonly password: string | undefined }, access: Access): Promise<string> {
