@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { checkout, cleanEnvironment } from '../harness/environment.js';
 import { readSourceTree } from '../tidy/source-tree.js';
+import { withImpliedLines } from './implied.js';
 import { losses } from './losses.js';
 import { releases } from './releases.js';
 
@@ -15,7 +16,7 @@ const read = (path: string) => readFileSync(join(checkout, path), 'utf8');
 const linesOf = (text: string) => text.trimEnd().split('\n');
 
 describe('this build', () => {
-  const released = releases.flatMap(({ version }) => linesOf(read(`test/release/${version}.txt`)));
+  const released = releases.flatMap(({ version }) => withImpliedLines(linesOf(read(`test/release/${version}.txt`))));
   let current: string[];
 
   beforeAll(async () => {
@@ -25,7 +26,7 @@ describe('this build', () => {
       [join(checkout, 'dist/test/release/run.js')],
       options,
     );
-    current = linesOf(stdout);
+    current = withImpliedLines(linesOf(stdout));
   });
 
   test('has each released line, or except.txt has its upgrade step', () => {
@@ -70,5 +71,30 @@ describe('a comparison', () => {
 
   test('refuses an exception that would hide a later loss', () => {
     expect(compare(['a', 'b'], 'step: Use `--new`\nb\n')).toEqual(['except.txt has a line that is not lost: b']);
+  });
+});
+
+describe('an addition', () => {
+  const lostBy = (released: string[], added: string) =>
+    losses({
+      released: withImpliedLines(released),
+      current: withImpliedLines([...released, added]),
+      exceptions: '',
+      changelog: '',
+    });
+
+  test('of a default is refused, unless the flag is new', () => {
+    const released = ['command a b: --gzip', 'command a b: --keep VALUE'];
+    expect(lostBy(released, 'command a b: --gzip default true')).toEqual(['lost: command a b: --gzip has no default']);
+    expect(lostBy(released, 'command a b: --keep default 7')).toEqual(['lost: command a b: --keep has no default']);
+    expect(lostBy(released, 'command a b: --keep-daily default 7')).toEqual([]);
+  });
+
+  test('of a required member is refused, if programs implement the interface', () => {
+    const [codec, result] = ['library x interface Codec', 'library x interface WriteResult'];
+    const released = [codec, `${codec} { encode(): void }`, result];
+    expect(lostBy(released, `${codec} { close(): void }`)).toEqual([`lost: ${codec} needs encode`]);
+    expect(lostBy(released, `${codec} { close?(): void }`)).toEqual([]);
+    expect(lostBy(released, `${result} { readonly term: number }`)).toEqual([]);
   });
 });
