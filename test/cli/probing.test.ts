@@ -1,9 +1,12 @@
 import { once } from 'node:events';
+import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { otherKinds } from '../../src/clusters/choosing/kinds.js';
 import { GetResponse } from '../../src/gen/raftctl/v1/kv.js';
 import { afterThisTest } from '../clean-up.js';
 import { FakeNode, startTrio } from '../client/fake-node.js';
+import { TestAuthority } from '../daemon/test-certificates.js';
 import { allCommands } from './all-commands.js';
 import { documentOf, runCommand } from './run-command.js';
 
@@ -62,4 +65,27 @@ test('snapshot list names each given node as failed if no endpoint answers', asy
   const address = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
   const { data } = documentOf(await run('snapshot:list', '1', '2', '-e', address, '--timeout', '100ms', '--json'));
   expect(data).toMatchObject({ snapshots: [], failed: [{ node: 1 }, { node: 2 }] });
+});
+
+/** A server whose CA the nodes' client does not know. It completes handshakes, and answers no request. */
+async function startSlowServer(): Promise<string> {
+  const server = createSecureServer(new TestAuthority().certify(undefined), () => {});
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  afterThisTest(() => void server.close().closeAllConnections());
+  return `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+test('a server that is too slow to show its kind gives a timeout, and no advice to name a CA', async () => {
+  const { errors } = documentOf(
+    await run('status', '-e', await startSlowServer(), '--dial-timeout', '300ms', '--json'),
+  );
+  expect(errors).toMatchObject([{ code: 'E_CONN_TIMEOUT', retryable: true }]);
+});
+
+test('a change ends with that timeout too', async () => {
+  const spies = otherKinds.map((kind) => vi.spyOn(kind, 'recognises').mockResolvedValue(undefined));
+  afterThisTest(() => spies.map((spy) => spy.mockRestore()));
+  const flags = ['-e', await startSlowServer(), '--dial-timeout', '1m', '--timeout', '1m', '--json'];
+  const { errors } = documentOf(await run('leader:step-down', ...flags));
+  expect(errors).toMatchObject([{ code: 'E_CONN_TIMEOUT', changed: 'no' }]);
 });

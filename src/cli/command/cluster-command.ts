@@ -159,9 +159,9 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   async #open(options: Partial<ClientOptions>): Promise<Cluster> {
     await this.chosenCluster();
-    const { kind, absence } = await this.connector.detect(options);
-    // The command would only wait as long again.
-    if (absence?.code === 'E_CONN_TIMEOUT' && !this.mutating) throw absence;
+    const { kind, absence, isSlowStranger } = await this.connector.detect(options);
+    // The command would only wait as long again, or blame the certificate.
+    if (absence?.code === 'E_CONN_TIMEOUT' && (!this.mutating || isSlowStranger)) throw absence;
     if (kind !== ownKind) {
       if (this.values['node'] !== undefined)
         throw this.#refusalBy(kind, '--node', 'to ask one member: -e URL --no-discover');

@@ -23,8 +23,11 @@ export interface OtherKind extends Kind {
   /** Its variables as the settings of a context. @throws RaftctlError E_USAGE naming a faulty one */
   exportedSettings(env: NodeJS.ProcessEnv): Promise<ExportedSettings>;
   readonly contextFields: readonly ProductField[];
-  /** Whether the endpoints are servers of this product. It only reads, and sends no secret. */
-  recognises(access: Access): Promise<boolean>;
+  /**
+   * Whether the endpoints are servers of this product. It only reads, and sends no secret.
+   * @returns undefined if a server with TLS has not answered in time
+   */
+  recognises(access: Access): Promise<boolean | undefined>;
   /** The endpoints and the TLS files, without a token or a password. */
   withoutSecrets(access: Access): Promise<Target>;
   /** Present if a server of this product may run on this machine, with settings at a known place. */

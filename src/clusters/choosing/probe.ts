@@ -10,6 +10,8 @@ import { kinds, otherKinds, ownKind } from './kinds.js';
 export interface Detected {
   readonly kind: Kind;
   readonly absence?: RaftctlError;
+  /** Set if a server has not answered in time, and the client of raftctl's own nodes cannot use it either. */
+  readonly isSlowStranger?: boolean;
 }
 
 /** The parts of a connector that the probe uses. */
@@ -54,7 +56,10 @@ export async function probeKind(given: Access, prober: Prober): Promise<Detected
 
   const { error, strangers } = found;
   const other = strangers.length === 0 ? undefined : await otherKindAt(access, strangers);
-  if (other !== undefined) return { kind: other };
+  if (typeof other === 'object') return { kind: other };
+  // The other products trust other CAs, so the error of TLS says nothing about a server of unknown kind.
+  if (other === 'timeout' && error.code === 'E_TLS')
+    return { kind: ownKind, absence: unknownKind(strangers, error), isSlowStranger: true };
   // A proxy before the nodes need not pass health checks on.
   if (lacksToken && strangers.length > 0) return { kind: ownKind };
   const { withSilenceAdvice } = await import('../probing/port-advice.js');
@@ -70,9 +75,24 @@ export async function withPortAdvice(error: RaftctlError, { endpoints }: ChosenC
 }
 
 /** Asks only the endpoints at which something runs, so that a silent one costs no second timeout. */
-async function otherKindAt(access: Access, endpoints: readonly string[]): Promise<OtherKind | undefined> {
+async function otherKindAt(access: Access, endpoints: readonly string[]): Promise<OtherKind | 'timeout' | undefined> {
   const urls = access.chosen.urls.filter((url) => endpoints.includes(normalizeAddress(url)));
   const narrowed = { ...access, chosen: { ...access.chosen, endpoints, urls } };
-  for (const kind of otherKinds) if (await kind.recognises(narrowed)) return kind;
-  return undefined;
+  let failure: 'timeout' | undefined;
+  for (const kind of otherKinds) {
+    const answer = await kind.recognises(narrowed);
+    if (answer) return kind;
+    if (answer === undefined) failure = 'timeout';
+  }
+  return failure;
+}
+
+function unknownKind(endpoints: readonly string[], cause: RaftctlError): RaftctlError {
+  const message = `no answer from ${endpoints.join(', ')} in time, so the product is unknown`;
+  return new RaftctlError('E_CONN_TIMEOUT', message, {
+    facts: [`if these are raftctl's own nodes: ${cause.message}`],
+    hint: 'raise --dial-timeout, or name the product with --kind',
+    retryable: true,
+    cause,
+  });
 }

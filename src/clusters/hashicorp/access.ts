@@ -37,10 +37,11 @@ interface Exported {
 const askAgainMs = 5000;
 
 /** A faulty variable of one product must not hide another. `targetOf` names it. */
-export async function recognises(request: Request): Promise<boolean> {
+export async function recognises(request: Request): Promise<boolean | undefined> {
   const quiet = { ...request, warn: () => {} };
   const target = await withoutSecrets(quiet).catch(() => withoutSecrets({ ...quiet, env: {} }));
-  return (await firstServer(request, target, schemesOf(request))) !== undefined;
+  const { url, hasTimedOut } = await firstServer(request, target, schemesOf(request));
+  return url === undefined && hasTimedOut ? undefined : url !== undefined;
 }
 
 export async function targetOf(request: Request): Promise<Target> {
@@ -146,7 +147,7 @@ async function withSchemes(request: Request, target: Target): Promise<string[]> 
   const exported = exportedUrl(request.names, request.env);
   const bare = target.endpoints.filter((url) => !hasScheme(url));
   const isKnown = schemes.length === 1 || bare.every((url) => url === exported);
-  const found = isKnown ? undefined : await firstServer(request, { ...target, endpoints: bare }, schemes);
+  const found = isKnown ? undefined : (await firstServer(request, { ...target, endpoints: bare }, schemes)).url;
   const guess = isSecureUrl(found ?? exported ?? '') || (!found && !exported && !bare.every(isLocalAddress));
   return target.endpoints.map((url) => (hasScheme(url) ? url : urlOf(url, schemes.length === 1 ? schemes[0]! : guess)));
 }
@@ -159,6 +160,7 @@ async function firstServer({ product }: Request, target: Target, schemes: readon
   const unverified = { ...target, skipVerify: true };
   const urls = target.endpoints.flatMap((url) => (hasScheme(url) ? url : schemes.map((one) => urlOf(url, one))));
   const done = new AbortController();
+  let hasTimedOut = false;
   const answers = urls.map(async (url) => {
     const identity = await orError(
       product.identify(
@@ -166,12 +168,13 @@ async function firstServer({ product }: Request, target: Target, schemes: readon
         target,
       ),
     );
+    hasTimedOut ||= isSecureUrl(url) && identity instanceof RaftctlError && identity.code === 'E_CONN_TIMEOUT';
     const isProduct = identity instanceof RaftctlError ? identity.code === 'E_NO_LEADER' : identity !== undefined;
     return isProduct ? url : Promise.reject(identity);
   });
   const first = await Promise.any(answers).catch(() => undefined);
   done.abort();
-  return first;
+  return { url: first, hasTimedOut };
 }
 
 /** Asks whether a secret may go to the endpoints, and tells the user if it is withheld. */

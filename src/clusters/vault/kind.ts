@@ -38,8 +38,9 @@ export const vault: OtherKind = {
   fromEnvironment: (env) => ({ ...ofVault.fromEnvironment(env), ...(isOpenBaoOnly(env) && { names: [] }) }),
   async recognises(access) {
     const [own = [], other = []] = [vault, openbao].map((kind) => kind.fromEnvironment(access.env).names);
-    if ((own.length === 0 && other.length > 0) || !(await ofVault.recognises(access))) return false;
-    if (other.length === 0) return true;
+    if (own.length === 0 && other.length > 0) return false;
+    const answer = await ofVault.recognises(access);
+    if (!answer || other.length === 0) return answer;
     throw new RaftctlError('E_USAGE', 'the endpoints may be Vault or OpenBao, and the variables of both are set', {
       hint: 'choose one: add --kind vault or --kind openbao',
     });
