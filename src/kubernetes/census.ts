@@ -1,6 +1,6 @@
 /** Adds up the objects of each namespace, and counts them by the key that encrypts them. It keeps no value. */
 import { encodingOf } from './encodings.js';
-import { encryptionOf } from './encryption.js';
+import { encryptionOf, wholeLabels } from './encryption.js';
 import { isSecretKey, placeOf } from './keys.js';
 
 /** Further namespaces, resources or encryption keys are counted in one row. */
@@ -25,7 +25,7 @@ export interface EncryptionCount {
 
 export class Census {
   readonly #namespaces = new Map<string | null, NamespaceTotals>();
-  /** By encryption key, and then by resource. */
+  /** By the longest label of the encryption key, and then by resource. */
   readonly #counts = new Map<string | null, Map<string | null, EncryptionCount>>();
 
   /** Adds the current value of a key if `figures` counts a key, and otherwise an old one. */
@@ -34,7 +34,7 @@ export class Census {
     if (place !== undefined) this.#addToNamespace(place.namespace, figures);
     // A deletion has no value. An object under an unknown prefix needs its encryption key all the same.
     if (value.length === 0 || (place === undefined && encodingOf(value) === undefined)) return;
-    const label = encryptionOf(value)?.label ?? null;
+    const label = encryptionOf(value)?.longestLabel ?? null;
     const resource = place?.resource ?? (isSecretKey(key) ? 'secrets' : OTHERS);
     if (label === null && resource === OTHERS) return;
     const encryptionKey = nameIn(this.#counts, label);
@@ -66,7 +66,7 @@ export class Census {
     if (this.#namespaces.size + this.#counts.size === 0) return null;
     const size = ({ liveBytes, historyBytes }: NamespaceTotals) => liveBytes + historyBytes;
     const namespaces = Array.from(this.#namespaces, ([namespace, totals]) => ({ namespace, ...totals }));
-    const counts = [...this.#counts.values()].flatMap((rows) => [...rows.values()]);
+    const counts = withWholeLabels([...this.#counts.values()].flatMap((rows) => [...rows.values()]));
     const shown = new Set([
       'secrets',
       ...counts.flatMap(({ encryptionKey, resource }) => (encryptionKey ? resource : [])),
@@ -85,6 +85,27 @@ export class Census {
 }
 
 export type CensusResult = NonNullable<ReturnType<Census['result']>>;
+
+/** Joins the rows whose labels differ only by random bytes. */
+function withWholeLabels(counts: readonly EncryptionCount[]): EncryptionCount[] {
+  const values = new Map<string, number>();
+  for (const { encryptionKey, objects, oldRevisions } of counts)
+    if (encryptionKey !== null) values.set(encryptionKey, (values.get(encryptionKey) ?? 0) + objects + oldRevisions);
+  const labels = wholeLabels(values);
+  const rows = new Map<string, EncryptionCount>();
+  for (const { encryptionKey: longest, resource, objects, oldRevisions } of counts) {
+    const encryptionKey = longest === null ? null : labels.get(longest)!;
+    const row = rows.getOrInsert(`${encryptionKey} ${resource}`, {
+      encryptionKey,
+      resource,
+      objects: 0,
+      oldRevisions: 0,
+    });
+    row.objects += objects;
+    row.oldRevisions += oldRevisions;
+  }
+  return [...rows.values()];
+}
 
 /** The name of the row that counts a name. */
 function nameIn<Name extends string | null>(

@@ -1,10 +1,12 @@
+import { hash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { orError, RaftctlError } from '../../src/base/errors.js';
 import { readYaml } from '../../src/input/yaml-file.js';
-import { encryptionOf } from '../../src/kubernetes/encryption.js';
+import { Census } from '../../src/kubernetes/census.js';
+import { encryptionOf, NeededKeys } from '../../src/kubernetes/encryption.js';
 import { readEncryptionFile } from '../../src/kubernetes/encryption-file.js';
 import { plainRemains } from '../../src/kubernetes/remains.js';
 import { temporaryFolder } from '../harness/binary.js';
@@ -58,6 +60,40 @@ test('the name of a key is whole, also if the data after it begins with colons',
     }
   }
   expect(encryptionOf(Buffer.from('k8s:enc:kms:v1:arn:aws:1:\0\x20a:'))?.label).toBe('kms:arn:aws:1');
+});
+
+describe.each(['aesgcm', 'secretbox'])('the keys of %s', (provider) => {
+  /** @param objects the number of Secrets for each name of a key */
+  function counted(objects: Record<string, number>, start = '') {
+    const [census, needed] = [new Census(), new NeededKeys()];
+    for (const [name, count] of Object.entries(objects)) {
+      for (let at = 0; at < count; at++) {
+        const key = Buffer.from(`/registry/secrets/shop/${name}-${at}`);
+        const prefix = Buffer.from(`k8s:enc:${provider}:v1:${name}:${start}`);
+        const pair = { key, value: Buffer.concat([prefix, hash('sha512', key, 'buffer')]) };
+        census.add(pair, { keys: 1, liveBytes: 0, oldRevisions: 0, historyBytes: 0 });
+        needed.add(pair);
+      }
+    }
+    const rows = census.result()!.encryption;
+    expect(needed.labels()).toEqual(rows.map(({ encryptionKey }) => encryptionKey).sort());
+    return Object.fromEntries(rows.map((row) => [row.encryptionKey?.replace(`${provider}:`, ''), row.objects]));
+  }
+
+  test.each<Record<string, number>>([
+    { 'prod:1': 2, 'prod:2': 5000 },
+    { prod: 1, 'prod:2': 5000 },
+    { prod: 5000, 'prod:2': 10 },
+    { 'eu:prod:v1': 3, 'eu:prod:v2': 3, 'eu:test:v1': 3 },
+    { key1: 20_000 },
+  ])('have one row each, with the whole name: %j', (objects) => {
+    expect(counted(objects)).toEqual(objects);
+  });
+
+  test('have both names if one value cannot tell a word of the name from random bytes', () => {
+    expect(counted({ 'prod:1': 1, 'prod:2': 5000 })).toEqual({ 'prod or prod:1': 1, 'prod:2': 5000 });
+    expect(counted({ key1: 1 }, 'x:')).toEqual({ 'key1 or key1:x': 1 });
+  });
 });
 
 describe('free pages', () => {
