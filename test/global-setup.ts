@@ -5,7 +5,7 @@ import { cleanEnvironment } from './harness/environment.js';
 
 /** The variables that control a run (see docs/internals/testing.md), those of vitest, and the caches of Go. */
 const kept =
-  /^(?:SEEDS?|ALL_CASES|RUNS?|REQUESTS|DRILLS|DRILL_MB|LARGE_READS|REWRITE|REQUIRE_PROGRAMS|VITEST\w*|GO(?:CACHE|MODCACHE|PROXY))$/;
+  /^(?:SEEDS?|ALL_CASES|RUNS?|REQUESTS|DRILLS|DRILL_MB|LOG_CUTS|LARGE_READS|REWRITE|REQUIRE_PROGRAMS|VITEST\w*|GO(?:CACHE|MODCACHE|PROXY))$/;
 
 /**
  * Replaces the environment before the workers start, so that no test sees the user's variables, contexts or tokens.
