@@ -50,7 +50,7 @@ describe('a new cluster', () => {
     for (const id of [1, 2, 3])
       expect(await cluster.succeed<KvValue>(['kv', 'get', 'colour'], [id])).toMatchObject({
         key: 'colour',
-        value: 'green',
+        value: '"green"',
         found: true,
         version: written.version,
       });
