@@ -22,7 +22,7 @@ export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> 
   static override description = [
     'Every node hashes its state at the same log index: values, sessions, members, changes and history. Reads and writes continue. Exits with 14 if a state differs, and with 12 if a node was not compared, for example because it is down.',
     'Nodes stop hashing a few seconds after this command ends, and after an hour at the latest. etcd members hash their keys and history at the current revision, and take neither --at nor --rate.',
-    '--snapshot checks a restore: it exits with 13 unless the cluster began with the keys of that file, at the jump of the revision. Clients may have changed keys since. After a compaction it may be unable to tell, and exits with 12. If the restore made no jump, add --as-saved.',
+    '--snapshot checks a restore: it exits with 13 unless the cluster began with the keys of that file, at the jump of the revision. Clients may have changed keys since. After a compaction, such keys cannot be compared, and it exits with 12. If the restore made no jump, add --as-saved.',
   ].join('\n\n');
   static override examples = [
     'raftctl cluster verify',

@@ -175,12 +175,14 @@ describe('cluster verify --snapshot', () => {
     expect(await verify('old.snap')).toMatchObject({ exitCode: 13, data: { missing: 1 } });
   });
 
-  test('finds a restore of another file, also after a client has written the key', async () => {
-    const { kv, verify, restore } = await startSaved();
+  test('finds a restore of another file, also after a client has written the key, and never passes it', async () => {
+    const { kv, verify, restore, compact } = await startSaved();
     await restore('old.snap');
     expect(await verify('new.snap')).toMatchObject({ exitCode: 13, data: { missing: 1 } });
     await kv.put('c', '1');
     expect(await verify('new.snap')).toMatchObject({ exitCode: 13, data: { missing: 1 } });
+    await compact();
+    expect(await verify('new.snap')).toMatchObject({ exitCode: 12, data: { same: false, undecided: 1 } });
     await restore('new.snap');
     expect(await verify('old.snap')).toMatchObject({ exitCode: 13, data: { surplus: 1 } });
   });

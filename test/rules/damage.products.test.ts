@@ -71,6 +71,29 @@ describe.runIf(hasPrograms('etcd', 'etcdctl', 'etcdutl'))('on etcd', () => {
     expect(await verify('second.db')).toMatchObject({ exitCode: 12, data: { undecided: 2 } });
   });
 
+  test('cluster verify --snapshot does not pass a wrong restore after a compaction has removed the proof', async () => {
+    const { etcd, ctl, raftctl, restore, compact } = await start();
+    const verify = async (file: string) => (await raftctl(`cluster verify --snapshot ${file}`)).json;
+    await ctl('put a 1', 'put b 1', 'snapshot save old.db', 'put b 2', 'snapshot save new.db');
+    await restore('old.db', 2_000_000_000);
+    expect(await verify('new.db')).toMatchObject({ exitCode: 13, data: { changed: 1 } });
+    await ctl('put b 3', 'put c 1');
+    expect(await verify('old.db')).toMatchObject({ exitCode: 0, data: { writtenSince: 2 } });
+    await compact();
+    const late = await verify('new.db');
+    expect(late).toMatchObject({ exitCode: 12, data: { same: false, writtenSince: 0, undecided: 2 } });
+    expect(JSON.stringify(late)).toContain('2 keys: written or deleted since, and a compaction has removed');
+
+    await ctl('snapshot save without.db');
+    const [, lease] = words(await etcd.etcdctl(words('lease grant 600')));
+    await ctl(`put d 1 --lease ${lease}`, 'snapshot save leased.db');
+    await restore('without.db', 2_000_000_000);
+    expect(await verify('leased.db')).toMatchObject({ exitCode: 13, data: { missing: 1 } });
+    await ctl('put e 1', 'del e');
+    await compact();
+    expect(await verify('leased.db')).toMatchObject({ exitCode: 12, data: { undecided: 1 } });
+  });
+
   test('a restore is credited to the series that it came from, also after compactions', async () => {
     const { ctl, save, wipe, restore, compact, watched } = await start();
     await ctl('put a good', 'put b 1', 'put lease 1');

@@ -6,7 +6,6 @@ import type { Keys } from '../../clusters/keys/keys.js';
 import { reportingPairs, unequalPairs } from '../../snapshots/key-differences.js';
 import type { KeyFile, KeyPair, OnProgress } from '../../snapshots/key-file.js';
 import { recordName } from '../../snapshots/key-groups.js';
-import { BUMP_MIN } from '../../snapshots/lineage.js';
 import { beganAt, isCompacted, oldestRevision } from './beginning.js';
 import type { Gap } from './proof.js';
 
@@ -20,7 +19,7 @@ export interface Comparison {
   readonly equal: number;
   /** Keys with a lease that are gone. A lease ends if its owner does not renew it. */
   readonly expired: number;
-  /** Keys that were written after the jump of the revision. */
+  /** Keys that were written after the jump of the revision, at which the cluster was compared. */
   readonly writtenSince: number;
   /** Keys without a lease that were deleted after it. */
   readonly deletedSince: number;
@@ -78,23 +77,24 @@ export async function compareWithFile(
   const revision = await currentRevision(cluster);
   const compare = (at: number, judge: Judge) => compareAt(cluster, file, at, judge, onProgress);
   const now = await compare(revision, byRevisions(file.revision, revision));
-  if (now.equal === now.keys && now.surplus + now.writtenSince + now.undecided === 0) return now;
+  if (now.equal === now.keys && now.surplus + now.undecided === 0) return now;
   const oldest = await oldestRevision(cluster, file.revision, revision);
   // A jump would have compacted the revision of the file.
   if (oldest <= file.revision) return now.undecided === 0 ? now : compare(revision, asOldData);
-  if (!(await beganAt(cluster, oldest, revision))) return now;
+  // The restore may have lacked a key with a lease too, so its absence is no longer excused.
+  if (!(await beganAt(cluster, oldest, revision)))
+    return { ...now, expired: 0, undecided: now.undecided + now.expired };
   const atFirst = await compare(oldest, asFault);
   if (countFaults(atFirst) > 0) return { ...atFirst, revision };
   return { ...(await compare(revision, asLater)), equal: atFirst.equal };
 }
 
-/** The judge if the beginning cannot be read. It has only the distance from the file's revision to go by. */
+/** The judge if the beginning cannot be read. A later write hides what the restore had put there, so it proves nothing. */
 function byRevisions(fileRevision: number, revision: number): Judge {
   return (saved, found) => {
     if (isExpired(saved, found)) return 'expired';
     const distance = (found?.modRevision ?? revision) - fileRevision;
-    if (distance < JUMP_MIN) return asFault(saved, found);
-    return found !== undefined && distance >= BUMP_MIN ? 'writtenSince' : 'undecided';
+    return distance < JUMP_MIN ? asFault(saved, found) : 'undecided';
   };
 }
 
@@ -161,7 +161,10 @@ export function comparisonError(found: Comparison, subject: string, name: string
 export function comparisonGaps(found: Comparison): Gap[] {
   const open = found.equal === 0 ? Math.max(found.keys, found.undecided) : found.undecided;
   if (open === 0 || countFaults(found) > 0) return [];
-  const reason = 'clients may have made the difference, and the cluster cannot be read as it began';
+  const reason =
+    found.undecided > 0
+      ? 'written or deleted since, and a compaction has removed the revision at which the cluster began'
+      : 'clients may have made the difference, and the cluster cannot be read as it began';
   return [{ check: counted(open, 'key'), reason, hint: tooLateHint }];
 }
 
