@@ -48,7 +48,7 @@ async function night(
   const counts = () => new Map(names.map((member) => [member, electionsOf(member)]));
 
   const watch = cluster.startRaftctl(['watch', ...('endpoints' in cluster ? ['-e', cluster.endpoints] : [])]);
-  const watched = text(watch.stdout!);
+  const [watched, complaints] = [text(watch.stdout!), text(watch.stderr!)];
   await sleep(3000);
   const first = await cluster.leader();
   let [fromMs, before] = [Date.now(), counts()];
@@ -80,7 +80,9 @@ async function night(
   await sleep(400);
   await Promise.all([...starts, endOutage(fromMs, before)]);
   await sleep(5000);
+  const earlyEnd = watch.exitCode ?? watch.signalCode;
   watch.kill();
+  expect(earlyEnd, `watch has ended by itself: ${await complaints}`).toBeNull();
   names.forEach(keepLog);
 
   const history = async (...files: string[]) => {
