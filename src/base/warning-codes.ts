@@ -152,7 +152,8 @@ const otherCommands = {
   W_NOT_FLUSHED: 'a power cut may still undo a written file',
   W_RESTART: '`cluster restart` interrupts writes, or cannot prove a restart',
   W_SETTINGS: 'the compared benchmarks had different settings',
-  W_SKIPPED_FILE: '`history --logs` has left out a file that is not a log, or a damaged part of one',
+  W_SKIPPED_FILE:
+    '`history --logs` has left out a file that is not a log, a damaged part of one, or the lines of a temporary etcd of k3s',
   W_TOO_SHORT: 'the benchmark ended before any answer came',
   W_UNCHANGED: 'the leadership is already as requested',
   W_STORED_VERSION: 'a manifest has an API version that servers may not serve',

@@ -11,12 +11,26 @@ const writersMax = 100;
 /** A message that was formatted with its values has the text of keys and requests in quotes. */
 export const quotesMasked = (message: string) => message.replace(/\\?".*/s, (rest) => `"…"${rest.split('"').at(-1)}`);
 
-/** One short line, without the tokens and passwords that an error quotes in a URL. */
+const secretName =
+  '(?:pass(?:word|wd|phrase)|pwd|token|secret|credentials?|secret[_-]?id|(?:secret|access|api|private|account)[_-]?key)';
+/** A quote may be escaped, and the line may be cut before the closing one. */
+const secretValue = String.raw`\\".*?(?:(?<!\\)\\"|$)|"(?:\\.|[^"\\])*"?|'[^']*'?|[^\s"]+`;
+/** `password=…` and `"token": …`. After a bare word, a colon is the usual chain of Go's errors: `invalid token: expired`. */
+const namedSecret = new RegExp(
+  String.raw`(${secretName}(?: ?= ?|\\?["'] ?: ?|:(?! )|: (?=\\?["']))|\b(?:Authorization: \w+|Bearer(?! token\b)|X-\w{1,20}-Token:) )(?:${secretValue})`,
+  'gi',
+);
+/** `user:password@host` without a scheme, as in the address of a database. The password may contain `@` and `/`. */
+const login = /(?<![\w.%-])[\w.%-]+:(?!\/\/)[^\s"]+@/g;
+
+/** One short line, without the tokens and passwords that an error quotes. */
 export function safeText(text: string): string {
   const safe = text
     .slice(0, 4 * shownCharsMax)
     .replace(/\s+/g, ' ')
     .replace(/\b(?:hv[sbr]|[sbr])\.[\w-]{20,}/g, '…')
+    .replace(namedSecret, '$1…')
+    .replace(login, '…@')
     .replace(/(?<=\/\/)[^\s/@]{1,200}@|(?<=\w\?)[^\s"]+/g, '…')
     .trim();
   // The cause is at the end of an error of Go.

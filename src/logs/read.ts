@@ -1,7 +1,7 @@
 /** Reads log files. It keeps only the lines that mark an event, so its memory does not grow with their size. */
 import { basename, dirname } from 'node:path';
 import { codeOf, usageError } from '../base/errors.js';
-import { listed } from '../base/words.js';
+import { counted, listed } from '../base/words.js';
 import { binaryFormatOf, gzip, peek, wrongFormat } from '../input/formats.js';
 import { inputChunks, inputName } from '../input/read-input.js';
 import { gunzipped } from '../input/snapshot-input.js';
@@ -14,7 +14,7 @@ import type { Entry } from './facts.js';
 import { linesOf, type NumberedLine, Paragraphs } from './lines.js';
 import { lackOfSpaceIn, type ProblemGroup, Problems } from './problems.js';
 import { Recorder } from './recorder.js';
-import type { Recording } from './recording.js';
+import type { Recording, Run } from './recording.js';
 import { Clock, hasZone } from './times.js';
 import { type Line, parsed } from './wrappers.js';
 
@@ -107,8 +107,7 @@ export class LogReader {
   /** The first file of each product. */
   readonly #products = new Map<string, string>();
   readonly #skipped: Skipped[] = [];
-  /** Of the current file: the program of its last line of a product, and the number of its last line about a reload. */
-  #server: string | undefined;
+  /** Of the current file: the number of its last line about a reload. */
   #reloadLine = -Infinity;
   #counts = { lines: 0, understood: 0, problems: 0, foreign: 0 };
 
@@ -126,7 +125,7 @@ export class LogReader {
     const before = { ...this.#counts };
     this.#recorder.beginFile(member);
     this.#clock.beginFile();
-    [this.#server, this.#reloadLine] = [undefined, -Infinity];
+    this.#reloadLine = -Infinity;
     const paragraphs = new Paragraphs((line, more) => this.#line(file, line, more));
     let held: NumberedLine[] | undefined = [];
     let [isReversed, heldChars, isUtf16] = [false, 0, false];
@@ -193,7 +192,7 @@ export class LogReader {
       problemLines: problems,
       foreignLines: foreign,
       problems: this.#problems.ranked(),
-      skipped: this.#skipped,
+      skipped: [...this.#skipped, ...temporaryParts(this.#recorder.temporaryRuns())],
       assumedZone: hasAssumedZone ? zone : undefined,
       assumedYears: [...assumedYears].sort(),
     };
@@ -225,12 +224,14 @@ export class LogReader {
   #line(file: string, line: NumberedLine, more: readonly string[]): void {
     const [counts, lines, source] = [this.#counts, 1 + more.length, { file, line: line.number }];
     counts.lines += lines;
-    const end = line.text.startsWith('{') ? undefined : readProcessEnd(line, this.#server);
+    const end = line.text.startsWith('{') ? undefined : readProcessEnd(line);
     if (isReload(line)) this.#reloadLine = line.number;
-    const isOfReload = end?.type === 'failed-start' && Math.abs(line.number - this.#reloadLine) <= reloadLines;
+    const isOfReload = end?.fact.type === 'failed-start' && Math.abs(line.number - this.#reloadLine) <= reloadLines;
     if (end !== undefined && !isOfReload) {
-      const atMs = line.time === undefined ? undefined : this.#clock.read(line.time);
-      counts[this.#recorder.end(line, end, source, atMs) ? 'understood' : 'foreign'] += lines;
+      const isOwn = this.#recorder.isOfServer(line, end);
+      if (isOwn)
+        this.#recorder.end(line, end.fact, source, line.time === undefined ? undefined : this.#clock.read(line.time));
+      counts[isOwn ? 'understood' : 'foreign'] += lines;
       return;
     }
     const entry = entryOf(line, more);
@@ -244,7 +245,6 @@ export class LogReader {
     }
     if (typeof line.time === 'string' && !hasZone(line.time) && hasZone(entry.time)) this.#clock.learn(line.time, atMs);
     if (entry.product !== undefined) this.#products.getOrInsert(entry.product, file);
-    this.#server = line.program;
     const { problem, isKnown } = entry;
     const error = problem && (lackOfSpaceIn(problem.error ?? '') ?? lackOfSpaceIn(problem.message));
     const facts = error ? [...entry.facts, { type: 'slow', of: 'space', ms: 0, error } as const] : entry.facts;
@@ -256,6 +256,13 @@ export class LogReader {
     const { fromMs, toMs } = this.options.period;
     if (atMs >= fromMs && atMs <= toMs) this.#problems.add(problem, { atMs, source }, run.word);
   }
+}
+
+function temporaryParts(runs: readonly Run[]): Skipped[] {
+  return [...Map.groupBy(runs, ({ first }) => first.source.file)].map(([file, own]) => ({
+    file,
+    reason: `only ${counted(own.length, 'run')} of a temporary etcd, as k3s starts it on a copy of its data, from line ${own[0]!.first.source.line}`,
+  }));
 }
 
 function entryOf(line: Line, more: readonly string[]): Entry | undefined {

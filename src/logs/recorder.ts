@@ -1,12 +1,14 @@
 /** Sorts the facts of lines by the process that wrote them, and keeps those that mark an event. */
 import { usageError } from '../base/errors.js';
 import { BURST_GAP_MS, Burst } from './bursts.js';
+import type { ProcessEnd } from './dialects/process.js';
 import { byTime, detached, later, type Moment, type Period, type Source } from './evidence.js';
 import type { Entry, Fact, Happening, Identity, Slowness } from './facts.js';
 import { FailedStarts, precedesItsLog, toldAt } from './failed-starts.js';
 import { Names, ranks } from './names.js';
 import { isRefusal } from './problems.js';
 import type { Mark, Recording, Run } from './recording.js';
+import { isEndOf, isLikelierServer, isSameProgram, processOf } from './servers.js';
 import type { Line } from './wrappers.js';
 import { continueReplays, dropPreamble, isStart, JUMP_MS, nameUnidentified, PREAMBLE, type Writer } from './writers.js';
 
@@ -19,6 +21,8 @@ const marginMs = 3_600_000;
 const toldByMembers = ['leader', 'outage', 'lost', 'found', 'member', 'alarm'];
 const replayed = ['member', 'alarm', 'compaction'];
 const textCharsMax = 600;
+/** A journal may have whole seconds, and may put the last lines of a process after the line about its end. */
+const lateLinesMs = 1000;
 
 export class Recorder {
   #marks: Mark[] = [];
@@ -29,6 +33,8 @@ export class Recorder {
   #file = '';
   /** The writers of this file: by host and process, by host alone, and by their id. */
   readonly #current = new Map<string, Writer>();
+  /** The server of each host in this file. */
+  readonly #servers = new Map<string, Writer>();
   readonly #failedStarts = new FailedStarts();
 
   constructor(private readonly period: Period) {}
@@ -36,6 +42,7 @@ export class Recorder {
   beginFile(name: string): void {
     this.#file = name;
     this.#current.clear();
+    this.#servers.clear();
   }
 
   /** @returns the reason of a failed start, if the file has no line with a time */
@@ -44,18 +51,26 @@ export class Recorder {
     for (const [host, failure] of this.#failedStarts.takeAll()) {
       const { atMs, source } = failure;
       const writer =
-        this.#current.get(host) ?? (atMs ? this.#writerOf({ text: '', host }, [], { atMs, source }, false) : undefined);
+        this.#servers.get(host) ?? (atMs ? this.#writerOf({ text: '', host }, [], { atMs, source }, false) : undefined);
       if (writer === undefined) untimed ??= failure.text;
       else this.#marks.push({ ...toldAt(failure, writer.run.last.atMs, 'after'), run: writer.run });
     }
     return this.#current.size === 0 ? untimed : undefined;
   }
 
-  record(line: Line, { facts, earlier, isWitness = false, isCoarse }: Entry, written: Moment): Run {
-    const failures = this.#failedStarts.take(line.host ?? '');
-    const own = failures.find((failure) => precedesItsLog(failure, written.source));
+  record(line: Line, { facts, earlier, isWitness = false, isCoarse, isKnown, product }: Entry, written: Moment): Run {
+    const { host = '', pid } = line;
+    const [server, last] = [this.#servers.get(host), this.#current.get(streamOf(line))];
+    const isOther = server !== undefined && (!isSameProgram(line, server.process) || (last ?? server) !== server);
+    const waiting = isOther ? [] : this.#failedStarts.take(host).filter(({ process }) => isSameProgram(line, process));
+    const own = waiting.find((failure) => precedesItsLog(failure, { pid, ...written.source }, last === undefined));
     const writer = this.#writerOf(line, own ? [{ type: 'start' }] : facts, written, isWitness);
+    // If the server's process goes on, it has not failed, and no other has tried to take its place.
+    const failures = pid !== undefined && writer === last ? [] : waiting;
+    if (written.atMs > (writer.reportedEnds?.[0]?.at.atMs ?? Infinity) + lateLinesMs) writer.reportedEnds = undefined;
     writer.failure ??= own;
+    writer.product ??= product;
+    writer.isKnown ||= isKnown;
     const { run } = writer;
     // A line with whole seconds was written after the line before it.
     const isRounded = isCoarse && run.last.atMs > written.atMs && run.last.atMs < written.atMs + 1000;
@@ -66,19 +81,35 @@ export class Recorder {
     run.last = later(at, run.last);
     for (const fact of earlier?.facts ?? []) this.#take(writer, fact, { ...at, atMs: at.atMs - (earlier?.ms ?? 0) });
     for (const fact of facts) this.#take(writer, fact, at);
+    if (writer !== server && isLikelierServer(writer, server)) this.#servers.set(detached(host), writer);
     if (facts.length > 0) this.#limit();
     return run;
   }
 
-  /** Takes a line in no product's format that tells the end of a process. @returns false if there is no such process */
-  end(line: Line, fact: Happening, source: Source, atMs: number | undefined): boolean {
+  /** Whether a line about the end of a process is about the server of its host. */
+  isOfServer(line: Line, end: ProcessEnd): boolean {
+    return isEndOf(this.#servers.get(line.host ?? ''), line, end);
+  }
+
+  /** Takes a line in no product's format that tells the end of the server. */
+  end(line: Line, fact: Happening, source: Source, atMs: number | undefined): void {
     const { host = '' } = line;
-    const writer = this.#current.get(host);
-    if (fact.type === 'failed-start') this.#failedStarts.add(host, { text: fact.text, source, atMs });
-    else if (writer !== undefined)
-      this.#take(writer, fact, { atMs: Math.max(atMs ?? 0, writer.run.last.atMs), source });
+    const server = this.#servers.get(host);
+    if (fact.type === 'failed-start') {
+      this.#failedStarts.add(host, { text: fact.text, source, atMs, process: processOf(line) });
+    } else if (server !== undefined) {
+      const at = { atMs: Math.max(atMs ?? 0, server.run.last.atMs), source };
+      server.own = server.run.last;
+      // Without a process id, later lines may be those of the next process.
+      if (server.process.pid === undefined) this.#mark(server, fact, at);
+      else server.reportedEnds = [...(server.reportedEnds ?? []), { fact: copied(fact), at }].slice(0, 2);
+    }
     this.#limit();
-    return writer !== undefined || fact.type === 'failed-start';
+  }
+
+  /** The runs that are left out because they are not those of a member. */
+  temporaryRuns(): Run[] {
+    return this.#writers.flatMap(({ run, isTemporary }) => (isTemporary ? run : []));
   }
 
   result(): Recording {
@@ -87,7 +118,8 @@ export class Recorder {
       .sort(({ run: a }, { run: b }) => byTime(a.first, b.first) || Number(b.hasStart) - Number(a.hasStart));
     nameUnidentified(this.#names, writers);
     for (const writer of writers) {
-      const { failure, run } = writer;
+      const { failure, run, reportedEnds = [] } = writer;
+      for (const { fact, at } of reportedEnds) this.#mark(writer, fact, at);
       if (failure)
         this.#mark(
           writer,
@@ -118,8 +150,8 @@ export class Recorder {
     };
   }
 
-  #writerOf({ host = '', pid }: Line, facts: readonly Fact[], at: Moment, isWitness: boolean): Writer {
-    const stream = pid === undefined ? host : `${host} ${pid}`;
+  #writerOf(line: Line, facts: readonly Fact[], at: Moment, isWitness: boolean): Writer {
+    const [{ host = '' }, stream] = [line, streamOf(line)];
     const last = this.#current.get(stream);
     const id = facts[0]?.type === 'self' ? facts[0].id : undefined;
     const hasStart = isStart(facts[0], last, at);
@@ -134,6 +166,7 @@ export class Recorder {
       writer = {
         run: { word, first: at, last: at, hasStart, previous: previous?.run, isWitness },
         previous,
+        process: processOf(line),
         origin: { name: detached(host || this.#file), rank: host ? ranks.host : ranks.file },
         bursts: new Map(),
         repeats: new Map(),
@@ -237,7 +270,8 @@ export class Recorder {
     const fact = copied(told);
     if (fact.type === 'temporary') {
       // With its start in the file, only that line decides.
-      writer.isLeftOut ||= writer.start !== undefined || !writer.run.hasStart;
+      writer.isTemporary ||= writer.start !== undefined || !writer.run.hasStart;
+      writer.isLeftOut ||= writer.isTemporary;
     } else if (fact.type === 'voter') {
       this.#voters.add(fact.peer);
     } else if (fact.type === 'address') {
@@ -274,6 +308,8 @@ export class Recorder {
     }
   }
 }
+
+const streamOf = ({ host = '', pid }: Line) => (pid === undefined ? host : `${host} ${pid}`);
 
 /** A key for the facts that a product repeats while a state lasts. */
 function stateOf(fact: Happening): string | undefined {

@@ -11,11 +11,15 @@ export interface Line {
   readonly program?: string | undefined;
   /** Tells the processes of one host apart. systemd has the id 1. */
   readonly pid?: string | undefined;
+  /** The unit of systemd that runs the process. Only journald's JSON has it. */
+  readonly unit?: string | undefined;
   /** journald's JSON has the level that etcd 3.4 leaves out of its message. */
   readonly priority?: number | undefined;
   /** The next line continues this one. */
   readonly isPartial?: boolean;
 }
+
+export type Process = Pick<Line, 'program' | 'pid' | 'unit'>;
 
 const iso = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:?\d\d)`;
 const clock = String.raw`\d\d:\d\d:\d\d(?:\.\d{1,9})?`;
@@ -70,6 +74,7 @@ function unwrapJson(raw: string): Line {
     host: textAt(json, '_HOSTNAME'),
     program: textAt(json, 'SYSLOG_IDENTIFIER'),
     pid: textAt(json, '_PID'),
+    unit: textAt(json, '_SYSTEMD_UNIT'),
     priority: countAt(json, 'PRIORITY'),
   };
 }

@@ -1,10 +1,11 @@
 /** Tells the processes in a log apart, and finds the member of one that has not told its id. */
 import type { Burst } from './bursts.js';
 import { byTime, type Moment } from './evidence.js';
-import type { Fact } from './facts.js';
+import type { Fact, Happening } from './facts.js';
 import type { FailedStart } from './failed-starts.js';
 import { type Names, ranks } from './names.js';
 import type { Mark, Run } from './recording.js';
+import type { Process } from './wrappers.js';
 
 /** If the time goes back further, another log has been appended. */
 export const JUMP_MS = 5000;
@@ -17,6 +18,7 @@ const startMs = 30_000;
 export interface Writer {
   readonly run: Run;
   readonly previous: Writer | undefined;
+  readonly process: Process;
   /** Its host, or else what the name of its file says. */
   readonly origin: { readonly name: string; readonly rank: number };
   /** The last line that is surely its own. The first lines of the next process come before the line of its start. */
@@ -25,6 +27,11 @@ export interface Writer {
   start?: Mark | undefined;
   /** The line that has told its end. */
   end?: Mark | undefined;
+  /** Ends in no product's format. They count only if the process logs nothing later. */
+  reportedEnds?: { readonly fact: Happening; readonly at: Moment }[] | undefined;
+  product?: string | undefined;
+  /** A rule knows one of its messages. */
+  isKnown?: boolean;
   /** It has printed this before its log. */
   failure?: FailedStart | undefined;
   id?: string;
@@ -34,6 +41,7 @@ export interface Writer {
   isReady?: boolean;
   /** It is only the first lines of the next run, or not a member. */
   isLeftOut?: boolean;
+  isTemporary?: boolean;
   /** Until then it has logged old entries. */
   replayedUntil?: Moment;
   hasEarlyChange?: boolean;

@@ -55,6 +55,106 @@ test('the temporary etcd of k3s is not a member', async () => {
     ],
   });
   expect(details(history)).toEqual(['b leads, term 5', 'e1 shut down; started again after 13.0s', 'e1 started']);
+  expect(JSON.stringify(history)).toMatch(/"file":"k3s","reason":"only 1 run of a temporary etcd.*from line 3"/);
+});
+
+test('a member whose data directory ends in -tmp is not left out', async () => {
+  const dataDir = { 'data-dir': '/var/lib/etcd-tmp' };
+  const forced = { 'force-new-cluster': true, 'initial-advertise-peer-urls': ['https://10.0.0.1:2380'] };
+  const history = await historyOf({
+    e1: [
+      zap(0, 'info', 'a became leader at term 5'),
+      zap(10, 'info', 'closing etcd server', dataDir),
+      zap(20, 'info', 'starting an etcd server', { name: 'e1', ...dataDir, ...forced }),
+      zap(21, 'info', 'a became leader at term 6'),
+    ],
+  });
+  expect(history.events.map(({ type }) => type)).toEqual(expect.arrayContaining(['stop', 'start', 'recovery']));
+  expect(history.events.flatMap(({ term }) => term || [])).toEqual([5, 6]);
+});
+
+const exit = (unit: string) => `${unit}.service: Main process exited, code=exited, status=1/FAILURE`;
+const journalOf = (...lines: string[]) => ({ journal: lines.map((line, step) => `${at(10 * step)} m1 ${line}`) });
+const vaultLeads = `vault[7]: ${at(0)} [INFO]  storage.raft: election won: term=5`;
+const etcdLeads = (program: string) => `${program}[7]: ${zap(0, 'info', 'a became leader at term 5')}`;
+
+test.each([
+  [etcdLeads('etcd'), `systemd[1]: ${exit('etcd-backup')}`],
+  [etcdLeads('etcd'), `systemd[1]: ${exit('vault')}`],
+  [etcdLeads('etcd'), 'etcd-backup[9]: panic: nil map'],
+  [etcdLeads('etcd'), 'etcdctl[9]: Error reading the certificate'],
+  [etcdLeads('rke2'), `systemd[1]: ${exit('rke2-agent')}`],
+  [vaultLeads, `systemd[1]: ${exit('vault-agent')}`],
+  [vaultLeads, `vault[9]: ${at(10)} [INFO]  agent.sink.file: token written`, 'vault[9]: panic: nil map'],
+  [vaultLeads, `consul-template[9]: ${at(10)} [INFO] (runner) starting`, `systemd[1]: ${exit('consul-template')}`],
+])('the end of another process is not that of the member: %s, %s', async (...lines) => {
+  expect(details(await historyOf(journalOf(...lines)))).toEqual(['m1 leads, term 5']);
+});
+
+test.each([
+  `systemd[1]: ${exit('vault')}`,
+  'vault[7]: panic: nil map',
+  'vault[9]: Error reading secret/app: permission denied',
+  'vault[9]: Error initializing the client',
+])('an end does not count if the process goes on logging: %s', async (line) => {
+  const lines = [vaultLeads, line, `vault[7]: ${at(20)} [INFO]  core: a note`];
+  expect(details(await historyOf(journalOf(...lines)))).toEqual(['m1 leads, term 5']);
+  expect(details(await historyOf(journalOf(...lines, 'vault[7]: panic: again')))).toEqual([
+    'm1 leads, term 5',
+    'm1 panicked',
+  ]);
+});
+
+test.each([
+  ['etcd', 'etcd@a'],
+  ['docker', 'etcd'],
+  ['k3s', 'k3s'],
+  ['rke2', 'rke2-server'],
+])('the program %s ends with the unit %s', async (program, unit) => {
+  const history = await historyOf(journalOf(etcdLeads(program), `systemd[1]: ${exit(unit)}`));
+  expect(details(history)).toEqual(['m1 leads, term 5', 'm1 ended with the status 1/FAILURE']);
+});
+
+test('a failed start finds its log, also if lines of other processes lie between', async () => {
+  const failed = [
+    'vault[8]: Error initializing storage of type raft: invalid database',
+    'cron[9]: a job',
+    `vault[8]: ${at(10)} [INFO]  proxy environment: http_proxy=""`,
+  ];
+  const without = await historyOf(journalOf(vaultLeads, ...failed.toSpliced(1, 1)));
+  expect(details(without).join()).toContain('failed to start: Error initializing');
+  expect(details(await historyOf(journalOf(vaultLeads, ...failed)))).toEqual(details(without));
+});
+
+test("journald's JSON names the unit of the server", async () => {
+  const entry = (second: number, MESSAGE: string, _PID: string, _SYSTEMD_UNIT: string) =>
+    JSON.stringify({ MESSAGE, _PID, _SYSTEMD_UNIT, __REALTIME_TIMESTAMP: `${Date.parse(at(second))}000` });
+  const journal = [
+    entry(0, zap(0, 'info', 'a became leader at term 5'), '7', 'store.service'),
+    entry(10, exit('etcd'), '1', 'init.scope'),
+    entry(20, exit('store'), '1', 'init.scope'),
+  ];
+  expect((await historyOf({ journal })).events).toMatchObject([{ type: 'leader' }, { type: 'crash', ts: at(20) }]);
+});
+
+test.each([
+  'host=db password=hunter2 user=a',
+  "password='a hunter2'",
+  'password = "a \\" hunter2"',
+  'VAULT_TOKEN=hunter2',
+  'secret_id=hunter2',
+  '{"client_secret": "a hunter2"}',
+  '{\\"token\\":\\"a hunter2\\"}',
+  'Authorization: Bearer hunter2',
+  'root:hunter2@tcp(db:3306)/app',
+  'postgres://root:a@b/hunter2@db/app',
+])('an error is shown without its credentials: %s', async (text) => {
+  const error = `invalid token: expired: ${text} was refused by 10.0.0.1:2379`;
+  const history = await historyOf({ a: [zap(0, 'warn', 'it failed', { error })] });
+  expect(history.otherWarnings[0]?.errors).toEqual([
+    expect.stringMatching(/^invalid token: expired: .*….* was refused by 10\.0\.0\.1:2379$/),
+  ]);
+  expect(JSON.stringify(history)).not.toContain('hunter2');
 });
 
 test('the errors of a reload and of other programs are no failed starts', async () => {

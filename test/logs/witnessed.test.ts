@@ -24,14 +24,29 @@ const rotations: readonly ((member: string, part: number) => string)[] = [
   (member, part) => `${member}/server.log-2027010${part + 1}`,
 ];
 
+/** The failures of other processes on the same host. */
+const foreign = [
+  ...['etcd-backup', 'vault-agent', 'consul-template', 'nomad-autoscaler'].flatMap((name) => [
+    `systemd[1]: ${name}.service: Main process exited, code=exited, status=1/FAILURE`,
+    `${name}[90]: panic: nil map`,
+    `${name}[91]: Error reading the configuration`,
+  ]),
+  'server[92]: panic: nil map',
+];
+
 /** The default format of `journalctl` on a machine in India, which names neither the zone nor the year. */
-function inJournal(lines: readonly string[], host: string): string[] {
+function inJournal(lines: readonly string[], host: string, foreignEvery: number): string[] {
   const timeOf = (line: string) => /\d{4}-\d\d-\d\dT[\d:.]+/.exec(line)?.[0];
   let last = lines.map(timeOf).find(Boolean);
-  return lines.map((line) => {
+  let pid = 700;
+  return lines.flatMap((line, at) => {
+    // This error is the first line of a new process.
+    if (line.startsWith('Error initializing')) pid++;
     last = timeOf(line) ?? last;
     const local = new Date(Date.parse(`${last}Z`) + 5.5 * 3_600_000);
-    return `${local.toUTCString().replace(/.*, (\d+) (\w+) \d+ (\S+).*/, '$2 $1 $3')} ${host} server[70]: ${line}`;
+    const head = `${local.toUTCString().replace(/.*, (\d+) (\w+) \d+ (\S+).*/, '$2 $1 $3')} ${host}`;
+    const others = at % foreignEvery === 0 ? [foreign[(at / foreignEvery) % foreign.length]] : [];
+    return [`server[${pid}]: ${line}`, ...others].map((text) => `${head} ${text}`);
   });
 }
 
@@ -60,10 +75,11 @@ describe.each(readdirSync(witnessedFolder))('the incidents of %s', (recording) =
       fc.constantFrom(...rotations),
       zones,
       fc.boolean(),
-      async (chosen, nameOf, zone, isJournal) => {
+      fc.integer({ min: 5, max: 500 }),
+      async (chosen, nameOf, zone, isJournal, foreignEvery) => {
         const parts = Object.entries(files).flatMap(([member, plain], at) => {
           const { places, isKept } = chosen[at]!;
-          const lines = isJournal && hasZones ? inJournal(plain, member) : plain;
+          const lines = isJournal && hasZones ? inJournal(plain, member, foreignEvery) : plain;
           const ends = [0, ...places.toSorted(), 1].map((share) => Math.round(share * lines.length));
           return ends
             .slice(1)

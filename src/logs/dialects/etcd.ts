@@ -1,4 +1,5 @@
 /** etcd's log: JSON or its console format, and text up to 3.4. The lines of its Raft library are the same in all. */
+import { isLocalAddress, withoutScheme } from '../../base/address.js';
 import { fieldAt, listAt, textAt } from '../../base/json-fields.js';
 import { formatLatency } from '../../base/units.js';
 import { type Entry, type Fact, factsBy, noFacts, type Patterns } from '../facts.js';
@@ -28,8 +29,14 @@ const removed: readonly Fact[] = [
   { type: 'member', change: 'removed' },
   { type: 'stop', text: 'stopped, because it was removed' },
 ];
-/** `StartEmbeddedTemporary` of k3s names its data directory so. */
-const isTemporary = (dataDir: string) => /-tmp\/?$/.test(dataDir);
+/** `StartEmbeddedTemporary` of k3s, which RKE2 uses too, copies the data to this directory. */
+const isCopyOfK3s = (dataDir: string) => /\/db\/etcd-tmp\/?$/.test(dataDir);
+
+/** It forces a new cluster on that copy, with a peer URL on loopback. A real recovery has a URL that peers can reach. */
+function isTemporary(dataDir: string, peerUrls: unknown): boolean {
+  const isLocal = (url: unknown) => isLocalAddress(withoutScheme(String(url)));
+  return isCopyOfK3s(dataDir) || (/-tmp\/?$/.test(dataDir) && Array.isArray(peerUrls) && peerUrls.every(isLocal));
+}
 
 const say = {
   recovery: (): Fact => ({ type: 'recovery', text: 'was forced to be a new cluster (--force-new-cluster)' }),
@@ -69,7 +76,7 @@ type Rule = (text: Text, json: unknown) => readonly Fact[] | undefined;
 
 /** A start that fails logs this too. */
 const closing: Rule = (text) => [
-  ...(isTemporary(text('data-dir')) ? [{ type: 'temporary' } as const] : []),
+  ...(isCopyOfK3s(text('data-dir')) ? [{ type: 'temporary' } as const] : []),
   { type: 'stop', text: 'shut down', isVague: true },
 ];
 
@@ -82,7 +89,11 @@ const messages = new Map<string, Rule>(
     'starting an etcd server': (text, json) => [
       { type: 'start', version: text('etcd-version'), replaysLog: true, isLate: true },
       ...(fieldAt(json, 'force-new-cluster') === true
-        ? [isTemporary(text('data-dir')) ? ({ type: 'temporary' } as const) : say.recovery()]
+        ? [
+            isTemporary(text('data-dir'), fieldAt(json, 'initial-advertise-peer-urls'))
+              ? ({ type: 'temporary' } as const)
+              : say.recovery(),
+          ]
         : []),
       { type: 'name', name: text('name') },
       ...text('initial-cluster')
