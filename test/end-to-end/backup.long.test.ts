@@ -23,7 +23,7 @@ describe('backup and restore', () => {
   beforeAll(async () => {
     cluster = await ProcessCluster.start({ ids, voters: ids });
     file = join(cluster.folder, 'good.snap');
-    for (const key of ['a', 'b', 'c']) await cluster.succeed(['kv', 'put', key, '"good"']);
+    for (const key of ['a', 'b', 'c']) await cluster.succeed(['kv', 'put', key, 'good']);
   });
   afterAll(() => cluster.close());
 
@@ -57,7 +57,7 @@ describe('backup and restore', () => {
 
   test('the cluster is restored from a snapshot, and a node with the old data is fenced', async () => {
     await cluster.succeed(['snapshot', 'save', file]);
-    lost = await cluster.succeed(['kv', 'put', 'a', '"spoiled"']);
+    lost = await cluster.succeed(['kv', 'put', 'a', 'spoiled']);
     await cluster.succeed(['kv', 'delete', 'b']);
     const later = join(cluster.folder, 'later.snap');
     await cluster.succeed(['snapshot', 'save', later]);
@@ -100,9 +100,9 @@ describe('backup and restore', () => {
   }, 120_000);
 
   test('versions and indexes from before the restore are not reused', async () => {
-    const stale = await cluster.run(['kv', 'cas', 'a', '"stale"', '--expect-version', `${lost.version}`]);
+    const stale = await cluster.run(['kv', 'cas', 'a', 'stale', '--expect-version', `${lost.version}`]);
     expect([stale.exitCode, stale.json.errors[0]?.code]).toEqual([10, 'E_CONFLICT']);
-    const next = await cluster.succeed<Written>(['kv', 'put', 'a', '"next"']);
+    const next = await cluster.succeed<Written>(['kv', 'put', 'a', 'next']);
     expect(next.version - lost.version).toBeGreaterThan(900_000_000);
     expect(next.index - lost.index).toBeGreaterThan(900_000_000);
     // Sequence numbers of events and audit records are indexes.

@@ -50,7 +50,7 @@ describe('bad input is refused: a clear error, the right exit code, nothing chan
     writeFileSync(file, Buffer.alloc(3 * 1024 * 1024, 'x'));
     const refused = await cluster.run(['propose', `@${file}`]);
     expect([refused.exitCode, refused.json.errors[0]?.code]).toEqual([2, 'E_TOO_LARGE']);
-    expect((await cluster.run(['kv', 'put', 'still', '"works"'])).exitCode).toBe(0);
+    expect((await cluster.run(['kv', 'put', 'still', 'works'])).exitCode).toBe(0);
   });
 
   test('an address with no listener, and one with another protocol', async () => {

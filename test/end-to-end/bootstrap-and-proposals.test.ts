@@ -16,9 +16,9 @@ describe('a new cluster', () => {
   const nodes = (...ids: number[]) => ids.flatMap((id) => ['--peer', `${id}=${cluster.address(id)}`]);
 
   test('nothing works before it is bootstrapped, and the error says what to do', async () => {
-    const put = await cluster.run(['kv', 'put', 'colour', '"green"'], [1]);
+    const put = await cluster.run(['kv', 'put', 'colour', 'green'], [1]);
     expect([put.exitCode, put.json.errors[0]?.code]).toEqual([9, 'E_NOT_BOOTSTRAPPED']);
-    const text = await cluster.runText(['kv', 'put', 'colour', '"green"'], [1]);
+    const text = await cluster.runText(['kv', 'put', 'colour', 'green'], [1]);
     expect([text.exitCode, text.stderr]).toEqual([9, expect.stringContaining('hint: raftctl cluster bootstrap')]);
   });
 
@@ -46,11 +46,11 @@ describe('a new cluster', () => {
   });
 
   test('a write through one node can be read through every node', async () => {
-    const written = await cluster.succeed<{ version: number; index: number }>(['kv', 'put', 'colour', '"green"'], [2]);
+    const written = await cluster.succeed<{ version: number; index: number }>(['kv', 'put', 'colour', 'green'], [2]);
     for (const id of [1, 2, 3])
       expect(await cluster.succeed<KvValue>(['kv', 'get', 'colour'], [id])).toMatchObject({
         key: 'colour',
-        value: '"green"',
+        value: 'green',
         found: true,
         version: written.version,
       });

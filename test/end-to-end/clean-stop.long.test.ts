@@ -11,7 +11,7 @@ afterAll(() => cluster.close());
 test.each(['SIGTERM', 'SIGINT'] as const)(
   'a node stops on %s with exit 0, and restarts with its data',
   async (signal) => {
-    const { version } = await cluster.succeed<KvValue>(['kv', 'put', signal, '"kept"']);
+    const { version } = await cluster.succeed<KvValue>(['kv', 'put', signal, 'kept']);
     expect(await cluster.node(1).stop(signal)).toEqual({ exitCode: 0, signal: null });
     await cluster.startNode(1);
     await cluster.succeed(['wait', 'leader', '--timeout', '30s']);

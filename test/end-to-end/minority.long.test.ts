@@ -6,7 +6,7 @@ describe('a node without a quorum', () => {
   let cluster: InProcessCluster;
   beforeAll(async () => {
     cluster = await InProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
-    await cluster.succeed(['kv', 'put', 'before', '"kept"']);
+    await cluster.succeed(['kv', 'put', 'before', 'kept']);
     await cluster.succeed(['leader', 'transfer', '1']);
     await cluster.stop(2, 3);
     await cluster.until(

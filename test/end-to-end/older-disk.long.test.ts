@@ -16,7 +16,7 @@ describe('a voter back with an older copy of its disk', () => {
   afterEach(() => cluster.close());
 
   const write = async (...keys: string[]) => {
-    for (const key of keys) await cluster.succeed(['kv', 'put', key, '"kept"']);
+    for (const key of keys) await cluster.succeed(['kv', 'put', key, 'kept']);
   };
   const caughtUp = (id: number) => cluster.succeed(['wait', `node=${id}:caught-up`, '--timeout', '30s']);
   // A peer may have heard of only the first of the lost entries.

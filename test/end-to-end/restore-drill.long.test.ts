@@ -11,7 +11,7 @@ beforeAll(async () => {
   production = await ProcessCluster.start({ ids, voters: ids });
   drill = await ProcessCluster.prepare({ ids });
   snapshot = join(production.folder, 'prod.snap');
-  await production.succeed(['kv', 'put', 'colour', '"green"']);
+  await production.succeed(['kv', 'put', 'colour', 'green']);
   await production.succeed(['snapshot', 'save', snapshot]);
 });
 afterAll(() => Promise.all([production.close(), drill.close()]));
@@ -38,7 +38,7 @@ async function restore(id: number, file: string, confirmed: string): Promise<voi
 /** Production has a leader and all its nodes, and takes writes. */
 async function expectHealthy(): Promise<void> {
   expect((await production.run(['cluster', 'health'])).exitCode).toBe(0);
-  await production.succeed(['kv', 'put', 'still', '"written"']);
+  await production.succeed(['kv', 'put', 'still', 'written']);
 }
 
 test('a restored cluster runs next to the original without affecting it', async () => {
@@ -59,7 +59,7 @@ test('a restored cluster runs next to the original without affecting it', async 
   expect(data?.clusterId).not.toBe(clusterId);
   for (const id of ids) await restore(id, 'drill.json', 'drill');
   await drill.succeed(['wait', 'leader', '--timeout', '30s']);
-  await drill.succeed(['kv', 'put', 'colour', '"red"']);
+  await drill.succeed(['kv', 'put', 'colour', 'red']);
   expect(await production.succeed(['kv', 'get', 'colour'])).toMatchObject({ value: 'green' });
   await expectHealthy();
   await drill.kill(...ids);

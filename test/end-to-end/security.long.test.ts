@@ -44,9 +44,9 @@ describe('a cluster with mutual TLS', () => {
   afterAll(() => cluster.close());
 
   test('each client has the permissions of its role, and a refusal names the missing role', async () => {
-    expect((await run('ci', 'kv', 'put', 'colour', '"green"')).exitCode).toBe(0);
+    expect((await run('ci', 'kv', 'put', 'colour', 'green')).exitCode).toBe(0);
     expect((await run('grafana', 'kv', 'get', 'colour')).exitCode).toBe(0);
-    const denied = await run('grafana', 'kv', 'put', 'colour', '"red"');
+    const denied = await run('grafana', 'kv', 'put', 'colour', 'red');
     expect(denied.exitCode).toBe(4);
     expect(denied.json.errors[0]).toMatchObject({
       code: 'E_PERMISSION',
@@ -101,8 +101,8 @@ describe('a cluster with mutual TLS', () => {
 
   test('untrusted clients and nodes are refused, and the log gives the reason', async () => {
     const [bare, plain] = await Promise.all([
-      cluster.run(['kv', 'put', 'colour', '"red"', '--cacert', certificate('ca')], ids),
-      cluster.run(['kv', 'put', 'colour', '"red"'], ids),
+      cluster.run(['kv', 'put', 'colour', 'red', '--cacert', certificate('ca')], ids),
+      cluster.run(['kv', 'put', 'colour', 'red'], ids),
     ]);
     expect([bare.exitCode, plain.exitCode]).toEqual([3, 3]);
 

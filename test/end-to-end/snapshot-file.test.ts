@@ -25,7 +25,7 @@ describe('a snapshot file', () => {
   const verify = (...files: string[]) => raftctl(['snapshot', 'verify', ...files], cluster.folder);
 
   test('is saved and verified, and has every acknowledged write', async () => {
-    const { data } = await cluster.run<{ index: number }>(['kv', 'put', 'last', '"acknowledged"']);
+    const { data } = await cluster.run<{ index: number }>(['kv', 'put', 'last', 'acknowledged']);
     const saved = await cluster.succeed<SnapshotFile>(['snapshot', 'save', file, '--reason', 'nightly']);
     expect(saved).toMatchObject({ path: file, verified: true, stale: false });
     expect(saved.index).toBeGreaterThanOrEqual(data.index ?? 0);

@@ -34,7 +34,7 @@ describe('doctor --out', () => {
   afterAll(() => cluster.close());
 
   test('has status, history, audit, settings and logs, but no token, key or value', async () => {
-    const put = ['kv', 'put', 'secret-key', '"secret-value"'];
+    const put = ['kv', 'put', 'secret-key', 'secret-value'];
     expect((await run('admin', ...put)).exitCode).toBe(0);
     expect((await run('viewer', ...put)).exitCode).toBe(4);
     expect((await run('stranger', ...put)).exitCode).toBe(4);
