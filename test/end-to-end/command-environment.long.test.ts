@@ -19,7 +19,12 @@ describe('bad input: standard input', () => {
     ['that is closed', `raftctl kv put key - ${deadEndpoint} <&-`, 2],
     ['that is a directory', `raftctl kv put key - ${deadEndpoint} </`, 2],
     ['that is empty', `raftctl propose - ${deadEndpoint} </dev/null`, 2],
-    ['of a gigabyte without a line end', `head -c 1100M /dev/zero | raftctl propose --batch - ${deadEndpoint}`, 2],
+    // A batch is read as it is sent. Without the kind, the probe would meet the dead endpoint first.
+    [
+      'of a gigabyte without a line end',
+      `head -c 1100M /dev/zero | raftctl propose --batch - --kind raftctl ${deadEndpoint}`,
+      2,
+    ],
     ['that never ends', `raftctl kv put key - ${deadEndpoint} </dev/zero`, 2],
     ['that is not UTF-8', `printf '"\\xff"' | raftctl kv txn ${deadEndpoint}`, 2],
     ['with a NUL', `printf '"\\0"' | raftctl kv put key - ${deadEndpoint}`, 3],

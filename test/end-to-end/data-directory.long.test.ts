@@ -38,8 +38,8 @@ describe.skipIf(!isPermitted)(`the data directory of a running node, from anothe
     await cluster.startNode(1);
     await cluster.succeed(['wait', 'leader', '--timeout', '30s']);
     for (const [key, value] of [
-      ['before', 1],
-      ['after', 2],
+      ['before', '1'],
+      ['after', '2'],
     ] as const) {
       expect((await cluster.succeed<KvValue>(['kv', 'get', key])).value).toBe(value);
     }
