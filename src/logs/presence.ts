@@ -1,8 +1,8 @@
 /** When each member was down or unreachable. A killed process logs nothing, so its peers tell the time of a crash. */
-import { firstWithin, joined, lastBegun, later, lengthMs, type Moment, type Span } from './evidence.js';
+import { joined, lastBegun, later, lengthMs, type Moment, type Span } from './evidence.js';
 import { LOSS_MS_MIN, type Loss, RETURN_MS, SLACK_MS } from './losses.js';
 import { safeText } from './problems.js';
-import { type Mark, type Recording, type Run, subjectOf } from './recording.js';
+import type { Mark, Recording, Run } from './recording.js';
 
 /** A shutdown takes at most this long. */
 const shutdownMs = 30_000;
@@ -33,16 +33,10 @@ export function absencesIn(logs: Recording, allLosses: readonly Loss[]): Absence
     ({ word }) => logs.nameOf(word),
   );
   const marks = Map.groupBy(logs.marks, ({ run }) => run);
-  const signsOfLife = Map.groupBy(
-    logs.marks.filter(({ type }) => type === 'found' || type === 'leader' || type === 'followed'),
-    (mark) => subjectOf(logs, mark),
-  );
   return [...new Set([...runs.keys(), ...losses.keys()])].flatMap((member) => {
     const [own, lost] = [runs.get(member) ?? [], losses.get(member) ?? []];
     const lives = livesOf(own, marks);
-    const downs = lives.flatMap((life, at) =>
-      downsOf(member, life, lives[at + 1], lost, signsOfLife.get(member) ?? []),
-    );
+    const downs = lives.flatMap((life, at) => downsOf(member, life, lives[at + 1], lost));
     // Its peers miss it until it serves again.
     const starts = lives.flatMap(({ runs: [run], marks: told }, at): Span[] =>
       at > 0 && run?.hasStart
@@ -84,13 +78,7 @@ function endsShutdown({ hasStart, first, last }: Run, life: Life): boolean {
   return !hasStart && isAdjacent && turn !== undefined && isEnd(turn) && last.atMs - turn.atMs < shutdownMs / 3;
 }
 
-function downsOf(
-  member: string,
-  life: Life,
-  next: Life | undefined,
-  lost: readonly Loss[],
-  signs: readonly Mark[],
-): Absence[] {
+function downsOf(member: string, life: Life, next: Life | undefined, lost: readonly Loss[]): Absence[] {
   const [run, nextRun] = [life.runs.at(-1)!, next?.runs[0]];
   // Two copies of one log overlap.
   const start = nextRun?.hasStart && nextRun.first.atMs >= run.last.atMs ? nextRun.first : undefined;
@@ -107,8 +95,8 @@ function downsOf(
     const following = turns[at + 1];
     // A sealed Vault comes back without a start.
     if (following?.type === 'ready') return until({ to: following, hasEnd: true, endedBy: 'unseal' });
-    // Between two files, a whole process may be missing. Its peers would have seen it.
-    if (start && (isChained || !firstWithin(signs, run.last.atMs + SLACK_MS, start.atMs)))
+    // Between two files, a whole process may be missing. Only the peers can show that a longer absence has lasted.
+    if (start && (isChained || start.atMs - run.last.atMs <= SLACK_MS))
       return until({ to: start, hasEnd: true, endedBy: 'start' });
     const loss = lastBegun(lost, run.last.atMs + SLACK_MS);
     const isSame = loss !== undefined && loss.to.atMs >= later(mark, run.last).atMs;

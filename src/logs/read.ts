@@ -1,5 +1,5 @@
 /** Reads log files. It keeps only the lines that mark an event, so its memory does not grow with their size. */
-import { basename, dirname } from 'node:path';
+import { basename, dirname, posix } from 'node:path';
 import { codeOf, usageError } from '../base/errors.js';
 import { counted, listed } from '../base/words.js';
 import { binaryFormatOf, gzip, peek, wrongFormat } from '../input/formats.js';
@@ -93,7 +93,10 @@ export function membersOfFiles(paths: readonly string[]): (path: string) => stri
   return (path) => {
     const [, pod] = /[^/_]+_([^/_]+)_[^/_]+\/[^/]+\/\d+\.log[^/]*$/.exec(path) ?? [];
     const others = [...(folders.get(stemOf(path)) ?? [])].filter((folder) => folder !== dirname(path));
-    if (pod !== undefined || others.length === 0) return pod ?? stemOf(inputName(path));
+    if (pod !== undefined) return pod;
+    const stem = stemOf(inputName(path));
+    // The word "server" fits every member, so it keeps its folder.
+    if (others.length === 0) return stem === 'server' ? posix.join(basename(dirname(path)), stem) : stem;
     return others.some((folder) => basename(folder) === basename(dirname(path)))
       ? dirname(path)
       : basename(dirname(path));

@@ -10,7 +10,16 @@ import { isRefusal } from './problems.js';
 import type { Mark, Recording, Run } from './recording.js';
 import { isEndOf, isLikelierServer, isSameProgram, processOf } from './servers.js';
 import type { Line } from './wrappers.js';
-import { continueReplays, dropPreamble, isStart, JUMP_MS, nameUnidentified, PREAMBLE, type Writer } from './writers.js';
+import {
+  continueReplays,
+  dropPreamble,
+  isStart,
+  JUMP_MS,
+  mayBeReplaying,
+  nameUnidentified,
+  PREAMBLE,
+  type Writer,
+} from './writers.js';
 
 /** The limit of marks, runs, bursts and names together. */
 export const ITEMS_MAX = 200_000;
@@ -205,11 +214,7 @@ export class Recorder {
     if (fact.type === 'lost' && end !== undefined) return;
     if (replayed.includes(fact.type) && writer.isReplaying && (fact.type !== 'member' || fact.peer !== undefined))
       return;
-    // A file that begins with several changes at once begins within a replay.
-    if (fact.type === 'member' && !run.hasStart && at.atMs - run.first.atMs < PREAMBLE.pauseMs) {
-      if (writer.hasEarlyChange && fact.peer !== undefined) writer.replayedUntil = at;
-      writer.hasEarlyChange = true;
-    }
+    if (fact.type === 'member' && fact.peer !== undefined && mayBeReplaying(writer, at)) writer.replayedUntil = at;
     if (fact.type === 'no-leader') writer.candidateTerm = fact.term ?? writer.candidateTerm;
     const state = stateOf(fact);
     const repeat = state === undefined ? undefined : repeats.get(state);

@@ -44,7 +44,6 @@ export interface Writer {
   isTemporary?: boolean;
   /** Until then it has logged old entries. */
   replayedUntil?: Moment;
-  hasEarlyChange?: boolean;
   candidateTerm?: number | undefined;
   wonMs?: number;
   readonly bursts: Map<string, Burst>;
@@ -92,6 +91,11 @@ export function nameUnidentified(names: Names, writers: readonly Writer[]): void
       names.label(run.word, isOwnName ? origin.name : run.first.source.file, origin.rank);
     }
   }
+}
+
+/** A file of etcd may begin within a replay. Its first lines do not show whether a change of members is old or new. */
+export function mayBeReplaying({ run, product, isReady }: Writer, { atMs }: Moment): boolean {
+  return product === 'etcd' && !run.isWitness && !run.hasStart && !isReady && atMs - run.first.atMs < PREAMBLE.pauseMs;
 }
 
 /** A rotation may split the replay of old entries. */

@@ -73,6 +73,29 @@ test('a member whose data directory ends in -tmp is not left out', async () => {
   expect(history.events.flatMap(({ term }) => term || [])).toEqual([5, 6]);
 });
 
+test('a change of members in the first lines of a cut file of etcd may be a replay', async () => {
+  const added = (second: number) => zap(second, 'info', 'added member', { 'added-peer-id': 'b' });
+  const note = zap(0, 'info', 'a note');
+  const ready = zap(0, 'info', 'published local member to cluster through raft');
+  expect(details(await historyOf({ a: [note, added(0.1)] }))).toEqual([]);
+  expect(details(await historyOf({ a: [note, added(5)] }))).toEqual(['b was added']);
+  expect(details(await historyOf({ a: [ready, added(0.1)] }))).toEqual(['b was added']);
+});
+
+test('a start in another file ends a long absence only if a peer has missed the member until then', async () => {
+  const before = [zap(0, 'info', 'a became follower at term 5'), zap(10, 'info', 'received signal; shutting down')];
+  const after = [zap(100, 'info', 'Running:'), zap(100, 'info', 'a became follower at term 9')];
+  const peer = [
+    zap(10, 'warn', 'peer became inactive (message send to peer failed)', { 'local-member-id': 'b', 'peer-id': 'a' }),
+    zap(101, 'info', 'peer became active', { 'local-member-id': 'b', 'peer-id': 'a' }),
+  ];
+  const rotated = { 'a.log.2': before, 'a.log': after };
+  const whole = ['a was told to stop; started again after 1m30s', 'a started'];
+  expect(details(await historyOf(rotated))).toEqual(['a was told to stop', 'a started']);
+  expect(details(await historyOf({ ...rotated, 'b.log': peer }))).toEqual(whole);
+  expect(details(await historyOf({ 'a.log': [...before, ...after] }))).toEqual(whole);
+});
+
 const exit = (unit: string) => `${unit}.service: Main process exited, code=exited, status=1/FAILURE`;
 const journalOf = (...lines: string[]) => ({ journal: lines.map((line, step) => `${at(10 * step)} m1 ${line}`) });
 const vaultLeads = `vault[7]: ${at(0)} [INFO]  storage.raft: election won: term=5`;

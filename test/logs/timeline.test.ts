@@ -200,6 +200,8 @@ test.each([
   ['/var/log/pods/kube-system_etcd-cp1_0123/etcd/0.log.20270101-010101.gz', [], 'etcd-cp1'],
   ['v2/vault.log', ['v1/vault.log'], 'v2'],
   ['logs/v2.log.1', ['logs/v2.log'], 'v2'],
+  ['logs/v2/server.log.1', ['logs/v2/server.log'], 'v2/server'],
+  ['server.log', [], 'server'],
 ])('a member without a name is named after its file %s', (path, others, name) => {
   expect(membersOfFiles([path, ...others])(path)).toBe(name);
 });

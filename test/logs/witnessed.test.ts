@@ -7,6 +7,8 @@ import { type Files, historyOf, witnessed, witnessedFolder } from './recorded.js
 
 /** For each recording. The campaigns take many more. */
 const runs = Number(process.env['LOG_CUTS'] ?? 25);
+/** A cut takes about 25 ms on an idle machine. */
+const timeout = 120_000 + runs * 250;
 const place = fc.integer({ min: 0, max: 1000 }).map((thousandth) => thousandth / 1000);
 
 /** Each log is split at some places, and any of its parts may be missing. */
@@ -42,7 +44,9 @@ function inJournal(lines: readonly string[], host: string, foreignEvery: number)
   return lines.flatMap((line, at) => {
     // This error is the first line of a new process.
     if (line.startsWith('Error initializing')) pid++;
-    last = timeOf(line) ?? last;
+    // A failed start prints its error with the log that it has held back, and not when the previous process ends.
+    const isFailedStart = /^(?:==> )?Error (?:initializing|starting)/.test(line);
+    last = (isFailedStart ? lines.slice(at).map(timeOf).find(Boolean) : timeOf(line)) ?? last;
     const local = new Date(Date.parse(`${last}Z`) + 5.5 * 3_600_000);
     const head = `${local.toUTCString().replace(/.*, (\d+) (\w+) \d+ (\S+).*/, '$2 $1 $3')} ${host}`;
     const others = at % foreignEvery === 0 ? [foreign[(at / foreignEvery) % foreign.length]] : [];
@@ -68,7 +72,7 @@ describe.each(readdirSync(witnessedFolder))('the incidents of %s', (recording) =
     }
   });
 
-  test('are never contradicted, however the logs are cut, rotated, dropped or read', async () => {
+  test('are never contradicted, however the logs are cut, rotated, dropped or read', { timeout }, async () => {
     const zones = fc.constantFrom('UTC', ...(hasZones ? ['America/Los_Angeles', 'Pacific/Auckland'] : []));
     const property = fc.asyncProperty(
       cuts,
