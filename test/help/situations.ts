@@ -158,5 +158,10 @@ export const preparations: readonly (readonly [RegExp, string])[] = [
   [/restore apply/, `${restorePlan} --same-cluster`],
   [/context (list|use|remove|add lab)|--all-contexts/, 'raftctl context add lab -e 10.0.0.1:7400'],
   [/context add prod/, 'rm config.yaml'],
+  [
+    /manifests\/etcd\.yaml/,
+    `mkdir -p /etc/kubernetes/manifests; echo '{kind: Pod, spec: {containers: [{name: etcd,
+      command: [etcd, "--listen-client-urls=http://10.0.0.1:7400"]}]}}' > /etc/kubernetes/manifests/etcd.yaml`,
+  ],
   [/on-event\.sh/, 'cp bin/logger on-event.sh'],
 ];
