@@ -1,10 +1,17 @@
 import * as fc from 'fast-check';
-import { expect } from 'vitest';
+import { afterAll, expect, vi } from 'vitest';
 import { registerCleanUp } from './clean-up.js';
 import { seed } from './harness/environment.js';
 
 // Runs before each test file, even if files share a process.
 registerCleanUp();
+
+// A variable or a spy that one file leaves behind would reach whichever file its process runs next.
+afterAll(() => {
+  vi.unstubAllEnvs();
+  vi.unstubAllGlobals();
+  vi.restoreAllMocks();
+});
 
 // Outside production, oclif looks for TypeScript sources.
 process.env['NODE_ENV'] = 'production';
