@@ -1,4 +1,4 @@
-/** What is kept of the logs. */
+/** The part of the logs that is kept in memory. */
 import type { Burst } from './bursts.js';
 import type { Moment } from './evidence.js';
 import type { Happening } from './facts.js';

@@ -105,7 +105,7 @@ function refutation({ type, node, detail, ts, until, lastSeen }: Event, notes: N
   }
 }
 
-/** What a timeline of all logs must tell, and does not. */
+/** The events that a timeline of all logs must tell, and lacks. */
 export function omissions({ events, summary }: LogHistory, notes: Notes): string[] {
   const wanted: Partial<Record<Act['did'], RegExp>> = {
     stop: /^stop /,

@@ -1,4 +1,4 @@
-/** What a script did to a real cluster, and what a client saw meanwhile. No part of it comes from a log or from raftctl. */
+/** The steps of a script on a real cluster, and the results that a client saw meanwhile. No part of it comes from a log or from raftctl. */
 
 export interface Act {
   /** After `fill-disk` and `remove`, a member may end by itself. */

@@ -1,4 +1,4 @@
-/** What the night of incidents does differently on each product. Only the product's own API and programs are used. */
+/** The steps of the night of incidents that differ by product. Only the product's own API and programs are used. */
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type EtcdCluster, startEtcd } from '../clusters/etcd/cluster.js';

@@ -1,7 +1,7 @@
 /** Lists the fields that a type has as JSON. */
 import ts from 'typescript';
 
-/** What is known of the values at one path. */
+/** The types and the fixed words of the values at one path. */
 interface Field {
   readonly types: Set<string>;
   readonly words: Set<string>;

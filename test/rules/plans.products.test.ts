@@ -28,7 +28,7 @@ async function backUpAndGoOn(here: Machine): Promise<number> {
   return revisionOf(here);
 }
 
-/** What every plan promises. Only etcdctl and the files are witnesses. */
+/** The promises of every plan. Only etcdctl and the files are witnesses. */
 async function expectEnd(machines: readonly Machine[], lostRevision: number, ownFiles: readonly string[]) {
   for (const machine of machines) {
     expect(await machine.etcdctl('get /registry/colour --print-value-only')).toBe('green\n');

@@ -50,7 +50,7 @@ function flagsOf({ command, args }: Mapping): Mapping {
   return Object.fromEntries(matches.flatMap((match, at) => (match ? [[match[1], match[2] ?? words[at + 1]]] : [])));
 }
 
-/** Where a path of the container is on the host. The deepest mount hides the others. */
+/** The host's path for a path of the container. The deepest mount hides the others. */
 function hostPath(path: string, mounts: readonly Mapping[], volumes: readonly Mapping[]): string {
   const places = mounts.flatMap(({ name, mountPath, subPath }) => {
     const source = volumes.find((volume) => volume['name'] === name)?.['hostPath'];

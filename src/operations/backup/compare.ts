@@ -15,7 +15,7 @@ export interface Comparison {
   readonly revision: number;
   /** The current keys of the file. */
   readonly keys: number;
-  /** Those that were found as saved, now or when the cluster began. */
+  /** The keys that were found as saved, now or when the cluster began. */
   readonly equal: number;
   /** Keys with a lease that are gone. A lease ends if its owner does not renew it. */
   readonly expired: number;

@@ -18,7 +18,7 @@ export interface Gap extends NotChecked {
   readonly isOfOldRelease?: boolean;
 }
 
-/** What a command has found out about one file or folder. */
+/** A command's verdict on one file or folder. */
 export interface Evidence {
   /** Such as `prod.snap`, or `the restore of prod.snap`. */
   readonly subject: string;

@@ -28,7 +28,7 @@ export interface CommitMark {
   /** The name of the log's last file, and its hash. */
   readonly file: string;
   readonly sha256: string;
-  /** Where its records end. Only zeros follow. */
+  /** The offset at which its records end. Only zeros follow. */
   readonly offset: number;
   readonly record: Buffer;
 }
