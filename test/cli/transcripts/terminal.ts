@@ -19,6 +19,9 @@ const machine = new Map<string, string>([
   ['<version>', JSON.parse(readFileSync('package.json', 'utf8')).version],
 ]);
 
+/** A leader needs only a majority, so a follower may hear of it before it has voted. Any other vote stays visible. */
+const hideVote = (text: string) => text.replace(/(?<=leader 1 {3}vote |"vote": )(?:1|-|null)(?!\d)/g, '<1 or none>');
+
 /** The cluster of a transcript. */
 export interface Stage {
   /** The working directory of the commands. */
@@ -57,7 +60,7 @@ export class Terminal {
     const { stdout, stderr, exitCode } = await this.#run(line);
     const placeholders = new Map([...this.stage.placeholders, ...machine]);
     const isFixed = exitCode === ExitCode.usage;
-    const [output, errors] = [stdout, stderr].map((text) => normalise(text, placeholders, isFixed));
+    const [output, errors] = [stdout, stderr].map((text) => hideVote(normalise(text, placeholders, isFixed)));
     const marked = errors?.replace(/^(?=.)/gm, '! ');
     return `${output}${marked}${exitCode === 0 ? '' : `(exit ${exitCode})\n`}`;
   }
